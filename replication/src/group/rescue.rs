@@ -3,6 +3,7 @@
 //! `state.redb` may rot, or an older copy of it may have been put back, so that the log begins after its end. What the replica
 //! promised to the others is in its log, which it keeps: it goes on [voting](super::stateless) as before, since the others may
 //! need it to have a home. Until it has a state it serves nobody. The home speaks to its members, and so is known.
+//! While there is none, a candidate is asked: this replica may have the longest log, so that nobody else can be elected.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -15,6 +15,7 @@ use super::consensus::{
     to_record,
 };
 use super::members::Members;
+use super::rescue;
 use crate::identity::{GroupId, NodeId};
 use crate::store::log::LogChange;
 use crate::store::progress::Progress;
@@ -50,13 +51,22 @@ impl Survivor {
     /// The groups in which this node votes, and others do.
     ///
     /// # Errors
-    /// When the files cannot be read.
+    /// When the files cannot be read, or the state of a group is gone: nobody could give it after the others are shut out.
     pub fn widowed(&self) -> Result<Vec<Widowed>, StoreError> {
         let state = self.files.read_state()?;
         let all = Progress::all_at(&state)
             .map_err(|error| self.damaged("the progress of a group", &error.chain()))?;
+        let mut all: BTreeMap<u64, Progress> = all.into_iter().collect();
+        for group in self.files.groups()? {
+            all.entry(group).or_default();
+        }
         let mut widowed = Vec::new();
         for (group, progress) in all {
+            if rescue::is_needed(&progress, &self.files.find_log(group)?) {
+                return Err(self.files.damaged(&format!(
+                    "the state of group g{group} is older than its log, or gone; go on with another node, or restore a backup"
+                )));
+            }
             let mut others = self.members(group, &progress)?.voters;
             if others.remove(&self.node) && !others.is_empty() {
                 let last = self.files.find_log(group)?.last.max(progress.applied);

@@ -94,6 +94,15 @@ struct Table {
     unwritten: BTreeSet<u64>,
 }
 
+/// A group that was read whole.
+struct Scrubbed {
+    pages: Vec<u8>,
+    /// How many were damaged, and are mended.
+    mended: usize,
+    /// The numbers of those that are not. A crash leaves such pages where nobody reads them.
+    damaged: Vec<usize>,
+}
+
 /// What became of bytes that were compared with their checksum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Compared {
@@ -226,7 +235,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     fn computed(&self, group: u64, number: u64, sum: u64) -> io::Result<Option<Vec<u8>>> {
         let Some(parity) = &self.parity else { return Ok(None) };
         let covered = parity.covered.lock();
-        let (pages, _mended) = self.mend_group(parity, group)?;
+        let Scrubbed { pages, .. } = self.mend_group(parity, group)?;
         drop(covered);
         let page = pages.chunks_exact(PAGE).nth(number as usize);
         let page = page.filter(|page| fits(page, logical(group, number), sum));
@@ -236,8 +245,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(page.map(<[u8]>::to_vec))
     }
 
-    /// The pages of a group, of which the damaged ones are mended as far as they can be, and how many were.
-    fn mend_group(&self, parity: &Parity, group: u64) -> io::Result<(Vec<u8>, usize)> {
+    /// The pages of a group, of which the damaged ones are mended as far as they can be.
+    fn mend_group(&self, parity: &Parity, group: u64) -> io::Result<Scrubbed> {
         let end = self.length.load(Ordering::Acquire) / PAGE_U64;
         let count = end.saturating_sub(logical(group, 0)).min(GROUP) as usize;
         let mut pages = vec![0; count * PAGE];
@@ -254,9 +263,6 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             |number: usize, page: &[u8]| !fits(page, logical(group, number as u64), sums[number]);
         let mut damaged: Vec<usize> = (0..count).collect();
         damaged.retain(|number| is_damaged(*number, &pages[number * PAGE..][..PAGE]));
-        if damaged.is_empty() {
-            return Ok((pages, 0));
-        }
         let found = damaged.len();
         if found <= SEARCHED_MAX {
             damaged.retain(|number| {
@@ -267,6 +273,9 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
                 }
                 compared == Compared::Damaged
             });
+        }
+        if damaged.is_empty() || !parity.is_kept() {
+            return Ok(Scrubbed { pages, mended: found - damaged.len(), damaged });
         }
         let parity = parity.read(group)?;
         damaged.retain(|number| {
@@ -279,7 +288,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             let _ = self.inner.write(place(group, *number as u64), &computed);
             false
         });
-        Ok((pages, found - damaged.len()))
+        Ok(Scrubbed { pages, mended: found - damaged.len(), damaged })
     }
 
     /// Reads the next groups, mends what has rotted in them, and brings their parity up to date.
@@ -288,7 +297,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         let pages = (self.length.load(Ordering::Acquire) / PAGE_U64).saturating_sub(IN_PLACE);
         let mut covered = parity.covered.lock();
         for group in covered.due(pages.div_ceil(GROUP), Instant::now()) {
-            match self.cover_group(parity, group) {
+            match self.cover_group(parity, group, covered.has(group)) {
                 Ok(0) => {}
                 Ok(pages) if covered.has(group) => {
                     tracing::warn!(group, pages, "pages were damaged, and are mended");
@@ -306,10 +315,19 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         }
     }
 
-    fn cover_group(&self, parity: &Parity, group: u64) -> io::Result<usize> {
-        let (pages, mended) = self.mend_group(parity, group)?;
-        let sum = parity::of(&pages);
-        if parity.read(group)? != sum {
+    fn cover_group(&self, parity: &Parity, group: u64, is_covered: bool) -> io::Result<usize> {
+        let Scrubbed { pages, mended, damaged } = self.mend_group(parity, group)?;
+        if !parity.is_kept() {
+            return Ok(mended);
+        }
+        let (known, mut sum) = (parity.read(group)?, parity::of(&pages));
+        if is_covered {
+            // The disk may give one of two damaged pages again; the other is computed then.
+            for lane in damaged.into_iter().map(parity::lane_of) {
+                sum[lane.clone()].copy_from_slice(&known[lane]);
+            }
+        }
+        if known != sum {
             parity.write(group, &sum)?;
         }
         Ok(mended)
@@ -323,10 +341,18 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         )
     }
 
+    /// Reads what has no parity, and without which a page cannot be given out.
+    fn read_for(&self, page: u64, begin: u64, out: &mut [u8]) -> io::Result<()> {
+        match self.inner.read(begin, out) {
+            Err(error) if error.raw_os_error() == Some(UNREADABLE) => Err(self.refuse(page)),
+            read => read,
+        }
+    }
+
     fn read_in_place(&self, page: u64, out: &mut [u8]) -> io::Result<()> {
         let begin = place_in_place(page);
         let mut sectors = [0; SECTORS * SECTOR];
-        self.inner.read(begin, &mut sectors)?;
+        self.read_for(page, begin, &mut sectors)?;
         let mut has_rotted = false;
         for (sector, content) in sectors.chunks_exact_mut(SECTOR).zip(out.chunks_mut(SECTOR_CONTENT)) {
             let (sum, bytes) = sector.split_at_mut(SUM);
@@ -377,7 +403,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         };
         let Some(parity) = &self.parity else { return write() };
         let mut covered = parity.covered.lock();
-        if !covered.has(group) {
+        if !parity.is_kept() || !covered.has(group) {
             return write();
         }
         let mut before = vec![0; pages.len()];
@@ -409,7 +435,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
                 groups.retain(|group, _sums| unwritten.contains(group));
             }
             let mut page = [0; PAGE];
-            self.inner.read(place_of_sums(group), &mut page)?;
+            self.read_for(logical(group, 0), place_of_sums(group), &mut page)?;
             let mut sums = Box::new([0; PAGE / SUM]);
             for (sum, bytes) in sums.iter_mut().zip(page.chunks_exact(SUM)) {
                 *sum = read_sum(bytes);
@@ -625,7 +651,7 @@ fn sum_of(bytes: &[u8], page: u64) -> u64 {
 }
 
 fn fits(bytes: &[u8], page: u64, sum: u64) -> bool {
-    sum_of(bytes, page) == sum || sum == 0 && bytes.iter().all(|byte| *byte == 0)
+    sum == 0 && [0; PAGE].starts_with(bytes) || sum_of(bytes, page) == sum
 }
 
 /// Compares bytes with their checksum, and turns a single bit back that has rotted.

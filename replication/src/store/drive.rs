@@ -86,6 +86,8 @@ pub struct Sabotage {
     pub clock_uncompared: bool,
     /// A node says in which start it is to nobody, and asks nobody.
     pub starts_uncompared: bool,
+    /// The pages of `state.redb` have no checksums.
+    pub pages_unchecked: bool,
 }
 
 /// A simulated drive: tasks of the current runtime.

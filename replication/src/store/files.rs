@@ -5,6 +5,7 @@ use redb::{Database, ReadTransaction, ReadableDatabase, WriteTransaction};
 use super::error::StoreError;
 use super::log::{self, LogChange, LogFound, LogReadError};
 use super::record::LogRecord;
+use super::witness::Witness;
 use super::{StoreOptions, Volume, open_volume, sync_folder, upgrade};
 
 /// The open `log.redb` and `state.redb`. The node cannot start while they are held.
@@ -35,7 +36,9 @@ impl Files {
                 return Err(StoreError::Missing { file });
             }
         }
-        Self::open_or_make(options)
+        let files = Self::open_or_make(options)?;
+        Witness::open(options, log::commits(&files.log).map_err(|error| files.error(Volume::Log, error))?)?;
+        Ok(files)
     }
 
     fn open_or_make(options: &StoreOptions) -> Result<Self, StoreError> {
@@ -55,6 +58,10 @@ impl Files {
 
     pub(crate) fn write_state(&self) -> Result<WriteTransaction, StoreError> {
         self.state.begin_write().map_err(|error| self.error(Volume::State, error))
+    }
+
+    pub(crate) fn groups(&self) -> Result<Vec<u64>, StoreError> {
+        log::groups(&self.log).map_err(|error| self.error(Volume::Log, error))
     }
 
     pub(crate) fn find_log(&self, group: u64) -> Result<LogFound, StoreError> {

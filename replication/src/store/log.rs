@@ -6,6 +6,7 @@
 //! table  log.purged    group → sealed point               the last entry that was purged
 //! table  log.files     0 → sealed number                  tells these files from any others
 //! table  log.heads     group → sealed head                what the other tables must have of the group
+//!                      2⁶⁴ − 1 → sealed number            commits so far, see `witness`
 //! ```
 //!
 //! Rows are found by their keys, and a bit of a key may rot: then the last entries, or a vote, are not found, as if they had never
@@ -33,6 +34,7 @@ use super::drive::{Drive, Jobs, Step};
 use super::error::{StoreError, StoreFailure};
 use super::failure::FailureFlag;
 use super::record::{Damage, LogPoint, LogRecord, read_u64, seal, unseal};
+use super::witness::{self, Witness};
 
 const ENTRIES: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
 const VOTES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.votes");
@@ -40,6 +42,8 @@ const PURGED: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.purged
 const FILES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.files");
 
 const HEADS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.heads");
+/// The row of [`HEADS`] that counts commits: each of them writes that page anyway.
+const COMMITS: u64 = u64::MAX;
 
 /// How many jobs go into one transaction at most, to bound its memory and its answers' delay.
 const JOBS_MAX: usize = 1024;
@@ -143,6 +147,8 @@ pub(super) struct LogWork {
     pub(super) failure: FailureFlag,
     pub(super) counts: Arc<LogCounts>,
     pub(super) drive: Drive,
+    /// None where the store is not over files.
+    pub(super) witness: Option<Witness>,
 }
 
 impl LogWork {
@@ -182,9 +188,31 @@ impl LogWork {
             transaction.set_durability(Durability::None)?;
         }
         write_changes(&transaction, changes)?;
+        let Some(witness) = &self.witness else { return Ok(transaction.commit()?) };
+        let mut heads = transaction.open_table(HEADS)?;
+        let commits = commits_in(&heads)? + 1;
+        heads.insert(COMMITS, witness::record(commits).as_slice())?;
+        drop(heads);
         transaction.commit()?;
+        // A witness that is behind does no harm.
+        let _ = witness.note(commits);
         Ok(())
     }
+}
+
+/// How many commits the log's thread has made in this file.
+pub(super) fn commits(database: &Database) -> Result<u64, redb::Error> {
+    commits_in(&database.begin_read()?.open_table(HEADS)?)
+}
+
+fn commits_in(heads: &impl ReadableTable<u64, &'static [u8]>) -> Result<u64, redb::Error> {
+    Ok(heads.get(COMMITS)?.and_then(|row| witness::commits_in(row.value())).unwrap_or(0))
+}
+
+/// The groups that have a log.
+pub(super) fn groups(database: &Database) -> Result<Vec<u64>, redb::Error> {
+    let heads = database.begin_read()?.open_table(HEADS)?;
+    heads.range(..COMMITS)?.map(|row| Ok(row?.0.value())).collect()
 }
 
 fn take_waiting(first: LogJob, jobs: &mut Jobs<LogJob>) -> Vec<LogJob> {

@@ -22,6 +22,7 @@ mod refusal;
 mod rotten;
 pub(crate) mod state;
 mod upgrade;
+mod witness;
 mod xts;
 
 use std::fmt;
@@ -56,6 +57,7 @@ use self::record::LogRecord;
 pub use self::refusal::FileRefusal;
 pub use self::rotten::{PutAside, RotFound, put_rotten_state_aside};
 use self::state::{DurableWatches, StateCounts, StateJob, StateMessage, StateWork};
+use self::witness::Witness;
 
 /// The share of the cache that the log gets: it is read back only at a restart, or by replicas
 /// that are behind.
@@ -197,7 +199,10 @@ impl Store {
         upgrade::add_checksums(&options, Volume::State)?;
         let state = open_volume(&options, Volume::State)?;
         sync_folder(&options.data_dir)?;
-        Self::start(log, state, options, Drive::Threads)
+        let commits = log::create_tables(&log).and_then(|()| log::commits(&log));
+        let commits = commits.map_err(|error| StoreError::database(options.file(Volume::Log), error))?;
+        let witness = Witness::open(&options, commits)?;
+        Self::start(log, state, Some(witness), options, Drive::Threads)
     }
 
     /// Opens a store over these backends instead of files, to inject faults or to simulate. The
@@ -234,18 +239,22 @@ impl Store {
         drive: Drive,
     ) -> Result<Self, StoreError> {
         let log = open_database(log, &options, Volume::Log)?;
-        let state = open_database(state, &options, Volume::State)?;
-        Self::start(log, state, options, drive)
+        let state = match drive.sabotage().pages_unchecked {
+            true => open_above(state, &options, Volume::State)?,
+            false => open_database(state, &options, Volume::State)?,
+        };
+        log::create_tables(&log).map_err(|error| StoreError::database(options.file(Volume::Log), error))?;
+        Self::start(log, state, None, options, drive)
     }
 
     fn start(
         log: Database,
         state: Database,
+        witness: Option<Witness>,
         options: StoreOptions,
         drive: Drive,
     ) -> Result<Self, StoreError> {
         let (log, state) = (Arc::new(log), Arc::new(state));
-        log::create_tables(&log).map_err(|error| StoreError::database(options.file(Volume::Log), error))?;
 
         let (log_jobs, log_receiver) = drive.channel();
         let (state_messages, state_receiver) = drive.channel();
@@ -259,7 +268,7 @@ impl Store {
             log_counts: Arc::default(),
             state_counts: Arc::default(),
         };
-        inner.start(log_receiver, state_receiver)?;
+        inner.start(log_receiver, state_receiver, witness)?;
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -390,7 +399,12 @@ impl Store {
 }
 
 impl Inner {
-    fn start(&self, log_jobs: Jobs<LogJob>, state_messages: Jobs<StateMessage>) -> Result<(), StoreError> {
+    fn start(
+        &self,
+        log_jobs: Jobs<LogJob>,
+        state_messages: Jobs<StateMessage>,
+        witness: Option<Witness>,
+    ) -> Result<(), StoreError> {
         let open = self.open.read();
         // Just opened, and not shared with anyone yet.
         let Some(open) = open.as_ref() else {
@@ -400,6 +414,7 @@ impl Inner {
             database: Arc::clone(&open.log),
             failure: self.failure.clone(),
             counts: Arc::clone(&self.log_counts),
+            witness,
             drive: self.drive.clone(),
         };
         let state = StateWork {
@@ -482,7 +497,7 @@ fn checksummed_state(backend: FileBackend, options: &StoreOptions) -> Checksumme
     if !options.has_parity {
         // That of earlier times fits no more. There may be none.
         let _ = fs::remove_file(file);
-        return checksummed;
+        return checksummed.with_parity(Some(Parity::unkept()));
     }
     let parity = Parity::open(&file);
     let parity = parity.inspect_err(|error| tracing::warn!(%error, "state.parity cannot be opened")).ok();

@@ -38,7 +38,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The parity of a file's pages.
 pub(super) struct Parity {
-    file: File,
+    /// None where peers have the state: groups are read in turn all the same, and single bits mended.
+    file: Option<File>,
     /// Held while pages are changed or mended, so that pages, checksums and parity go together.
     pub(super) covered: Mutex<Covered>,
 }
@@ -88,14 +89,27 @@ impl Covered {
     }
 
     pub(super) fn give_up(&mut self, error: &io::Error) {
-        tracing::warn!(%error, "state.parity cannot be used: pages that rot are not mended until the next start");
+        tracing::warn!(%error, "state.redb or state.parity cannot be used to look for rot; the next start tries again");
         (self.upto, self.is_given_up) = (0, true);
     }
 }
 
 impl Parity {
     pub(super) fn open(path: &Path) -> io::Result<Self> {
-        Ok(Self { file: open_path(path)?, covered: Mutex::default() })
+        Ok(Self { file: Some(open_path(path)?), covered: Mutex::default() })
+    }
+
+    /// No parity, and nothing to be covered.
+    pub(super) fn unkept() -> Self {
+        Self { file: None, covered: Mutex::new(Covered { upto: u64::MAX, ..Covered::default() }) }
+    }
+
+    pub(super) const fn is_kept(&self) -> bool {
+        self.file.is_some()
+    }
+
+    fn file(&self) -> io::Result<&File> {
+        self.file.as_ref().ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
     /// The parity of a group; zeros where there is none.
@@ -106,7 +120,7 @@ impl Parity {
     }
 
     pub(super) fn write(&self, group: u64, parity: &[u8]) -> io::Result<()> {
-        self.file.write_all_at(parity, group * GROUP_BYTES)
+        self.file()?.write_all_at(parity, group * GROUP_BYTES)
     }
 
     /// Pages of a covered group, from this one on, had other bytes before.
@@ -119,14 +133,14 @@ impl Parity {
             self.read_at(&mut parity, place)?;
             add(&mut parity, before);
             add(&mut parity, after);
-            self.file.write_all_at(&parity, place)?;
+            self.file()?.write_all_at(&parity, place)?;
         }
         Ok(())
     }
 
     fn read_at(&self, mut out: &mut [u8], mut place: u64) -> io::Result<()> {
         while !out.is_empty() {
-            match self.file.read_at(out, place) {
+            match self.file()?.read_at(out, place) {
                 Ok(0) => {
                     out.fill(0);
                     return Ok(());
@@ -152,10 +166,15 @@ pub(super) fn of(pages: &[u8]) -> Vec<u8> {
     parity
 }
 
+/// Where the sum stands, in a group's parity, that has this page.
+pub(super) const fn lane_of(number: usize) -> Range<usize> {
+    number % LANES * PAGE..(number % LANES + 1) * PAGE
+}
+
 /// What a page of a group was, if the parity is right and so are the others that were added up with it.
 pub(super) fn computed(pages: &[u8], number: usize, parity: &[u8]) -> Vec<u8> {
     let lane = number % LANES;
-    let mut page = parity[lane * PAGE..][..PAGE].to_vec();
+    let mut page = parity[lane_of(number)].to_vec();
     for (other, bytes) in pages.chunks_exact(PAGE).enumerate().skip(lane).step_by(LANES) {
         if other != number {
             add(&mut page, bytes);

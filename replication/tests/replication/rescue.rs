@@ -50,3 +50,24 @@ async fn a_replica_that_lost_its_state_votes_for_the_home_that_gives_it_one() {
     assert_eq!(cluster.same_everywhere().await.last().unwrap().command, "with it");
     cluster.stop_all().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_lost_its_state_and_has_the_longest_log_takes_that_of_a_candidate() {
+    let mut cluster = Cluster::keeping(4);
+    cluster.grow(3).await;
+    write_until_purged(&cluster, "before").await;
+    while cluster.node(2).group.metrics().first_index <= 2 {
+        cluster.write("more").await;
+    }
+    cluster.same_everywhere().await;
+    cluster.stop(3).await;
+    cluster.write("without the third").await;
+    cluster.stop(1).await;
+    cluster.stop(2).await;
+    cluster.lose_state(2);
+    cluster.open(3).await;
+    cluster.open(2).await;
+    cluster.write("without the first").await;
+    assert!(cluster.same_everywhere().await.iter().any(|line| line.command == "without the third"));
+    cluster.stop_all().await;
+}

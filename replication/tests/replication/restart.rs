@@ -137,6 +137,8 @@ async fn files_that_do_not_belong_together_are_refused() {
     run("second").await.unwrap();
 
     fs::write(&log, earlier).unwrap();
+    // It would tell before the state does.
+    fs::remove_file(folder.path().join("log.witness")).unwrap();
     let refused = run("third").await.unwrap_err();
     assert!(matches!(refused, GroupError::FilesDisagree { .. }), "{refused}");
     fs::remove_file(&log).unwrap();

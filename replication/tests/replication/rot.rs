@@ -1,5 +1,7 @@
 //! Bits that flip in the log, which the database does not notice when it reads.
 
+use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -134,4 +136,43 @@ async fn no_single_bit_gives_another_state() {
         }
     }
     assert!(opened > FLIPS / 2 && refused > 0, "{opened} opened, {refused} refused");
+}
+
+#[tokio::test]
+async fn a_last_commit_that_rots_after_a_crash_is_missed() {
+    let running = tempfile::tempdir().unwrap();
+    let options = |folder: &Path| StoreOptions {
+        sync_interval: Duration::from_secs(3600),
+        ..StoreOptions::new(folder)
+    };
+    let store = Store::open(options(running.path())).unwrap();
+    let kept = GroupOptions { log_entries_kept: u64::MAX, ..group_options(&Clock::default()) };
+    let group = Group::found(&store, &GroupNetwork::alone(), kept, Journal::new(GROUP)).await.unwrap();
+    for command in ["alpha", "omega"] {
+        group.propose(Bytes::from_static(command.as_bytes())).await.unwrap();
+    }
+    for has_rotted in [false, true] {
+        // What a process leaves that is killed.
+        let read = |file: &str| fs::read(running.path().join(file)).unwrap();
+        let mut node = Node { log: read("log.redb"), state: read("state.redb") };
+        if has_rotted {
+            node.rot("omega");
+        }
+        let left = tempfile::tempdir().unwrap();
+        for (file, bytes) in
+            [("log.redb", node.log), ("state.redb", node.state), ("log.witness", read("log.witness"))]
+        {
+            fs::write(left.path().join(file), bytes).unwrap();
+        }
+        if has_rotted {
+            for _start in 0..2 {
+                let refusal = Store::open(options(left.path())).unwrap_err().to_string();
+                assert!(refusal.contains("lost what was written last"), "{refusal}");
+            }
+            fs::remove_file(left.path().join("log.witness")).unwrap();
+        }
+        Store::open(options(left.path())).unwrap().close().await.unwrap();
+    }
+    group.close().await;
+    store.close().await.unwrap();
 }

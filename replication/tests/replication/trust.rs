@@ -169,3 +169,15 @@ fn a_token_is_good_until_it_is_used_or_too_late() {
     record.used_by = Some(NodeId(3));
     assert_eq!(record.admits(&token.secret_hash(), 0), Err(TokenRefusal::Used { node: NodeId(3) }));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_certificate_that_was_made_in_the_future_is_made_anew() {
+    let (authority, now) = (authority(), SystemTime::now());
+    let early = authority.issue(NodeId(7), Validity::starting(now + 60 * DAY, 30 * DAY)).unwrap();
+    let store = IdentityStore::new(early).unwrap();
+    let options = RenewalOptions { lifetime: 30 * DAY, ..RenewalOptions::default() };
+    let renewal =
+        renew_when_due(Arc::clone(&store), options, || now, |validity| authority.issue(NodeId(7), validity));
+    tokio::time::timeout(Duration::from_secs(1), renewal).await.unwrap_err();
+    assert!(store.expires_at() < now + 31 * DAY);
+}

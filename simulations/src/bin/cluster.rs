@@ -90,6 +90,8 @@ enum Mistake {
     ClockUncompared,
     /// Nodes do not compare in which starts they meet.
     StartsUncompared,
+    /// Pages of the state are believed, whatever has rotted in them.
+    PagesUnchecked,
 }
 
 impl Mistake {
@@ -104,6 +106,7 @@ impl Mistake {
             Self::Uncompared => Sabotage { uncompared: true, ..none },
             Self::ClockUncompared => Sabotage { clock_uncompared: true, ..none },
             Self::StartsUncompared => Sabotage { starts_uncompared: true, ..none },
+            Self::PagesUnchecked => Sabotage { pages_unchecked: true, ..none },
         }
     }
 

@@ -144,7 +144,7 @@ pub(super) struct Content {
     feed: Vec<u8>,
     /// The pages that the log's last commit wrote. If one of them rots, the database takes the commit for one that the power
     /// cut in two, and undoes it: an entry that the node has acknowledged has one copy less then than a quorum counts on,
-    /// which no replica can know.
+    /// which no replica can know after a power cut: `log.witness` is not synced.
     log_latest: BTreeSet<usize>,
     kept: Kept,
 }

@@ -19,7 +19,7 @@ use crate::identity::NodeId;
 use crate::machine::{Digest, Machine};
 use crate::transport::{Duplex, Transport};
 
-/// Votes and takes appends, which needs no state, notes who is home, and takes the state that it asked for. It refuses
+/// Votes and takes appends, which needs no state, notes who is home or wants to be, and takes the state that it asked for. It refuses
 /// everything else, as if it were stopped.
 pub(in crate::group) struct WaitingReplica<M: Machine> {
     pub(in crate::group) raft: Raft<Consensus, Stateless>,
@@ -47,6 +47,7 @@ impl<M: Machine> Replica for WaitingReplica<M> {
         &self,
         request: VoteRequest<Consensus>,
     ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
+        self.home.send_replace(Some(request.vote.leader_id.voted_for));
         let raft = self.raft.clone();
         async move { raft.vote(request).await.map_err(|_stopped| Refusal::Stopped) }.boxed()
     }
@@ -55,6 +56,7 @@ impl<M: Machine> Replica for WaitingReplica<M> {
         &self,
         request: VoteRequest<Consensus>,
     ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
+        self.home.send_replace(Some(request.vote.leader_id.voted_for));
         let raft = self.raft.clone();
         async move { raft.pre_vote(request).await.map_err(|_stopped| Refusal::Stopped) }.boxed()
     }

@@ -315,3 +315,45 @@ fn a_database_gives_no_wrong_answer_whatever_rots() {
     }
     assert!(met > 20, "{met}");
 }
+
+#[test]
+fn a_bit_that_nobody_reads_is_mended_without_parity_too() {
+    let (file, _plain) = written_with_parity(tempfile::tempdir().unwrap().path());
+    let mut rotten = file.clone();
+    let written = (place(0, 0) as usize..).find(|at| file[*at] != 0).unwrap();
+    rotten[written] ^= 8;
+    let disk = disk(rotten);
+    let storage = ChecksummedBackend::new(disk.clone()).with_parity(Some(Parity::unkept()));
+    assert!(storage.len().unwrap() > 0);
+    storage.sync_data().unwrap();
+    assert!(disk.content() == file);
+}
+
+#[test]
+fn parity_outlasts_two_damaged_pages_of_which_one_comes_back() {
+    let folder = tempfile::tempdir().unwrap();
+    let (file, plain) = written_with_parity(folder.path());
+    let disk = disk(file.clone());
+    let storage = with_parity(disk.clone(), folder.path());
+    assert!(storage.len().unwrap() > 0);
+    storage.sync_data().unwrap();
+    disk.write(place(0, 5), &[0xA5; 100]).unwrap();
+    disk.write(place(0, 13), &[0x3C; 100]).unwrap();
+    storage.sync_data().unwrap();
+    disk.write(place(0, 5), &file[place(0, 5) as usize..][..100]).unwrap();
+    let mut out = vec![0; plain.len()];
+    storage.read(0, &mut out).unwrap();
+    assert!(out == plain);
+}
+
+#[test]
+fn checksums_that_the_disk_cannot_read_are_rot() {
+    let (file, plain) = written_with_parity(tempfile::tempdir().unwrap().path());
+    for lost in [place_in_place(0), place_of_sums(1)] {
+        let rot = RotFound::default();
+        let storage =
+            ChecksummedBackend::new(Scratched(disk(file.clone()), lost..lost + 1)).telling(rot.clone());
+        storage.read(0, &mut vec![0; plain.len()]).unwrap_err();
+        assert!(rot.is_noted(), "byte {lost}");
+    }
+}
