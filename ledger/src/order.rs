@@ -342,6 +342,12 @@ impl Order {
         tickets.filter(move |(_index, ticket)| self.holder(ticket).account == Some(account))
     }
 
+    /// The first movement of money, which is the capture. A restored order may have remarks before it.
+    #[must_use]
+    pub fn capture(&self) -> Option<&Posting> {
+        self.postings.iter().find(|posting| posting.remark.is_none())
+    }
+
     /// The balance of an account over all postings, in minor units.
     #[must_use]
     pub fn balance(&self, account: Account) -> i64 {

@@ -74,7 +74,7 @@ impl LedgerEntry<'_> {
             hold: HoldId(self.next_id(lost.performance)),
             status: OrderStatus::Lapsed,
             payment: PaymentStatus::Pending,
-            postings: Vec::new(),
+            postings: lost.postings.iter().filter(|posting| posting.remark.is_some()).cloned().collect(),
             charge_task: None,
             ..lost.clone()
         };

@@ -18,9 +18,8 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     let tickets_total: i64 = order.tickets.iter().map(|ticket| ticket.place.price).sum();
     check(tickets_total == order.total, "its tickets do not sum to its total");
 
-    // What came in: the first posting is the capture, if there is one.
     let captured = match order.payment {
-        PaymentStatus::Captured { .. } => order.postings.first().map_or(0, |posting| {
+        PaymentStatus::Captured { .. } => order.capture().map_or(0, |posting| {
             posting.lines.iter().filter(|line| line.0 == Account::Gateway).map(|line| line.1).sum()
         }),
         PaymentStatus::Free
@@ -56,7 +55,7 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     match order.status {
         OrderStatus::AwaitingPayment | OrderStatus::Lapsed | OrderStatus::Declined => {
             check(all(TicketStatus::Pending), "it is not paid, but a ticket is not pending");
-            check(order.postings.is_empty(), "it is not paid, but money moved");
+            check(order.capture().is_none(), "it is not paid, but money moved");
         }
         OrderStatus::Booked => {
             check(is_paid, "it is booked but not paid");

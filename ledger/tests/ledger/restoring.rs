@@ -65,6 +65,9 @@ fn an_order_that_got_another_name_since_is_not_restored_beside_itself() {
         assert_eq!(read(&right, ann.id).secret, stage::secret(who));
         assert_eq!(restore(&mut right, &ann), Err(Refusal::AlreadyExists), "{who}");
     }
+    let renamed = read(&right, ann.id);
+    let restored = restore(&mut selling(), &renamed).unwrap();
+    assert!(restored.remarks().eq(renamed.remarks()), "who did it, and why, is restored with it");
 }
 
 #[test]

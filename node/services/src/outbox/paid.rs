@@ -98,6 +98,6 @@ fn unread(order: &Order, error: &GatewayError) -> Unread {
 
 /// What the books say that the gateway took, in minor units: an order's first posting is its payment.
 fn paid(order: &Order) -> i64 {
-    let lines = order.postings.first().into_iter().flat_map(|posting| &posting.lines);
+    let lines = order.capture().into_iter().flat_map(|posting| &posting.lines);
     lines.filter(|(account, _amount)| *account == Account::Gateway).map(|(_account, amount)| amount).sum()
 }
