@@ -8,10 +8,11 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::{AccountId, Broken, EventId, Order, OrderId, PerformanceId};
-use marquee_replication::{GroupId, NodeId};
+use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::accounts::{Account, EmailAddress, Follow, Revocations, shard_of};
 use marquee_state::catalog::{CatalogCopy, Created, Outcome};
 use marquee_state::directory::{DIRECTORY, SHARDS, Views};
+use marquee_state::levels;
 use marquee_state::machine::Answer;
 use marquee_state::partition::Partition;
 use marquee_state::reviews::Review;
@@ -419,7 +420,12 @@ fn failed(group: GroupId, reply: Reply) -> Failure {
         Reply::NotHome { home, .. } => Failure::NotHome { group, home },
         Reply::Moved => Failure::Moved { group },
         Reply::Failed(why) => {
-            Failure::Broken(Broken::Contradiction { what: format!("group {group} answers: {why}") })
+            // Nodes of every version say this in words.
+            let mut too_new =
+                (0..=levels::LATEST.0).map(|level| Failure::TooNew { group, level: Level(level) });
+            too_new.find(|failure| failure.to_string() == why).unwrap_or_else(|| {
+                Failure::Broken(Broken::Contradiction { what: format!("group {group} answers: {why}") })
+            })
         }
         other @ (Reply::Answer(_) | Reply::Found(_) | Reply::Http(_) | Reply::Seats | Reply::Nothing) => {
             Failure::Broken(Broken::Contradiction {
@@ -435,5 +441,18 @@ impl From<RpcError> for Failure {
             RpcError::NobodyHome(group) => Self::NotHome { group, home: None },
             RpcError::Unknown | RpcError::Undecided(_) => Self::OutcomeUnknown,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn earlier_rules_at_another_node_are_told_from_its_failures() {
+        let heard = |words: &str| failed(GroupId(2), Reply::Failed(words.to_owned()));
+        let released = "group g2 goes by the rules of level 5 until all nodes of the cluster are updated, and this takes a later one";
+        assert!(matches!(heard(released), Failure::TooNew { level: Level(5), .. }));
+        assert!(matches!(heard("the store is closed"), Failure::Broken(_)));
     }
 }

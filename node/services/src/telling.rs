@@ -219,9 +219,9 @@ async fn write(replica: &Replica, shard: u32, messages: Vec<Draft>) -> Result<()
     }
 }
 
-/// Whether a group may go by the rules of an earlier level. Another node says so in words only.
+/// Whether a group goes by the rules of an earlier level.
 pub(crate) const fn is_too_early(failure: &Failure) -> bool {
-    matches!(failure, Failure::TooNew { .. } | Failure::Broken(_))
+    matches!(failure, Failure::TooNew { .. })
 }
 
 /// Notes that an account has read what it was told up to an instant.

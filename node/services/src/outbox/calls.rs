@@ -84,7 +84,7 @@ impl Outbox {
                     }
                     return;
                 }
-                // The order's group goes by earlier rules. Another node says so in words only.
+                // The order's group goes by earlier rules, or cannot keep anything.
                 Err(failure @ (Failure::TooNew { .. } | Failure::Broken(_))) => {
                     return tracing::debug!(%order, %failure, "what a gateway said is not kept");
                 }

@@ -258,7 +258,6 @@ fn draft_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -
 /// What a notice has somebody written; none if nobody is.
 fn draft(order: &Order, notice: Notice, index: u64) -> Option<Draft> {
     let (language, account) = (order.buyer.language.clone(), order.buyer.account);
-    let to: EmailAddress = order.buyer.email.parse().ok()?;
     let kind: (u8, u64) = match notice {
         Notice::Booked => (0, 0),
         Notice::Unfulfilled => (1, 0),
@@ -268,6 +267,7 @@ fn draft(order: &Order, notice: Notice, index: u64) -> Option<Draft> {
         Notice::Declined => (5, 0),
         Notice::Ticket { ticket, what } => return draft_for_holder(order, ticket, what, index),
     };
+    let to: EmailAddress = order.buyer.email.parse().ok()?;
     let performance = Some(order.performance);
     let (order, cause) = (order.id, [order.id.0.to_be_bytes().as_slice(), &index.to_be_bytes()].concat());
     let id = MessageId::of(&to, &[b"order", &cause, &[kind.0], &kind.1.to_be_bytes()]);
