@@ -11,6 +11,14 @@ groups:
         expr: marquee_group_state_differs > 0
         annotations:
           summary: "A replica of {{ $labels.group }} has another state than the others: see `marquee cluster status`"
+      - alert: LedgerViolated
+        expr: marquee_ledger_violations_total > 0
+        annotations:
+          summary: "Orders and seats contradict each other at {{ $labels.instance }}: its log names them"
+      - alert: ClockUnconfirmed
+        expr: marquee_clock_unconfirmed == 1
+        annotations:
+          summary: "{{ $labels.instance }} sells nothing until somebody runs `marquee clock confirm`"
       - alert: QuorumSilent
         expr: marquee_group_quorum_silent_milliseconds > 5000
         for: 1m

@@ -9,7 +9,7 @@
 //! - A node's **own**: [`Node`] (its name and place), [`Http`], [`NodeNetwork`], [`Dns`], [`Storage`], [`Limits`],
 //!   [`Logging`]. They may differ from
 //!   node to node.
-//! - The **cluster's**, under `[cluster.…]`: [`Selling`], [`Accounts`], [`Payments`], [`Mail`],
+//! - The **cluster's**, under `[cluster.…]`: [`Selling`], [`Accounts`], [`Payments`], [`Mail`], [`Relay`],
 //!   [`Webhooks`], [`Replication`], [`Region`]s, [`Trust`]. A venue's home moves between nodes, so
 //!   these must read the same on all of them, or a customer's rights would change with a failover.
 //!
@@ -42,6 +42,7 @@ mod network;
 mod node;
 mod payments;
 mod regions;
+mod relay;
 mod replication;
 mod seller;
 mod selling;
@@ -67,6 +68,7 @@ pub use network::NodeNetwork;
 pub use node::{NameRefused, Node, NodeGroup, NodeName, RegionName, ZoneName};
 pub use payments::{GatewayKind, Payments};
 pub use regions::Region;
+pub use relay::Relay;
 pub use replication::{Replication, Trust};
 pub use secret::{Secret, SecretError, SecretSource};
 pub use seller::Seller;

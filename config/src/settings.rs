@@ -8,7 +8,7 @@ use serde::Deserialize;
 use crate::mistake::{Document, LoadError, Mistake, Rule, rule};
 use crate::{
     Accounts, Dns, Http, Limits, Logging, Mail, Node, NodeNetwork, Payments, PublicUrl, Region, RegionName,
-    Replication, Seller, Selling, Storage, Trust, Webhooks, regions,
+    Relay, Replication, Seller, Selling, Storage, Trust, Webhooks, regions,
 };
 
 /// Everything that a node is told before it starts.
@@ -45,6 +45,8 @@ pub struct Cluster {
     pub payments: Payments,
     /// Who delivers e-mail.
     pub mail: Mail,
+    /// Who delivers SMS and push messages.
+    pub relay: Relay,
     /// Which programs of organizers hear of their sales.
     pub webhooks: Webhooks,
     /// Who sells.
@@ -98,6 +100,7 @@ impl Settings {
             .chain(cluster.accounts.rules())
             .chain(cluster.payments.rules())
             .chain(cluster.mail.rules())
+            .chain(cluster.relay.rules(&cluster.mail))
             .chain(cluster.webhooks.rules())
             .chain(cluster.seller.rules())
             .chain(cluster.replication.rules())

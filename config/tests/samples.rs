@@ -51,6 +51,7 @@ fn the_production_sample_names_every_setting() {
         "cluster.accounts.password",
         "cluster.payments",
         "cluster.mail",
+        "cluster.relay",
         "cluster.replication",
         "cluster.regions.us-east",
         "cluster.trust",

@@ -325,6 +325,19 @@ pub enum Command {
     /// Gives an order another name or address. Its link and the codes of its tickets are other ones from then on, tickets that were on
     /// offer are not any more, and the buyer is written the tickets. What was given away stays as it is. Of level 6.
     ChangeBuyer(BuyerChange),
+    /// Keeps an order's places for two more minutes from now, since its payment waits for its turn at the gateway; but no longer than
+    /// half an hour after the order. Of level 6.
+    AwaitTurn {
+        /// Which order.
+        order: OrderId,
+    },
+    /// Adds to how often a performance's seat map was seen, if its turnover is counted. Of level 6.
+    CountViews {
+        /// Whose seat map.
+        performance: PerformanceId,
+        /// How many views were not counted before.
+        views: u32,
+    },
 }
 
 impl Command {
@@ -341,6 +354,7 @@ impl Command {
             | Self::CancelOrders { performance, .. }
             | Self::Announce { performance, .. }
             | Self::CountTurnover { performance, .. }
+            | Self::CountViews { performance, .. }
             | Self::Kill { performance, .. }
             | Self::Revive { performance, .. }
             | Self::Hold(HoldRequest { performance, .. })
@@ -354,6 +368,7 @@ impl Command {
             | Self::NoteAtGateway { order, .. }
             | Self::NoteCall { order, .. }
             | Self::NoteComing { order }
+            | Self::AwaitTurn { order }
             | Self::Cancel(Cancellation { order, .. })
             | Self::ChangeBuyer(BuyerChange { order, .. }) => order.partition(),
             Self::TransferTicket { ticket, .. }

@@ -1,7 +1,7 @@
 //! What a performance sold: by day, by price category and concession, and what went back.
 //!
-//! A [`Turnover`] is the sum of what each order adds to it ([`add`](Turnover::add)), and nothing else but the holds that
-//! were made: whoever changes an order takes out what it was and adds what it is. So a turnover can be begun at any time,
+//! A [`Turnover`] is the sum of what each order adds to it ([`add`](Turnover::add)), and nothing else but the views and
+//! holds that there were: whoever changes an order takes out what it was and adds what it is. So a turnover can be begun at any time,
 //! some orders at a step, while the performance sells on; and the [audit](crate::audit) can count it again.
 //!
 //! It has an entry for each day on which something was sold or given back, and for each price type: some kilobytes for a year.
@@ -11,6 +11,7 @@
 mod reading;
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 
 pub(crate) use reading::read;
 use serde::{Deserialize, Serialize};
@@ -59,6 +60,9 @@ pub struct Turnover {
     pub refunds_failed: i64,
     /// What was sold in each currency: there may have been several, one after the other.
     pub sales: BTreeMap<Currency, Sales>,
+    /// How often the seat map was seen. Of level 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub views: Option<NonZeroU64>,
 }
 
 /// The [`through`](Turnover::through) of a turnover that is complete.
@@ -142,13 +146,20 @@ impl Turnover {
             refunds_under_way: 0,
             refunds_failed: 0,
             sales: BTreeMap::new(),
+            views: None,
         }
     }
 
-    /// The same before its first order was counted; holds cannot be counted again.
+    /// The same before its first order was counted; views and holds cannot be counted again.
     #[must_use]
     pub fn begun_again(&self, clock: Clock) -> Self {
-        Self { holds: self.holds, ..Self::new(clock, self.holds_after) }
+        Self { holds: self.holds, views: self.views, ..Self::new(clock, self.holds_after) }
+    }
+
+    /// How often the seat map was seen.
+    #[must_use]
+    pub fn views(&self) -> u64 {
+        self.views.map_or(0, NonZeroU64::get)
     }
 
     /// Whether all orders are counted.

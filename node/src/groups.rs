@@ -30,11 +30,11 @@ use marquee_services::selling::live::Live;
 use marquee_services::selling::unpaid::Unpaid;
 use marquee_services::support::letters::{self, Answers};
 use marquee_services::webhooks::delivering;
-use marquee_services::{announcing, news, reminding, timing, waiting};
+use marquee_services::{announcing, news, patrolling, relaying, reminding, timing, viewing, waiting};
 use marquee_state::directory::View;
 use marquee_state::levels;
 use marquee_state::machine::Listener;
-use marquee_webhooks::Sender;
+use marquee_webhooks::{Relay, Sender};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -67,6 +67,8 @@ pub struct Resources {
     pub post: Option<Arc<Post>>,
     /// Tells organizers' programs of their sales; none if nobody does.
     pub sender: Option<Arc<Sender>>,
+    /// Who delivers SMS and push messages; none if nobody does.
+    pub relay: Option<Arc<Relay>>,
     /// Signs tickets.
     pub ticket_keys: Arc<TicketKeys>,
 }
@@ -117,6 +119,8 @@ struct Bells {
     written: Arc<Slot>,
     /// Organizers have something to say.
     announced: Arc<Slot>,
+    /// Short messages wait.
+    relayed: Arc<Slot>,
 }
 
 impl GroupManager {
@@ -187,6 +191,7 @@ impl GroupManager {
             Arc::clone(&bells.answered) as _,
             Arc::clone(&bells.announced) as _,
             Arc::clone(&bells.reported) as _,
+            Arc::clone(&bells.relayed) as _,
         ];
         let replica = Replica::open(&resources.store, options, listeners).await?;
         resources.keeper.note_entry(replica.decided_ms());
@@ -214,6 +219,7 @@ impl GroupManager {
             outbox: outbox.clone(),
             selling: Selling::new(replica.clone(), live, unpaid, ticket_keys, &settings.cluster),
             seat_maps: SeatMaps::default(),
+            views: Arc::default(),
             replica: replica.clone(),
         });
         let composer = Arc::new(Letters(app.clone()));
@@ -245,6 +251,15 @@ impl GroupManager {
         if let Some(sender) = resources.sender.clone() {
             let delivering = delivering::deliver_all(replica.clone(), sender, bells.reported);
             life.spawn(stopping.clone().run_until_cancelled_owned(delivering));
+        }
+        let patrolling = patrolling::patrol_all(replica.clone(), Arc::clone(&resources.shared.violations));
+        life.spawn(stopping.clone().run_until_cancelled_owned(patrolling));
+        let viewing = viewing::count_all(replica.clone(), Arc::clone(&composer.0.views));
+        life.spawn(stopping.clone().run_until_cancelled_owned(viewing));
+        if let Some(relay) = resources.relay.clone() {
+            let relaying =
+                relaying::relay_all(replica.clone(), relay, Arc::clone(&composer) as _, bells.relayed);
+            life.spawn(stopping.clone().run_until_cancelled_owned(relaying));
         }
         if let Some(post) = resources.post.clone() {
             let posting = posting::post_all(replica.clone(), post, composer, bells.written);

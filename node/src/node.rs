@@ -25,7 +25,7 @@ use marquee_cluster::spread::Spread;
 use marquee_cluster::timekeeper::{self, Timekeeper};
 use marquee_cluster::{joining, serving};
 use marquee_config::{
-    Encryption, GatewayKind, ListenAddress, Mail, Payments, SecretError, SecretSource, Settings,
+    Encryption, GatewayKind, ListenAddress, Mail, NodeGroup, Payments, SecretError, SecretSource, Settings,
 };
 use marquee_http::cluster::CLOCK_KEY;
 use marquee_http::distant_maps::DistantMaps;
@@ -57,7 +57,7 @@ use marquee_state::accounts::{Passwords, Revocations, Tokens};
 use marquee_state::catalog::CatalogCopy;
 use marquee_state::directory::{Command, NodeFacts, NodeStatus, Point, Views};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_webhooks::Sender;
+use marquee_webhooks::{InvalidRelay, Relay, Sender};
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -138,6 +138,9 @@ pub enum OpenError {
     /// The settings of e-mail cannot be used.
     #[error("the settings under cluster.mail cannot be used")]
     Mail(#[from] InvalidMailbox),
+    /// The relay's settings cannot be used.
+    #[error("the settings under cluster.relay cannot be used")]
+    Relay(#[from] InvalidRelay),
     /// The gateway's settings cannot be used.
     #[error("the settings under cluster.payments cannot be used")]
     Gateway(#[from] InvalidOptions),
@@ -214,14 +217,15 @@ impl Node {
         let ticket_keys = Arc::new(TicketKeys::open(&keys)?);
         let gateways = gateways(&settings.cluster.payments)?;
         let post = post(&settings.cluster.mail)?;
+        let relay = relay(&settings.cluster.relay)?;
         let mail_secret =
             settings.cluster.mail.webhook_secret.as_ref().map(SecretSource::read).transpose()?;
         let webhooks = &settings.cluster.webhooks;
         let sender = reach(webhooks.receivers).map(|reach| Arc::new(Sender::new(reach, webhooks.timeout)));
         let key = options.key.clone();
         let has_peers = belonging.as_ref().is_some_and(|belonging| !belonging.peers().is_empty());
-        // Who has peers takes the state from them.
-        let store = Store::open(StoreOptions { has_parity: !has_peers, ..options })?;
+        let has_parity = !is_kept_elsewhere(&settings, belonging.as_deref());
+        let store = Store::open(StoreOptions { has_parity, ..options })?;
         if let Some(belonging) = &belonging
             && let Err(error) = check_files(belonging, &store)
         {
@@ -279,6 +283,8 @@ impl Node {
             siblings: Siblings::new(marquee_pages::sheets::sources()),
             net: net.clone(),
             answered: Answered::default(),
+            keeper: Arc::clone(&keeper),
+            violations: Arc::default(),
             staleness: Staleness::default(),
             public_url: public_url(&settings, address),
             settings,
@@ -292,6 +298,7 @@ impl Node {
             gateways,
             post,
             sender,
+            relay,
             ticket_keys,
             shared: Arc::clone(&shared),
         });
@@ -450,6 +457,13 @@ fn belonging(settings: &Settings) -> Result<Option<Arc<Belonging>>, OpenError> {
     }
 }
 
+/// Whether other nodes have all of this one's state, and can give it when it has rotted.
+pub(crate) fn is_kept_elsewhere(settings: &Settings, belonging: Option<&Belonging>) -> bool {
+    settings.node.group != NodeGroup::Solo
+        && settings.cluster.replication.replicas >= 2
+        && belonging.is_some_and(|belonging| !belonging.peers().is_empty())
+}
+
 /// Makes sure that a member's files are those that it has had since its first start.
 fn check_files(belonging: &Belonging, store: &Store) -> Result<(), OpenError> {
     let files = store.files_id(u64::from_be_bytes(marquee_state::keys::random()))?;
@@ -473,7 +487,9 @@ pub struct TimeSet {
 pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet>, Failure> {
     keeper.confirm();
     let mut set = Vec::new();
-    for replica in app.replica.context().replicas().into_iter().filter(Replica::is_home) {
+    // A node that stands alone and has just been opened is home in a moment.
+    let is_home = |replica: &Replica| app.net.is_none() || replica.is_home();
+    for replica in app.replica.context().replicas().into_iter().filter(is_home) {
         if app.net.is_none() {
             replica.raise(replica.first_limits()).await?;
         }
@@ -610,6 +626,12 @@ pub(crate) fn post(settings: &Mail) -> Result<Option<Arc<Post>>, OpenError> {
     let dkim = dkim.transpose()?;
     let (from, timeout, connections) = (settings.from.clone(), settings.timeout, settings.connections);
     Ok(Some(Arc::new(Post::new(&PostOptions { from, servers, timeout, connections, dkim })?)))
+}
+
+/// Who delivers SMS and push messages, if anybody does.
+fn relay(settings: &marquee_config::Relay) -> Result<Option<Arc<Relay>>, OpenError> {
+    let Some((url, secret)) = settings.url.as_ref().zip(settings.secret.as_ref()) else { return Ok(None) };
+    Ok(Some(Arc::new(Relay::new(url, &Secret::new(secret.read()?.expose()), settings.timeout)?)))
 }
 
 fn system_clock() -> Clock {

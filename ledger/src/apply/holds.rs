@@ -5,7 +5,7 @@ use super::{Decided, LedgerEntry, Stop, selection};
 use crate::broken::Broken;
 use crate::command::{Held, HoldRequest, Outcome, PricedPlace, Secret};
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HoldId, PerformanceId};
+use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Currency, Money};
 use crate::order::OrderStatus;
 use crate::refusal::Refusal;
@@ -122,6 +122,24 @@ impl LedgerEntry<'_> {
         hold.extended = true;
         self.save_hold(id, &hold)?;
         Ok(Outcome::Extended { expires_at_ms })
+    }
+
+    pub(super) fn await_turn(&mut self, id: OrderId) -> Decided {
+        /// By how much at a time, and until when after the order.
+        const TURN_MS: u64 = 2 * 60_000;
+        const WAITED_MS_MAX: u64 = 30 * 60_000;
+
+        let (order, now_ms) = (self.order(id)?, self.at.now_ms);
+        let hold = tables::hold_of(&*self.tables.holds, order.hold.0)?;
+        let until_ms = now_ms.saturating_add(TURN_MS).min(order.placed_at_ms.saturating_add(WAITED_MS_MAX));
+        let gains = |hold: &Hold| {
+            hold.order == Some(id) && now_ms < hold.expires_at_ms && hold.expires_at_ms < until_ms
+        };
+        let mut hold = hold.filter(gains).ok_or(Refusal::NotExtendable)?;
+        // Nothing is refused from here on.
+        self.set_expiry(order.hold, &mut hold, until_ms);
+        self.save_hold(order.hold, &hold)?;
+        Ok(Outcome::Extended { expires_at_ms: until_ms })
     }
 
     pub(super) fn expire_holds(&mut self, limit: u32) -> Decided {

@@ -337,6 +337,8 @@ impl LedgerEntry<'_> {
             Command::CountTurnover { performance, clock, limit } => {
                 self.count_turnover(*performance, clock, *limit)
             }
+            Command::CountViews { performance, views } => self.count_views(*performance, *views),
+            Command::AwaitTurn { order } => self.await_turn(*order),
             Command::NoteComing { order } => self.note_coming(*order),
         }
     }

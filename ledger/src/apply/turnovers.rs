@@ -3,6 +3,8 @@
 //! A performance is counted from the moment on that a command [begins](LedgerEntry::count_turnover) its turnover. Orders that
 //! were placed before are added some at a time; until its turn has come, an order can change without being counted.
 
+use std::num::NonZeroU64;
+
 use redb::ReadableTable;
 
 use super::{Decided, LedgerEntry};
@@ -55,6 +57,14 @@ impl LedgerEntry<'_> {
         }
         *self.memory.turnover(&self.tables, performance)? = Some(turnover);
         Ok(Outcome::Treated { count })
+    }
+
+    pub(super) fn count_views(&mut self, performance: PerformanceId, views: u32) -> Decided {
+        let Some(turnover) = self.memory.turnover(&self.tables, performance)? else {
+            return Ok(Outcome::Treated { count: 0 });
+        };
+        turnover.views = NonZeroU64::new(turnover.views().saturating_add(views.into()));
+        Ok(Outcome::Treated { count: views })
     }
 
     /// Counts a hold that was made, or that an order from elsewhere had.

@@ -4,16 +4,18 @@
 //! chain from the journal's rows (`chain`), the owner of every seat and the counts of every performance from holds,
 //! orders and kills (`places`), what each performance sold (`sold`), what may be here of venues that move (`transit`), every order's balances from its tickets
 //! and refunds (`money`). It changes nothing, runs on any snapshot, also of a node that sells meanwhile, and says in words
-//! what is wrong.
+//! what is wrong. A [`Patrol`] does a part of it in small steps.
 
 mod chain;
 mod money;
+mod patrol;
 mod places;
 mod sold;
 mod transit;
 
 use std::collections::BTreeMap;
 
+pub use patrol::Patrol;
 use redb::ReadTransaction;
 
 use crate::broken::Broken;

@@ -4,6 +4,7 @@
 //! expects is left to that.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 
 use super::{Clock, Day, DaySales, Sales, Sums, Turnover, TypeSales};
 use crate::broken::Broken;
@@ -28,7 +29,7 @@ struct Record<'b>(&'b [u8]);
 
 impl Record<'_> {
     fn turnover(mut self) -> Option<Turnover> {
-        self.array(11)?;
+        let fields = self.length(0x90, 0xdc)?;
         let turnover = Turnover {
             through: self.order()?,
             clock: self.clock()?,
@@ -43,6 +44,11 @@ impl Record<'_> {
             sales: (0..self.map()?)
                 .map(|_nth| Some((self.currency()?, self.sales()?)))
                 .collect::<Option<_>>()?,
+            views: match fields {
+                11 => None,
+                12 => Some(NonZeroU64::new(self.number()?)?),
+                _other => return None,
+            },
         };
         self.0.is_empty().then_some(turnover)
     }
@@ -157,6 +163,7 @@ mod tests {
     fn turnover(days: u32) -> Turnover {
         let mut turnover = Turnover::new(Clock(vec![(0, -21_600), (1 << 41, 3_600)]), 1 << 39);
         (turnover.through, turnover.holds, turnover.booked) = (EVERY_ORDER, -1, i64::MIN);
+        turnover.views = NonZeroU64::new(days.into());
         let sales = turnover.sales.entry("USD".parse().unwrap()).or_default();
         sales.sums = Sums { net: i64::MAX, refunded: -129, at_stake: 40_000 };
         for day in 0..days {

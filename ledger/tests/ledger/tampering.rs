@@ -1,6 +1,6 @@
 //! The audit finds what rotted, and what was changed by hand with a right checksum.
 
-use marquee_ledger::audit::{Report, audit};
+use marquee_ledger::audit::{Patrol, Report, audit};
 use marquee_ledger::command::{CancelGround, Place};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::record::{decode, encode};
@@ -210,4 +210,26 @@ fn seats_are_not_sold_when_rows_of_their_performance_are_not_found() {
         let broken = entry.apply(&Request { key: None, command }).expect_err("the seat is taken");
         assert!(matches!(broken, Broken::Contradiction { .. }), "{broken}");
     }
+}
+
+#[test]
+fn a_patrol_finds_orders_seats_and_lists_that_disagree() {
+    const LIST: TableDefinition<'static, &'static [u8; 32], ()> =
+        TableDefinition::new("g1/ledger_performance_orders");
+    let found = |tamper: fn(&WriteTransaction)| {
+        let stage = sold_a_little();
+        let state = stage.state.begin_write().unwrap();
+        tamper(&state);
+        state.commit().unwrap();
+        let mut patrol = Patrol::of(PERFORMANCE);
+        let steps = std::iter::from_fn(|| patrol.step(&stage.snapshot(), NAMESPACE, 1).unwrap());
+        steps.flatten().collect::<Vec<_>>().join("; ")
+    };
+    assert_eq!(found(|_state| {}), "");
+    let wrong = found(|state| drop(state.open_table(LIST).unwrap().pop_last()));
+    assert!(wrong.contains("is missing in the list"), "{wrong}");
+    let wrong = found(|state| drop(state.open_table(ORDERS).unwrap().pop_last()));
+    assert!(wrong.contains("is none of its orders") && wrong.contains("has no ticket for it"), "{wrong}");
+    let wrong = found(|state| drop(state.open_table(SEATS).unwrap().pop_last()));
+    assert!(wrong.contains("has seat 5 of"), "{wrong}");
 }

@@ -116,10 +116,12 @@ struct TypeBody {
     amount: i64,
 }
 
-/// What became of holds.
+/// From seen to held to bought, whenever that was.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Conversion)]
 struct ConversionBody {
+    /// How often the page with a seat map was opened in a browser, since that is counted.
+    views: u64,
     /// How often somebody had places held, since that is counted.
     holds: u64,
     /// How often they bought them.
@@ -216,7 +218,11 @@ async fn read(
         currencies: currencies.map(|currency| CurrencyBody::new(&app, &analysis, currency)).collect(),
         from: from.map(|day| day.to_string()),
         to: to.map(|day| day.to_string()),
-        conversion: ConversionBody { holds: analysis.total.holds, bought: analysis.total.holds_bought },
+        conversion: ConversionBody {
+            views: analysis.total.views,
+            holds: analysis.total.holds,
+            bought: analysis.total.holds_bought,
+        },
         uncounted_performances: analysis.total.uncounted,
     }))
 }

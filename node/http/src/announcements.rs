@@ -3,8 +3,8 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::announcing;
 use marquee_state::accounts::{EmailAddress, Role};
 use marquee_state::messages::announcements::TEXT_CHARS_MAX;
@@ -24,6 +24,7 @@ pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api(&routes::PERFORMANCE_ANNOUNCEMENTS, routes!(list))
         .api(&routes::PERFORMANCE_ANNOUNCEMENTS_POST, routes!(write))
+        .api(&routes::EVENT_ANNOUNCEMENTS_POST, routes!(write_for_event))
 }
 
 /// What you want to say to who has tickets.
@@ -108,10 +109,7 @@ pub fn announced(
     };
     let mut performances = vec![performance];
     if form.all_dates {
-        let catalog = app.replica.catalog_copy().read();
-        let coming = catalog.ahead_of(event.id, app.now_ms());
-        let coming = coming.filter(|other| other.status == PerformanceStatus::Scheduled);
-        performances.extend(coming.map(|other| other.id).filter(|other| *other != performance));
+        performances.extend(coming(app, event.id).into_iter().filter(|other| *other != performance));
     }
     Ok(Announced { event: event.id, performances, text, reply_to })
 }
@@ -127,6 +125,7 @@ pub async fn announce(app: &App, by: &Signed, id: u128, announced: Announced) ->
         | Refusal::TooLong
         | Refusal::BeyondBounds
         | Refusal::EnoughTimed
+        | Refusal::EnoughCodes
         | Refusal::LongLine => Problem::new(kinds::INVALID).detail(refusal.to_string()),
     })
 }
@@ -180,4 +179,32 @@ async fn write(
     id.copy_from_slice(&idempotency.secret("announcement")[..16]);
     announce(&app, by, u128::from_be_bytes(id), announced).await?;
     Ok(StatusCode::ACCEPTED)
+}
+
+/// Write to ticket holders of all coming dates
+///
+/// The same as for the event's next performance with `all_dates`, whatever that field says here.
+#[utoipa::path(
+    post, path = routes::EVENT_ANNOUNCEMENTS_POST.path, tag = "organizing",
+    params(("id" = String, Path, description = "The event")),
+    request_body = AnnouncementForm,
+    responses((status = 202, description = "It is on its way")),
+)]
+async fn write_for_event(
+    State(app): State<App>,
+    Id(event): Id<EventId>,
+    caller: Caller,
+    idempotency: Idempotency,
+    Json(form): Json<AnnouncementForm>,
+) -> Result<StatusCode, Problem> {
+    let next = coming(&app, event).first().copied();
+    let next = next.ok_or_else(|| Problem::not_found("event with a coming date"))?;
+    write(State(app), Id(next), caller, idempotency, Json(AnnouncementForm { all_dates: true, ..form })).await
+}
+
+/// An event's dates that will take place, the next first.
+fn coming(app: &App, event: EventId) -> Vec<PerformanceId> {
+    let catalog = app.replica.catalog_copy().read();
+    let ahead = catalog.ahead_of(event, app.now_ms());
+    ahead.filter(|date| date.status == PerformanceStatus::Scheduled).map(|date| date.id).collect()
 }

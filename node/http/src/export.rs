@@ -23,6 +23,7 @@ use super::follows::FollowBody;
 use super::instant::instant;
 use super::long::{self, Ends};
 use super::notifications::{ChoicesBody, NotificationBody, unwanted};
+use super::preferences::{self, PhoneBody, PreferencesBody};
 use super::problem::Problem;
 use super::reviews::ReviewBody;
 use super::routing::Routes;
@@ -65,6 +66,10 @@ pub(crate) struct Everything {
     webhook_endpoints: Vec<EndpointBody>,
     /// What the person wants to be written about.
     letters: ChoicesBody,
+    /// What the person wants beside e-mail.
+    preferences: PreferencesBody,
+    /// The person's mobile number, and what was sent to the phone lately.
+    phone: PhoneBody,
     /// What the person bought, with the tickets and what was paid. They and what follows stand last, so that they can be
     /// written while they are sent.
     bookings: Vec<OrderBody>,
@@ -193,6 +198,7 @@ async fn everything(app: &App, by: &Signed, orders: &[Proved]) -> Result<Everyth
     let bookings = orders.iter().map(|proved| booking(app, by, proved)).collect::<Result<_, _>>()?;
     let reviews = app.replica.context().reviews_by(app.replica.id(), id, reviewed).await?;
     let letters = unwanted(app, by).await?.into();
+    let (profile, short) = preferences::profile(app, by)?;
     let english = Texts::of(Language::English);
     let notifications = told.iter().map(|told| NotificationBody::new(app, english, told)).collect();
     let catalog = app.replica.catalog_copy().read();
@@ -211,6 +217,8 @@ async fn everything(app: &App, by: &Signed, orders: &[Proved]) -> Result<Everyth
             .collect(),
         follows: follows.into_iter().map(|follow| FollowBody::new(&catalog, follow)).collect(),
         notifications,
+        preferences: (&profile.preferences).into(),
+        phone: PhoneBody::new(app, &profile, &short),
         announcements: announced.into_iter().map(AnnouncementBody::from).collect(),
         timed_messages: timed
             .iter()

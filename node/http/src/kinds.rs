@@ -193,6 +193,14 @@ kinds! {
     SENT_ENOUGH = 429 "sent-enough", "These tickets were sent as often as they are in a day",
         "Look into the spam folder, or print them from the booking's page.";
 
+    // Phones.
+    NUMBER_UNREACHED = 422 "number-unreached", "No SMS is sent to such numbers",
+        "Name another number, or go on with e-mail.";
+    ADDRESS_UNPROVED = 409 "address-unproved", "The account's e-mail address is not confirmed",
+        "Follow the link in the e-mail that came after signing up; /account sends it again.";
+    WRONG_CODE = 422 "wrong-code", "The code is wrong, or too old", "Type it again, or ask for another.";
+    CODES_ENOUGH = 429 "codes-enough", "As many codes were sent as are in a day", "Ask again tomorrow.";
+
     // The cluster.
     NO_CLUSTER = 409 "no-cluster", "This node is alone",
         "Begin a cluster with `marquee cluster init`, in a data folder of its own, and let nodes join it.";

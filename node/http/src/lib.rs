@@ -48,6 +48,7 @@ pub mod page_session;
 pub mod payments;
 mod performances;
 mod plans;
+pub mod preferences;
 pub mod printing;
 pub mod problem;
 mod references;
@@ -80,6 +81,7 @@ mod written;
 
 use std::ops::Deref;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use distant_maps::DistantMaps;
 use drawn_halls::DrawnHalls;
@@ -87,12 +89,14 @@ use limits::Limits;
 use marquee_cluster::geo::Geo;
 use marquee_cluster::net::Net;
 use marquee_cluster::replica::Replica;
+use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{Secret, Settings};
 use marquee_services::accounts::Service;
 use marquee_services::finding::Finder;
 use marquee_services::outbox::Outbox;
 use marquee_services::selling::Selling;
 use marquee_services::selling::mirror::Mirror;
+use marquee_services::viewing::Views;
 use marquee_state::accounts::{Passwords, Tokens};
 use marquee_state::keys::SecretKey;
 use monitor::Answered;
@@ -118,6 +122,8 @@ pub struct Parts {
     pub selling: Selling,
     /// Seat maps as they are served.
     pub seat_maps: SeatMaps,
+    /// Views of seat maps that the ledger has not counted yet.
+    pub views: Arc<Views>,
 }
 
 /// What all groups of a node share.
@@ -144,6 +150,10 @@ pub struct Shared {
     pub net: Option<Arc<Net>>,
     /// What was answered, and refused.
     pub answered: Answered,
+    /// Whether the clock is believed.
+    pub keeper: Arc<Timekeeper>,
+    /// How often the patrol found records that contradict each other.
+    pub violations: Arc<AtomicU64>,
     /// How old this node's news are.
     pub staleness: Staleness,
     /// Seats that are sold where this node has no replica.

@@ -8,8 +8,9 @@ use super::openapi::Encoded;
 use super::routing::Routes;
 use super::{
     App, accounts, analytics, announcements, bookings, cluster, docs, events, export, follows, halls, holds,
-    kills, nearest, notifications, openapi, payments, performances, plans, returns, reviews, routes, search,
-    seats, sessions, staleness, support, tickets, timed_messages, venues, webhook_endpoints, webhooks,
+    kills, nearest, notifications, openapi, payments, performances, plans, preferences, returns, reviews,
+    routes, search, seats, sessions, staleness, support, tickets, timed_messages, venues, webhook_endpoints,
+    webhooks,
 };
 
 /// The API and its documentation.
@@ -50,6 +51,7 @@ fn api(app: &App) -> Routes {
         .merge(reviews::router(app))
         .merge(follows::router(app))
         .merge(notifications::router(app))
+        .merge(preferences::router(app))
         .merge(announcements::router(app))
         .merge(timed_messages::router(app))
         .merge(returns::router(app))

@@ -81,6 +81,12 @@ routes! {
     POST   "/v1/notifications/read"                          Session       SignedIn  Usual Small => NOTIFICATIONS_READ;
     GET    "/v1/notifications/choices"                       Session       SignedIn  Usual Small => NOTIFICATION_CHOICES;
     PUT    "/v1/notifications/choices"                       Session       SignedIn  Usual Small => NOTIFICATION_CHOICES_PUT;
+    GET    "/v1/notifications/preferences"                   Session       SignedIn  Usual Small => NOTIFICATION_PREFERENCES;
+    PUT    "/v1/notifications/preferences"                   Session       SignedIn  Usual Small => NOTIFICATION_PREFERENCES_PUT;
+    GET    "/v1/notifications/phone"                         Session       SignedIn  Usual Small => PHONE;
+    PUT    "/v1/notifications/phone"                         Session       SignedIn  Usual Small => PHONE_PUT;
+    DELETE "/v1/notifications/phone"                         Session       SignedIn  Usual Small => PHONE_DELETE;
+    POST   "/v1/notifications/phone/proof"                   Session       SignedIn  Usual Small => PHONE_PROOF;
     POST   "/v1/events/{id}/notify"                          Session       SignedIn  Usual Small => EVENT_NOTIFY;
     DELETE "/v1/events/{id}/notify"                          Session       SignedIn  Usual Small => EVENT_NOTIFY_DELETE;
     POST   "/v1/movies/{id}/notify"                          Session       SignedIn  Usual Small => MOVIE_NOTIFY;
@@ -171,6 +177,7 @@ routes! {
     DELETE "/v1/performances/{id}/kills"                     Id            Organizer Usual Small => PERFORMANCE_KILLS_DELETE;
     GET    "/v1/performances/{id}/announcements"             Session       Organizer Usual Small => PERFORMANCE_ANNOUNCEMENTS;
     POST   "/v1/performances/{id}/announcements"             Session       Organizer Usual Small => PERFORMANCE_ANNOUNCEMENTS_POST;
+    POST   "/v1/events/{id}/announcements"                   Session       Organizer Usual Small => EVENT_ANNOUNCEMENTS_POST;
     GET    "/v1/events/{id}/messages"                        Session       Organizer Usual Small => EVENT_MESSAGES;
     POST   "/v1/events/{id}/messages"                        Session       Organizer Usual Small => EVENT_MESSAGES_POST;
     PUT    "/v1/events/{id}/messages/{message}"              Session       Organizer Usual Small => EVENT_MESSAGE_PUT;
@@ -323,6 +330,11 @@ routes! {
     GET    "/account/notifications"                          Session       SignedIn  Usual Small => PAGE_NOTIFICATIONS;
     POST   "/account/notifications/read"                     Session       SignedIn  Usual Small => PAGE_NOTIFICATIONS_READ;
     POST   "/account/notifications/choices"                  Session       SignedIn  Usual Small => PAGE_NOTIFICATION_CHOICES;
+    GET    "/account/preferences"                            Session       SignedIn  Usual Small => PAGE_PREFERENCES;
+    POST   "/account/preferences"                            Session       SignedIn  Usual Small => PAGE_PREFERENCES_POST;
+    POST   "/account/phone"                                  Session       SignedIn  Usual Small => PAGE_PHONE;
+    POST   "/account/phone/proof"                            Session       SignedIn  Usual Small => PAGE_PHONE_PROOF;
+    POST   "/account/phone/removal"                          Session       SignedIn  Usual Small => PAGE_PHONE_REMOVAL;
     GET    "/letters/{token}"                                Anywhere      Anyone    Usual Small => PAGE_LETTERS;
     POST   "/letters/{token}"                                Anywhere      Anyone    Usual Small => PAGE_LETTERS_POST;
     GET    "/operator/cluster"                               Anywhere      Operator  Usual Small => PAGE_CLUSTER;

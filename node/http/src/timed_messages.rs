@@ -221,6 +221,7 @@ pub async fn put(app: &App, by: &Signed, id: u128, timed: Timed) -> Result<(), P
         | Refusal::TooLong
         | Refusal::EnoughToday
         | Refusal::BeyondBounds
+        | Refusal::EnoughCodes
         | Refusal::LongLine => Problem::new(kinds::INVALID).detail(refusal.to_string()),
     })
 }

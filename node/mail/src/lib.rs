@@ -15,8 +15,8 @@ mod dkim;
 mod letter;
 mod post;
 mod returned;
-#[cfg(test)]
-mod scripted;
+#[cfg(any(test, feature = "testing"))]
+pub mod scripted;
 mod server;
 
 pub use catcher::Catcher;

@@ -1,4 +1,7 @@
-//! A mail server that takes so many letters and then none, and keeps what it took byte by byte.
+//! A mail server that takes so many letters and then none, and keeps what it took byte by byte. It knows no mailbox at
+//! `gone.example`.
+
+#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -8,16 +11,20 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
 /// Letters, each with its envelope's sender.
-pub(crate) type Taken = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
+pub type Taken = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
 
-pub(crate) struct Scripted {
-    pub(crate) url: String,
-    pub(crate) taken: Taken,
+/// It runs as long as the runtime does.
+pub struct Scripted {
+    /// As the settings name it.
+    pub url: String,
+    /// A letter that came twice is there twice.
+    pub taken: Taken,
     left: Arc<AtomicUsize>,
 }
 
 impl Scripted {
-    pub(crate) async fn start(takes: usize) -> Self {
+    /// Starts one on this machine that takes so many letters.
+    pub async fn start(takes: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("smtp://{}", listener.local_addr().unwrap());
         let (taken, left) = (Taken::default(), Arc::new(AtomicUsize::new(takes)));
@@ -33,7 +40,7 @@ impl Scripted {
     }
 
     /// Takes letters again.
-    pub(crate) fn mend(&self, takes: usize) {
+    pub fn mend(&self, takes: usize) {
         self.left.store(takes, Ordering::SeqCst);
     }
 }
@@ -58,12 +65,15 @@ async fn talk(mut stream: TcpStream, taken: Taken, left: Arc<AtomicUsize>) -> st
                 sender = line.split(['<', '>']).nth(1).unwrap_or_default().to_owned();
                 "250 OK"
             }
+            "RCPT" if line.contains("@gone.example>") => "550 5.1.1 no such mailbox",
             "DATA" => {
                 writer.write_all(b"354 go on\r\n").await?;
                 let mut letter = Vec::new();
                 loop {
                     let mut line = Vec::new();
-                    reader.read_until(b'\n', &mut line).await?;
+                    if reader.read_until(b'\n', &mut line).await? == 0 {
+                        return Ok(());
+                    }
                     if line == b".\r\n" {
                         break;
                     }

@@ -63,6 +63,7 @@ mod organizer;
 mod outlets;
 mod passing;
 mod performance;
+mod preferences;
 mod printed;
 mod problems;
 mod question_letters;
@@ -70,6 +71,7 @@ mod reviewing;
 mod searching;
 pub mod seller;
 pub mod sheets;
+mod short_messages;
 mod signing_in;
 mod style_guide;
 mod support;
@@ -161,6 +163,11 @@ fn pages(app: &App) -> Router<App> {
         .on(&routes::PAGE_NOTIFICATIONS, notifications::list)
         .on(&routes::PAGE_NOTIFICATIONS_READ, notifications::read)
         .on(&routes::PAGE_NOTIFICATION_CHOICES, notifications::choose)
+        .on(&routes::PAGE_PREFERENCES, preferences::show)
+        .on(&routes::PAGE_PREFERENCES_POST, preferences::choose)
+        .on(&routes::PAGE_PHONE, preferences::send_code)
+        .on(&routes::PAGE_PHONE_PROOF, preferences::prove)
+        .on(&routes::PAGE_PHONE_REMOVAL, preferences::remove)
         .on(&routes::PAGE_LETTERS, unsubscribing::ask)
         .on(&routes::PAGE_LETTERS_POST, unsubscribing::choose)
         .on(&routes::PAGE_HELP, help::help)

@@ -65,7 +65,7 @@ pub(super) fn topic_words(texts: Texts, topic: Topic) -> String {
 /// Whether something was saved just before.
 #[derive(Debug, Deserialize)]
 pub(super) struct Saved {
-    saved: Option<String>,
+    pub(super) saved: Option<String>,
 }
 
 /// Shows what somebody was told.

@@ -5,11 +5,12 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use askama::Template;
+use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Client, Id, Query};
 use marquee_http::wording::{hall_words, venue_words};
-use marquee_http::{kinds, returns};
+use marquee_http::{kinds, returns, sessions};
 use marquee_ledger::command::{AreaWish, BestAvailable, HoldRequest, Selection};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HoldId, PerformanceId};
@@ -86,8 +87,17 @@ pub(super) async fn seats(
     visit: Visit,
     Id(id): Id<PerformanceId>,
     Query(Returns { returns }): Query<Returns>,
+    headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let page = page(&visit, id, None)?;
+    // Browsers say when they fetch a page that nobody has asked for yet.
+    if page.closed.is_none()
+        && returns.is_none()
+        && sessions::agent(&headers).is_person()
+        && !headers.contains_key("sec-purpose")
+    {
+        visit.app.views.note(id);
+    }
     let returns = page.returns.map(|_no| returns.is_some());
     visit.show(&PerformancePage { returns, ..page })
 }

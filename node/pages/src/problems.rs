@@ -88,7 +88,8 @@ impl Told {
 }
 
 /// What documents say of fields that are wrong, and the key of the same in all languages.
-const WRONG_FIELDS: [(&str, &str); 12] = [
+const WRONG_FIELDS: [(&str, &str); 13] = [
+    ("must be a mobile number with its country code", "wrong-number"),
     ("must be an e-mail address, such as name@example.com", "wrong-email"),
     ("must be one line of 1 to 200 characters", "wrong-line"),
     ("must be a postal code of up to 20 letters, digits, blanks and hyphens", "wrong-zip"),

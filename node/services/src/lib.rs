@@ -7,6 +7,7 @@
 //! they ask for help, and who gives it. [`reminding`], [`news`] and [`announcing`] write of what is near, of what people follow, and
 //! for organizers, to who wants that ([`choices`]); [`timing`] does so at a set time for each date, and [`waiting`] when tickets come
 //! back; [`telling`] brings it to them. [`bouncing`] takes letters that come back. Organizers' own programs hear of sales by [`webhooks`].
+//! [`relaying`] sends SMS and push messages; [`viewing`] counts how often seat maps are seen; [`patrolling`] compares orders and seats.
 
 pub mod accounts;
 pub mod addresses;
@@ -20,13 +21,16 @@ pub mod finding;
 pub mod links;
 pub mod news;
 pub mod outbox;
+pub mod patrolling;
 pub mod posting;
 pub mod recovery;
+pub mod relaying;
 pub mod reminding;
 pub mod reviews;
 pub mod selling;
 pub mod support;
 pub mod telling;
 pub mod timing;
+pub mod viewing;
 pub mod waiting;
 pub mod webhooks;

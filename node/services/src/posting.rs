@@ -263,6 +263,7 @@ fn later(message: &Message, now_ms: u64, because: String) -> Sending {
 #[cfg(test)]
 mod tests {
     use marquee_config::{ByteSize, PasswordCost};
+    use marquee_mail::scripted::Scripted;
     use marquee_mail::{Catcher, PostOptions, ServerOptions};
     use marquee_state::accounts::{Password, Passwords, Roles};
     use marquee_state::messages::{Chooser, Held, State, Topic, Unwanted};
@@ -372,6 +373,27 @@ mod tests {
         gone.abort();
         let message = Message { written_ms: 0, ..eve };
         assert!(matches!(later(&message, TRIED_MS + 1, String::new()), Sending::GivenUp { .. }));
+    }
+
+    #[tokio::test]
+    async fn ten_thousand_letters_to_a_domain_that_is_gone_keep_nobody_from_their_tickets() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise(replica.first_limits()).await.unwrap();
+        let about = About::Reminder(Held { order: OrderId(7), given: None });
+        let gone =
+            (0..10_000).map(|nth| Draft { about: about.clone(), ..draft(&format!("{nth}@gone.example")) });
+        tell(&replica, gone.collect()).await.unwrap();
+        // It would close for the night if more than a few of them were tried.
+        let (server, slot) = (Scripted::start(100).await, Arc::<Slot>::default());
+        let (first, _next_ms) = replica.snapshot().unwrap().messages().due(u64::MAX >> 2, 500).unwrap();
+        let sends =
+            tokio::spawn(post_all(replica.clone(), post(server.url), Arc::new(Plain), Arc::clone(&slot)));
+        assert!(matches!(tried(&replica, &first[0].draft).await.state, State::Bounced { .. }));
+        assert!(matches!(tried(&replica, &first[499].draft).await.state, State::Waiting { .. }));
+        write(&replica, &draft("ann@example.org")).await;
+        slot.messages_written();
+        assert!(matches!(tried(&replica, &draft("ann@example.org")).await.state, State::Sent { .. }));
+        sends.abort();
     }
 
     #[tokio::test]

@@ -4,21 +4,28 @@
 //! who is reminded from their orders. A message's id is made of the performance, the day on which it starts and the address. So
 //! whoever begins again, after a crash, at another home or when the venue has moved, reminds nobody twice; and who was reminded of a
 //! performance that was then moved to another day is reminded of that.
+//!
+//! Accounts may want further reminders. When one is due, their homes are asked which of them do.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::civil::{Date, Time, time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp, ZonedDateTime};
+use marquee_cluster::queries::Ask;
+use marquee_cluster::queries::messages::WantReminder;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Order, PerformanceId};
+use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_state::catalog::checks::REMINDER_HOURS;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::levels;
+use marquee_state::messages::preferences::Lead;
 use marquee_state::messages::{About, Draft, MessageId, recipients_of};
 use marquee_state::partition::Partition;
 
-use crate::telling::{Silence, Telling};
+use crate::telling::{ANSWER_MAX, Silence, Telling};
 
 /// How often it is looked who is to be reminded.
 const LOOK: Duration = Duration::from_secs(60);
@@ -35,6 +42,10 @@ const AHEAD_MAX_MS: u64 = AHEAD_MS + *REMINDER_HOURS.end() as u64 * HOUR_MS;
 const TOO_LATE_MS: u64 = 2 * HOUR_MS;
 /// Who has just bought remembers.
 const JUST_MS: u64 = 12 * HOUR_MS;
+/// For how long a further reminder stays due.
+const MADE_UP_MS: u64 = 24 * HOUR_MS;
+/// The least time between it and the usual one, or the purchase.
+const APART_MS: u64 = 2 * HOUR_MS;
 const HOUR_MS: u64 = 3_600_000;
 const DAY_HOURS: u16 = 24;
 /// How many orders are read at a time.
@@ -43,6 +54,8 @@ const ORDERS_READ: usize = 500;
 /// A performance of which people are to be reminded.
 struct Due {
     performance: PerformanceId,
+    /// Which further reminder it is; none for the one that everybody gets.
+    lead: Option<Lead>,
     /// On which day it starts.
     on: Date,
     /// At which instant, in milliseconds since 1970.
@@ -51,13 +64,21 @@ struct Due {
     since_ms: u64,
 }
 
+type Reminder = (PerformanceId, Option<Lead>);
+
+impl Due {
+    const fn reminder(&self) -> Reminder {
+        (self.performance, self.lead)
+    }
+}
+
 /// The performances of which everybody was reminded. It saves looking at the same orders every minute; who begins without it writes
 /// nothing twice.
 #[derive(Default)]
 pub struct Reminded {
-    done: BTreeMap<PerformanceId, Due>,
+    done: BTreeMap<Reminder, Due>,
     /// Those of which not everybody was, because a home gave no answer.
-    under_way: BTreeMap<PerformanceId, (Date, Telling)>,
+    under_way: BTreeMap<Reminder, (Date, Telling)>,
     silence: Silence,
 }
 
@@ -84,23 +105,23 @@ pub async fn remind_all(replica: Replica) {
 /// Reminds everybody whom it is time to remind. What fails is left for the next time.
 pub async fn remind_now(replica: &Replica, Reminded { done, under_way, silence }: &mut Reminded) {
     let now_ms = replica.now_ms();
-    done.retain(|_performance, due| due.starts_at_ms > now_ms);
+    done.retain(|_reminder, due| due.starts_at_ms > now_ms);
     let due = due(replica, now_ms);
-    under_way.retain(|performance, (on, _telling)| {
-        due.iter().any(|due| due.performance == *performance && due.on == *on)
+    under_way.retain(|reminder, (on, _telling)| {
+        due.iter().any(|due| due.reminder() == *reminder && due.on == *on)
     });
     for due in due {
-        if done.get(&due.performance).is_some_and(|known| known.on == due.on) {
+        if done.get(&due.reminder()).is_some_and(|known| known.on == due.on) {
             continue;
         }
         let (_on, telling) =
-            under_way.entry(due.performance).or_insert_with(|| (due.on, Telling::amid(silence)));
-        match remind(replica, &due, telling).await {
+            under_way.entry(due.reminder()).or_insert_with(|| (due.on, Telling::amid(silence)));
+        match remind(replica, &due, telling, silence).await {
             // Its venue is on the move: it is reminded where it arrives, or here if it stays.
             Ok(false) => {}
             Ok(true) => {
-                under_way.remove(&due.performance);
-                done.insert(due.performance, due);
+                under_way.remove(&due.reminder());
+                done.insert(due.reminder(), due);
             }
             Err(failure) => {
                 tracing::warn!(performance = %due.performance, %failure, "people are reminded later");
@@ -118,22 +139,30 @@ fn due(replica: &Replica, now_ms: u64) -> Vec<Due> {
         performance.status == PerformanceStatus::Scheduled
             && replica.context().group(owner, replica.id()) == replica.id()
     });
-    let due = coming.filter_map(|performance| {
+    let due = |performance: &Performance, lead: Option<Lead>| {
         let starts_at_ms = performance.schedule.starts_at_ms;
-        let hours = catalog.event(performance.event)?.facts.reminder_hours;
-        if hours.is_none() && starts_at_ms >= now_ms.saturating_add(AHEAD_MS) {
+        let usual = catalog.event(performance.event)?.facts.reminder_hours;
+        let hours = lead.map(Lead::hours).or(usual);
+        if starts_at_ms >= now_ms.saturating_add(AHEAD_MS + u64::from(hours.unwrap_or(0)) * HOUR_MS) {
             return None;
         }
         let zone = catalog.zone(performance.venue);
         let starts = zoned(starts_at_ms, &zone)?;
-        let since = remind_at(&starts, hours)?;
-        let now = zoned(now_ms, &zone)?;
-        let is_day = (DAY.0..NIGHT).contains(&now.time());
-        let since_ms = u64::try_from(since.timestamp().as_millisecond()).ok()?;
-        let due = Due { performance: performance.id, on: starts.date(), starts_at_ms, since_ms };
-        (since <= now && is_day).then_some(due)
-    });
-    due.collect()
+        let at_ms = |hours| u64::try_from(remind_at(&starts, hours)?.timestamp().as_millisecond()).ok();
+        let since_ms = at_ms(hours)?;
+        // A further reminder is not made up for, and does not come on the heels of the usual one.
+        let is_needless = lead.is_some()
+            && (now_ms >= since_ms.saturating_add(MADE_UP_MS)
+                || at_ms(usual).is_some_and(|usual_ms| usual_ms.abs_diff(since_ms) < APART_MS));
+        let is_day = (DAY.0..NIGHT).contains(&zoned(now_ms, &zone)?.time());
+        let due = Due { performance: performance.id, lead, on: starts.date(), starts_at_ms, since_ms };
+        (since_ms <= now_ms && is_day && !is_needless).then_some(due)
+    };
+    let has_further = replica.group().level() >= levels::PHONES;
+    let further = Lead::ALL.into_iter().filter(|_lead| has_further).map(Some);
+    let coming: Vec<_> = coming.collect();
+    let leads = [None].into_iter().chain(further);
+    leads.flat_map(|lead| coming.iter().filter_map(move |performance| due(performance, lead))).collect()
 }
 
 fn zoned(at_ms: u64, zone: &TimeZone) -> Option<ZonedDateTime> {
@@ -161,7 +190,12 @@ fn remind_at(starts: &ZonedDateTime, hours: Option<u16>) -> Option<ZonedDateTime
 }
 
 /// Writes to everybody who has tickets of a performance; false if this group does not sell it just now.
-async fn remind(replica: &Replica, due: &Due, telling: &mut Telling) -> Result<bool, Failure> {
+async fn remind(
+    replica: &Replica,
+    due: &Due,
+    telling: &mut Telling,
+    silence: &Silence,
+) -> Result<bool, Failure> {
     let mut after = None;
     loop {
         let orders = {
@@ -172,9 +206,15 @@ async fn remind(replica: &Replica, due: &Due, telling: &mut Telling) -> Result<b
             }
             ledger.orders_of(due.performance, after, ORDERS_READ)?
         };
+        let just_ms = if due.lead.is_some() { APART_MS } else { JUST_MS };
         let settled =
-            orders.iter().filter(|order| order.placed_at_ms.saturating_add(JUST_MS) <= due.since_ms);
-        telling.tell(replica, settled.flat_map(|order| drafts(order, due)).collect()).await;
+            orders.iter().filter(|order| order.placed_at_ms.saturating_add(just_ms) <= due.since_ms);
+        let mut drafts: Vec<Draft> = settled.flat_map(|order| drafts(order, due)).collect();
+        if let Some(lead) = due.lead {
+            let wanting = wanting(replica, &drafts, lead, telling, silence).await;
+            drafts.retain(|draft| draft.account.is_some_and(|account| wanting.contains(&account)));
+        }
+        telling.tell(replica, drafts).await;
         if orders.len() < ORDERS_READ {
             return telling.finish().map(|()| true);
         }
@@ -182,8 +222,51 @@ async fn remind(replica: &Replica, due: &Due, telling: &mut Telling) -> Result<b
     }
 }
 
+/// The accounts among the recipients that want a further reminder. Those whose home gives no answer are left for the next pass.
+async fn wanting(
+    replica: &Replica,
+    drafts: &[Draft],
+    lead: Lead,
+    telling: &mut Telling,
+    silence: &Silence,
+) -> BTreeSet<AccountId> {
+    let mut by_group: BTreeMap<_, Vec<AccountId>> = BTreeMap::new();
+    for account in drafts.iter().filter_map(|draft| draft.account) {
+        let group = replica.context().group(Partition::Shard(account.partition()), replica.id());
+        by_group.entry(group).or_default().push(account);
+    }
+    let mut wanting = BTreeSet::new();
+    for (group, accounts) in by_group {
+        let shards: BTreeSet<u32> = accounts.iter().map(|account| account.partition()).collect();
+        let query = WantReminder { accounts, lead };
+        let answer = if group == replica.id() {
+            replica.snapshot().and_then(|state| query.read(replica, &state))
+        } else if shards.iter().any(|shard| silence.has(*shard)) {
+            Err(Failure::OutcomeUnknown)
+        } else {
+            let asked = tokio::time::timeout(ANSWER_MAX, async {
+                // Nodes of earlier versions do not understand the question, and nobody there has chosen any.
+                if replica.status_of(group).await?.level < levels::PHONES {
+                    return Ok(Vec::new());
+                }
+                replica.context().query(group, query).await
+            });
+            asked.await.unwrap_or_else(|_elapsed| {
+                shards.iter().for_each(|shard| silence.note(*shard));
+                Err(Failure::OutcomeUnknown)
+            })
+        };
+        match answer {
+            Ok(accounts) => wanting.extend(accounts),
+            Err(failure) => telling.fail(failure),
+        }
+    }
+    wanting
+}
+
 fn drafts(order: &Order, due: &Due) -> Vec<Draft> {
-    let cause = [due.performance.0.to_be_bytes().as_slice(), due.on.to_string().as_bytes()].concat();
+    let which = format!("{}{}", due.on, due.lead.map_or("", Lead::name));
+    let cause = [due.performance.0.to_be_bytes().as_slice(), which.as_bytes()].concat();
     let recipients = recipients_of(order).into_iter().map(|recipient| Draft {
         id: MessageId::of(&recipient.to, &[b"reminder", &cause]),
         to: recipient.to,

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 use marquee_config::Settings;
 use marquee_ledger::audit::{self, Progress, Report, VIOLATIONS_TOLD_MAX};
 use marquee_replication::{GroupId, inspect};
-use redb::{ReadTransaction, TableHandle};
+use redb::{ReadTransaction, ReadableTableMetadata, TableHandle};
 use serde::Serialize;
 
 use super::{Failed, output};
@@ -16,6 +16,8 @@ use crate::node::store_options;
 
 /// Exit status when something is wrong with the ledger.
 const VIOLATED: u8 = 3;
+const REMEDY: &str =
+    "Keep this folder as it is. Let the node join its cluster anew, or restore a backup if it stands alone.";
 
 /// The report, for scripts.
 #[derive(Serialize)]
@@ -51,6 +53,7 @@ struct Head {
 pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
     let inspection = inspect(&store_options(settings)?)?;
     let state = inspection.begin_read()?;
+    read_every_page(&state)?;
     let mut reports = BTreeMap::new();
     for group in groups(&state)? {
         let bar = output::progress(0, "");
@@ -81,6 +84,18 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
         }
     }
     Ok(if violations_count == 0 { ExitCode::SUCCESS } else { ExitCode::from(VIOLATED) })
+}
+
+/// The audit reads the ledger alone. Catalog, accounts and the rest are sound if their pages have their checksums.
+fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
+    for table in state.list_tables()? {
+        let name = table.name().to_owned();
+        state
+            .open_untyped_table(table)?
+            .stats()
+            .map_err(|error| Failed::new(format!("the table {name} cannot be read: {error}. {REMEDY}")))?;
+    }
+    Ok(())
 }
 
 /// The groups that the state has, by the names of its tables.
@@ -130,9 +145,7 @@ fn words(report: &Report) -> String {
     }
     let verdict = match report.violations_count {
         0 => "The ledger is whole: every seat has at most one owner, all money adds up.".to_owned(),
-        count => format!(
-            "The ledger is NOT whole: {count} violations. Keep this folder as it is. Let the node join its cluster anew, or restore a backup if it stands alone."
-        ),
+        count => format!("The ledger is NOT whole: {count} violations. {REMEDY}"),
     };
     _ = writeln!(text, "{verdict}");
     text

@@ -5,21 +5,21 @@ use std::process::ExitCode;
 
 use marquee_cluster::geo::public_url;
 use marquee_cluster::identity::Belonging;
-use marquee_config::{GatewayKind, NodeGroup, Settings};
+use marquee_config::{GatewayKind, Settings};
 use marquee_replication::{PutAside, StoreOptions, put_rotten_state_aside};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::{Failed, load, logging, output, runtime, signals};
-use crate::node::{Node, store_options};
+use crate::node::{Node, is_kept_elsewhere, store_options};
 
 pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, Failed> {
     let settings = load(config)?;
+    logging::start(&settings.logging)?;
     if check {
         output::line(&format!("{} is fine", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    logging::start(&settings.logging)?;
     let payments = &settings.cluster.payments;
     if payments.gateway == GatewayKind::Sandbox && payments.url.is_none() {
         tracing::warn!(
@@ -57,12 +57,8 @@ async fn serve(
 
 /// A state with damaged pages makes way for that of the other nodes, if there are any that have it too.
 fn make_way(settings: &Settings, options: &StoreOptions) {
-    let has_peers = |belonging: Belonging| !belonging.peers().is_empty();
-    let is_elsewhere = settings.node.group != NodeGroup::Solo
-        && settings.cluster.replication.replicas >= 2
-        && Belonging::read(&settings.storage.data_dir)
-            .is_ok_and(|belonging| belonging.is_some_and(has_peers));
-    if !is_elsewhere {
+    let belonging = Belonging::read(&settings.storage.data_dir).ok().flatten();
+    if !is_kept_elsewhere(settings, belonging.as_ref()) {
         tracing::error!(
             "state.redb has damaged pages, and no other node has what was there: replace the disk, and restore a backup with \
              `marquee restore`"

@@ -14,7 +14,7 @@
 //! | 3 | format 4 | The time of a group that a wrong clock set ahead is set back ([`Limits::ahead_ms`]). A node that joins gets its group, and accounts, when it starts. |
 //! | 4 | format 5 | People are written to: an order names the language of its buyer ([`Buyer::language`]), and its outbox has notices. |
 //! | 5 | format 6 | Whoever needs help has a conversation with support. People are reminded, and choose of what. What was sold is counted as it is sold. An order names its seller. The books have refunds and disputes that are made at the gateway. |
-//! | 6 | format 7 | Whoever has an account proves its address. Programs hear of sales. What gateways said of an order's money is kept; organizers hear of disputes; what was restored counts on the day on which it was paid. Letters come back. Organizers write at set times, and choose when people are reminded. Who waits for returned tickets is told. Whoever has a ticket hears what becomes of it, and who did not see that their payment failed; buyers say whether they come to another start. An order gets another name or address, and keeps who cancelled what costs nothing. Who helps hears of questions. |
+//! | 6 | format 7 | Whoever has an account proves its address. Programs hear of sales. What gateways said of an order's money is kept; organizers hear of disputes; what was restored counts on the day on which it was paid. Letters come back. Organizers write at set times, and choose when people are reminded. Who waits for returned tickets is told. Whoever has a ticket hears what becomes of it, and who did not see that their payment failed; buyers say whether they come to another start. An order gets another name or address, and keeps who cancelled what costs nothing. Who helps hears of questions. Accounts get SMS and push, and further reminders. Views of seat maps are counted. An order keeps its places while its payment waits for its turn. |
 //!
 //! **To add one**: raise [`LATEST`], add a row here, let the part name the commands that need it ([`Part::level`]), and let
 //! whatever answers differently ask the level of the entry. A field that is new in a command or record is the last one, has a default, and
@@ -90,6 +90,12 @@ pub const HOLDERS: Level = Level(6);
 pub const REMARKS: Level = Level(6);
 /// The level from which on those who help are told of questions.
 pub const QUESTIONS: Level = Level(6);
+/// The level from which on accounts get short messages, and further reminders.
+pub const PHONES: Level = Level(6);
+/// The level from which on it is counted how often seat maps are seen.
+pub const VIEWS: Level = Level(6);
+/// The level from which on an order keeps its places while its payment waits for its turn.
+pub const TURNS: Level = Level(6);
 
 /// Under which key nodes tell the highest level that they know. One that tells none knows the first only.
 pub const KEY: &str = "level";
@@ -148,6 +154,12 @@ pub(crate) fn of_ledger(command: &marquee_ledger::Command) -> Level {
         && !holder.language.is_empty()
     {
         return MESSAGES;
+    }
+    if let Of::AwaitTurn { .. } = command {
+        return TURNS;
+    }
+    if let Of::CountViews { .. } = command {
+        return VIEWS;
     }
     if let Of::CountTurnover { .. } = command {
         return COUNTS;

@@ -2,7 +2,7 @@
 
 use crate::house::House;
 
-/// The specification's name, and ours. What belongs to later work has none yet.
+/// The specification's name, and ours.
 const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
     ("POST /SignUp", &[("post", "/v1/accounts")]),
     ("POST /Login", &[("post", "/v1/sessions")]),
@@ -25,6 +25,7 @@ const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
     ("POST /Movies/List", &[("post", "/v1/events/batch")]),
     ("GET /notifications", &[("get", "/v1/notifications")]),
     ("POST /movie/user_id/notify", &[("post", "/v1/movies/{id}/notify")]),
+    ("GET /analytics", &[("get", "/v1/analytics")]),
     ("search", &[("get", "/v1/search"), ("get", "/v1/suggest"), ("get", "/v1/feed")]),
     ("ratings", &[("get", "/v1/events/{id}/reviews"), ("put", "/v1/events/{id}/reviews/mine")]),
     ("POST /Support/ID", &[("post", "/v1/support"), ("post", "/v1/support/{id}/messages")]),

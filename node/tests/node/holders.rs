@@ -7,13 +7,14 @@ use marquee_services::posting::Composer as _;
 use marquee_state::messages::{About, Draft, Message, MessageId, State};
 use serde_json::{Value, json};
 
+use crate::notifying::buys;
 use crate::organizer::signed;
 use crate::pages::{Browser, check_page, field, text};
 use crate::show::{ORGANIZER, Show};
 use crate::writing::{letter, link, open};
 
 /// Moves the performance by a day.
-async fn move_start(show: &Show) {
+pub(crate) async fn move_start(show: &Show) {
     let by = show.bearer(ORGANIZER, &[Role::Organizer]);
     let performance = format!("/v1/performances/{}", show.performance);
     let known = show.get(&performance, &[]).await.json();
@@ -177,5 +178,32 @@ async fn who_was_declined_is_told_unless_they_paid_for_the_same_seats_otherwise(
         }
     };
     tokio::time::timeout(std::time::Duration::from_secs(30), known).await.unwrap();
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn whoever_was_given_a_ticket_is_told_after_its_buyer_is_forgotten() {
+    let (show, catcher) = open().await;
+    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    let order = buys(&show, &ann, 0).await;
+    let path = format!("/v1/tickets/{}", order["tickets"][0]["id"].as_str().unwrap());
+    let mut gus = json!({"email": "gus@example.com", "name": "Gus"});
+    let offered = show.post(&format!("{path}/transfer"), &[("authorization", &ann)], &gus).await.json();
+    gus["token"] = offered["offer"]["token"].clone();
+    assert!(show.post(&format!("{path}/acceptance"), &[], &gus).await.status.is_success());
+    let id = order["id"].as_str().unwrap().parse().unwrap();
+    let buyer = || show.house.app.selling.proved(id).unwrap().unwrap().order.buyer;
+    let command = marquee_ledger::Command::Anonymise { orders: vec![id], account: buyer().account };
+    show.house
+        .app
+        .replica
+        .ledger(marquee_ledger::Request { key: None, command })
+        .await
+        .unwrap()
+        .result
+        .unwrap();
+    assert_eq!(buyer().email, "");
+    move_start(&show).await;
+    letter(&catcher, "gus@example.com", "New time: Harbour Lights").await;
     show.close().await;
 }

@@ -24,6 +24,8 @@ use marquee_pages::letters::Letters;
 use marquee_replication::Store;
 use marquee_services::announcing;
 use marquee_services::posting::Composer as _;
+use marquee_state::messages::command::ProfileChange;
+use marquee_state::messages::preferences::{Lead, Preferences};
 use marquee_state::messages::{
     self, About, Announced, Draft, Held, Message, MessageId, State, recipients_of,
 };
@@ -317,7 +319,7 @@ async fn who_follows_something_hears_of_its_dates_once_a_day() {
     assert_eq!(told().await, ["near", "near"], "there is nothing new");
 }
 
-async fn buys(show: &Show, by: &str, seat: usize) -> Value {
+pub(crate) async fn buys(show: &Show, by: &str, seat: usize) -> Value {
     let seat = show.seat(seat).await;
     let by = [("authorization", by), ("prefer", "wait=30")];
     let held = show.post(&show.path("holds"), &by, &json!({"seats": [seat]})).await.json();
@@ -540,5 +542,54 @@ async fn an_organizer_writes_to_ticket_holders_who_may_refuse() {
     }
     letter(&catcher, "ada@example.com", subject).await;
     announce(&show, &organizer, "four", &second).await.problem(429, "announced-enough");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn who_wants_further_reminders_gets_each_once() {
+    let stage = Stage::at("2026-06-01T12:00:00Z").await;
+    let friday = stage.performance("2026-06-12T19:30:00-07:00").await;
+    for (seat, name, leads) in [(1, "ann", &Lead::ALL[..]), (2, "bob", &[Lead::Hours]), (3, "cid", &[])] {
+        let (orders, account) = (vec![stage.book(friday, seat, name).await], AccountId(seat.into()));
+        stage
+            .sells(marquee_ledger::Command::JoinAccount {
+                orders,
+                email: format!("{name}@example.org"),
+                account,
+            })
+            .await;
+        let chosen = Preferences { reminders: leads.iter().copied().collect(), ..Preferences::default() };
+        let change = ProfileChange::Prefer(chosen);
+        stage.replica.messages(messages::Command::Profile { account, change }).await.unwrap().unwrap();
+    }
+    for (now, written) in [
+        ("05T19:29", ""),
+        ("05T19:31", "ann"),
+        ("06T10:00", "ann"),
+        ("11T19:31", "ann ann bob cid"),
+        ("12T16:29", "ann ann bob cid"),
+        ("12T16:31", "ann ann ann bob bob cid"),
+        ("12T17:00", "ann ann ann bob bob cid"),
+    ] {
+        stage.set(&format!("2026-06-{now}:00-07:00"));
+        assert_eq!(stage.reminded().await.join(" "), written, "{now}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_announcement_for_an_event_reaches_all_its_coming_dates() {
+    let (mut show, catcher) = open().await;
+    show.book(&show.hold(&[0]).await, "card_ok").await;
+    show.performance = show.other_performance;
+    buys(&show, &show.sign_up("ann@example.com", "Ann Archer").await, 0).await;
+    let form = json!({"text": "Bring a coat.", "reply_to": "stage@example.com"});
+    for (by, status) in [(STRANGER, 403), (ORGANIZER, 202)] {
+        let (path, by) =
+            (format!("/v1/events/{}/announcements", show.event), show.bearer(by, &[Role::Organizer]));
+        assert_eq!(show.post(&path, &[("authorization", &by)], &form).await.status, status);
+    }
+    for to in ["ada@example.com", "ann@example.com"] {
+        assert!(letter(&catcher, to, "About your visit: Harbour Lights").await.contains("Bring a coat."));
+    }
     show.close().await;
 }

@@ -2,14 +2,18 @@
 
 use std::time::Duration;
 
+use jiff::{SignedDuration, Timestamp};
+use marquee_config::Settings;
 use marquee_ledger::command::PaymentResult;
 use marquee_ledger::{AccountId, OrderId, Request};
 use marquee_node::accounts::Role;
 use marquee_node::catalog::{Action, By, Command, Created, Outcome};
-use marquee_node::payments::sandbox::USUAL_API_KEY;
+use marquee_node::payments::sandbox::{USUAL_API_KEY, USUAL_WEBHOOK_SECRET};
+use marquee_node::payments::{Secret, StandardWebhook};
 use serde_json::{Value, json};
 
 use crate::house::{ask, send};
+use crate::pages::{Browser, text};
 use crate::show::{self, ORGANIZER, Show, Terms};
 use crate::writing;
 
@@ -223,5 +227,67 @@ async fn what_a_gateway_said_of_an_order_is_kept_for_who_asks() {
     assert_eq!(told["items"], json!([]));
     let support = show.bearer(ORGANIZER, &[Role::Support]);
     assert_eq!(show.get(&path, &[("authorization", &*support)]).await.status, 403);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_webhook_that_is_forged_or_old_is_refused_and_none_books_what_the_gateway_does_not_have() {
+    let show = Show::open().await;
+    let waits = show.book(&show.hold(&[0]).await, "hosted").await.json();
+    let order = || {
+        show.house.app.selling.proved(waits["id"].as_str().unwrap().parse().unwrap()).unwrap().unwrap().order
+    };
+    let (before, now) = (order(), Timestamp::now());
+    let intent = json!({
+        "id": before.intent, "order": waits["id"], "amount_minor": before.total, "currency": "USD",
+        "captured_minor": before.total, "refunded_minor": 0, "status": "succeeded",
+    });
+    let event = json!({"id": "evt_1", "created_ms": now.as_millisecond(), "type": "intent.updated", "object": intent});
+    let body = json!({"type": "events", "timestamp": now, "data": [event]});
+    let deliver = async |secret: &str, signed: &Value, at: Timestamp| {
+        let headers =
+            StandardWebhook::new(&Secret::new(secret)).unwrap().sign("1", signed.to_string().as_bytes(), at);
+        let headers: Vec<_> =
+            headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect();
+        show.post("/v1/webhooks/sandbox", &headers, &body).await
+    };
+    for refused in [
+        show.post("/v1/webhooks/sandbox", &[], &body).await,
+        deliver(&format!("whsec_{}", "A".repeat(32)), &body, now).await,
+        deliver(USUAL_WEBHOOK_SECRET, &json!({}), now).await,
+        deliver(USUAL_WEBHOOK_SECRET, &body, now - SignedDuration::from_mins(6)).await,
+    ] {
+        assert_eq!(refused.json()["code"], "webhook-not-believed", "{refused:?}");
+    }
+    for _again in 0..2 {
+        assert_eq!(deliver(USUAL_WEBHOOK_SECRET, &body, now).await.status, 204);
+        assert_eq!((order().valid_tickets().count(), order().postings.len()), (0, 0));
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_seller_is_named_on_pages_and_kept_with_the_order() {
+    let (folder, mut settings) = (tempfile::tempdir().unwrap(), Settings::default());
+    for page in ["terms", "privacy", "imprint"] {
+        std::fs::write(folder.path().join(format!("{page}.md")), format!("Our own {page}.")).unwrap();
+    }
+    settings.cluster.seller.name = "Example Tickets Ltd".to_owned();
+    settings.cluster.seller.pages = Some(folder.path().to_owned());
+    let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
+    for page in ["terms", "privacy", "imprint"] {
+        let shown = Browser::new(&show.house).get(&format!("/{page}")).await;
+        let (main, footer) = text(&shown).split_once("<footer").unwrap();
+        assert!(
+            main.contains(&format!("Our own {page}.")) && footer.contains("Example Tickets Ltd"),
+            "{main}{footer}"
+        );
+    }
+    let id =
+        show.book(&show.hold(&[0]).await, "card_ok").await.json()["id"].as_str().unwrap().parse().unwrap();
+    assert_eq!(
+        show.house.app.selling.proved(id).unwrap().unwrap().order.choice.seller,
+        "Example Tickets Ltd"
+    );
     show.close().await;
 }

@@ -15,7 +15,7 @@ const PROVE: &str = "/account/address/proof";
 const ACCOUNT: &str = "/v1/accounts/me";
 
 /// A browser in which somebody is signed in.
-async fn signed_in<'s>(show: &'s Show, email: &str) -> Browser<'s> {
+pub(crate) async fn signed_in<'s>(show: &'s Show, email: &str) -> Browser<'s> {
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-in").await;
     let came = browser.submit(&form, "/sign-in", &[("email", email), ("password", PASSWORD)]).await;
@@ -24,7 +24,7 @@ async fn signed_in<'s>(show: &'s Show, email: &str) -> Browser<'s> {
 }
 
 /// Looks at a link that proves an address, and says yes, whatever the page says.
-async fn prove(browser: &mut Browser<'_>, path: &str) -> Answer {
+pub(crate) async fn prove(browser: &mut Browser<'_>, path: &str) -> Answer {
     browser.get(path).await;
     let asked = browser.get("/account").await;
     let token = path.split_once("token=").unwrap().1;

@@ -34,7 +34,7 @@ const LONGEST: Duration = Duration::from_secs(60);
 const ENDPOINTS: &str = "/v1/webhook-endpoints";
 
 /// What a program says to a delivery.
-enum Says {
+pub(crate) enum Says {
     Status(u16),
     /// Look there instead.
     Elsewhere(String),
@@ -43,14 +43,14 @@ enum Says {
 }
 
 /// A program of an organizer's: it says these things one after the other, and is content with all that comes then.
-struct Program {
-    url: String,
+pub(crate) struct Program {
+    pub(crate) url: String,
     heard: mpsc::UnboundedReceiver<(HeaderMap, Bytes)>,
     serving: JoinHandle<()>,
 }
 
 impl Program {
-    async fn start(says: Vec<Says>) -> Self {
+    pub(crate) async fn start(says: Vec<Says>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/hook", listener.local_addr().unwrap());
         let (hears, heard) = mpsc::unbounded_channel();
@@ -66,7 +66,7 @@ impl Program {
     }
 
     /// The next delivery: its id, headers and body.
-    async fn next(&mut self) -> (String, HeaderMap, Bytes) {
+    pub(crate) async fn next(&mut self) -> (String, HeaderMap, Bytes) {
         let next = tokio::time::timeout(LONGEST, self.heard.recv()).await;
         let (headers, body) = next.expect("the program is told something").unwrap();
         (headers["webhook-id"].to_str().unwrap().to_owned(), headers, body)
@@ -91,7 +91,7 @@ async fn answer(said: Option<Says>) -> Response {
 }
 
 /// HMAC-SHA256 as RFC 2104 writes it.
-fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
+pub(crate) fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
     let padded = |with: u8| -> Vec<u8> {
         (0..64).map(|nth| key.get(nth).copied().unwrap_or_default() ^ with).collect()
     };

@@ -5,6 +5,7 @@ use std::time::Duration;
 use marquee_config::{ByteSize, Mail, MailServer, PasswordCost, Settings};
 use marquee_mail::Catcher;
 use marquee_node::accounts::{Role, SessionId};
+use marquee_services::links::{AccountLink, Right};
 use serde_json::json;
 
 use crate::pages::{Browser, text};
@@ -12,8 +13,12 @@ use crate::show::{ORGANIZER, PASSWORD, Show, Terms};
 
 /// A house that writes, and its mail.
 pub(crate) async fn open() -> (Show, Catcher) {
+    open_with(Settings::default()).await
+}
+
+/// The same with further settings.
+pub(crate) async fn open_with(mut settings: Settings) -> (Show, Catcher) {
     let catcher = Catcher::start().await.unwrap();
-    let mut settings = Settings::default();
     let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
     let from = "Marquee <tickets@example.com>".to_owned();
     settings.cluster.mail = Mail { from, servers: vec![server], ..Mail::default() };
@@ -177,6 +182,56 @@ async fn where_nobody_is_written_to_no_page_says_so() {
     assert!(!text(&browser.get("/sign-in").await).contains("/forgotten-password"));
     for path in ["/forgotten-password", "/find-bookings", "/new-password?token=x"] {
         assert_eq!(browser.get(path).await.status, 404, "{path}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn what_people_type_stays_text_in_letters() {
+    let (show, catcher) = open().await;
+    let (hold, markup) = (show.hold(&[0]).await, "<img src=x onerror=alert(1)>");
+    let book = async |name: &str| {
+        let order = json!({
+            "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
+            "email": "ada@example.com", "name": name,
+        });
+        show.post("/v1/bookings", &[("prefer", "wait=30")], &order).await
+    };
+    book("Ada\r\nBcc: eve@example.com").await.problem(422, "invalid");
+    let order = book(markup).await.json();
+    let gift = format!("/v1/tickets/{}/transfer", order["tickets"][0]["id"].as_str().unwrap());
+    let ada = [("x-order-token", order["token"].as_str().unwrap())];
+    show.post(&gift, &ada, &json!({"email": "gus@example.com", "name": markup})).await;
+    assert!(letter(&catcher, "gus@example.com", "A ticket for you: Harbour Lights").await.contains(markup));
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    show.post(&show.path("cancellation"), &[("authorization", &organizer)], &json!({"reason": markup})).await;
+    assert!(letter(&catcher, "ada@example.com", "Called off: Harbour Lights").await.contains(markup));
+    assert!(catcher.messages().iter().all(|letter| !letter.html.contains("<img src=x")));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_link_to_choose_a_password_is_good_for_an_hour() {
+    let (show, _catcher) = open().await;
+    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    let id = show.get("/v1/accounts/me", &[("authorization", &ann)]).await.json()["id"]
+        .as_str()
+        .unwrap()
+        .parse()
+        .unwrap();
+    let app = &show.house.app;
+    let number = app.replica.snapshot().unwrap().accounts().credential(id).unwrap().unwrap().number;
+    let mut browser = Browser::new(&show.house);
+    let form = browser.get("/sign-in").await;
+    for (minutes, status) in [(61, 410), (50, 303)] {
+        let (to, written_ms) = ("ann@example.com".parse().unwrap(), app.now_ms() - minutes * 60_000);
+        let token = AccountLink::new(id, Right::Password(number), &to, written_ms).token(&app.request_secret);
+        let chosen = [("token", &*token), ("password", "a staple of horses")];
+        assert_eq!(
+            browser.submit(&form, "/new-password", &chosen).await.status,
+            status,
+            "after {minutes} minutes"
+        );
     }
     show.close().await;
 }

@@ -7,11 +7,15 @@
 //! An organizer names any address, so a node must not lend them its place in the network. A name is looked up once; if any of its
 //! addresses is not a [public](address::is_public) one nothing is sent, and the connection goes to just the addresses that were looked
 //! at. Redirects are not followed, and of an answer only its beginning is read.
+//!
+//! SMS and push messages go by the same scheme to the operator's [`Relay`].
 
 pub mod address;
 mod notice;
+mod relay;
 mod sender;
 
 pub use address::{Reach, UnfitUrl, check};
 pub use notice::{Amount, Data, Notice};
+pub use relay::{Dispatch, InvalidRelay, Relay};
 pub use sender::{Answer, Receiver, Sender, Unanswered, secret_text};

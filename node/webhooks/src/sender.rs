@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use data_encoding::BASE64;
-use http::{HeaderMap, HeaderValue, Request, StatusCode, header};
+use http::{HeaderMap, HeaderValue, Request, StatusCode, Uri, header};
 use http_body_util::{BodyExt, Full};
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::Client;
@@ -94,9 +94,19 @@ impl Sender {
         let uri = check(&receiver.url, self.reach)?;
         // Text and numbers: there is nothing that could fail.
         let body = serde_json::to_vec(notice).unwrap_or_default();
+        self.post(uri, signed(&receiver.secrets, &notice.id, &body, now), body).await
+    }
+
+    /// Sends JSON to an address that was checked.
+    pub(crate) async fn post(
+        &self,
+        uri: Uri,
+        signature: HeaderMap,
+        body: Vec<u8>,
+    ) -> Result<Answer, Unanswered> {
         let mut request = Request::post(uri);
         if let Some(headers) = request.headers_mut() {
-            headers.extend(signed(&receiver.secrets, &notice.id, &body, now));
+            headers.extend(signature);
             headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
             headers.insert(header::USER_AGENT, HeaderValue::from_static("Marquee-Webhooks/1"));
         }

@@ -193,3 +193,25 @@ fn what_was_sold_travels_with_its_venue() {
         ",
     );
 }
+
+#[test]
+fn views_add_up_and_outlast_counting_again() {
+    transcript(
+        "
+        > hall ...,,,
+        > sale share=80 until=3600
+        > seen 9
+        0 treated
+        > count 5
+        0 treated
+        > seen 3
+        3 treated
+        > count 5 3600
+        0 treated
+        > seen 4
+        4 treated
+        > sold
+        0 holds, 0 bought; 0 booked, 0 waiting, 0 cancelled; seen 7 times
+        ",
+    );
+}

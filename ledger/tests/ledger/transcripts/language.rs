@@ -135,6 +135,7 @@ impl Play {
                 let (clock, limit) = (Clock(vec![(0, word(1).parse().unwrap_or(0))]), number(0) as u32);
                 Command::CountTurnover { performance: PERFORMANCE, clock, limit }
             }
+            "seen" => Command::CountViews { performance: PERFORMANCE, views: number(0) as u32 },
             "withdraw" => Command::WithdrawPerformance { performance: PERFORMANCE },
             "kill" => {
                 let (seats, reason) = (numbers(word(0)), "broken".to_owned());
@@ -342,6 +343,9 @@ impl Play {
         let mut text = format!(
             "{holds} holds, {holds_bought} bought; {booked} booked, {waiting} waiting, {cancelled} cancelled"
         );
+        if let Some(views) = turnover.views {
+            write!(text, "; seen {views} times").unwrap();
+        }
         let first = turnover.clock.day(START_MS);
         for (currency, Sales { sums, days, types }) in &turnover.sales {
             let Sums { net, refunded, at_stake } = sums;

@@ -21,6 +21,13 @@ pub struct SalesSum {
     pub holds_bought: u64,
     /// What was sold in each currency.
     pub sales: BTreeMap<Currency, Sales>,
+    /// How often their seat maps were seen. Nodes that do not know level 6 are sent none.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub views: u64,
+}
+
+const fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 /// The days that are told, both included.
@@ -40,6 +47,7 @@ impl Period {
 impl SalesSum {
     /// Adds what a performance sold.
     pub fn add(&mut self, turnover: Turnover, period: Period) {
+        self.views += turnover.views();
         // None is negative once it is complete.
         self.holds += u64::try_from(turnover.holds).unwrap_or(0);
         self.holds_bought += u64::try_from(turnover.holds_bought).unwrap_or(0);
@@ -51,6 +59,7 @@ impl SalesSum {
     /// Adds what others sold.
     pub fn merge(&mut self, other: &Self) {
         self.uncounted += other.uncounted;
+        self.views += other.views;
         self.holds += other.holds;
         self.holds_bought += other.holds_bought;
         for (currency, sales) in &other.sales {

@@ -2,6 +2,7 @@
 
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::preferences::Lead;
 use marquee_state::messages::{Mailbox, Message, Topic, Unwanted};
 use serde::{Deserialize, Serialize};
 
@@ -110,5 +111,30 @@ impl Ask for WaitsStill {
         let unwanted = messages.unwanted(Mailbox::of(&self.to), self.account)?;
         let has_booked = messages.has_booked((&self.to, self.account), self.performance, self.since_ms)?;
         Ok(!unwanted.has(Topic::Returns) && !has_booked)
+    }
+}
+
+/// Those of some accounts that want a further reminder.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct WantReminder {
+    /// All of the group that is asked.
+    pub accounts: Vec<AccountId>,
+    /// Which reminder.
+    pub lead: Lead,
+}
+
+impl Ask for WantReminder {
+    type Answer = Vec<AccountId>;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let (messages, mut wanting) = (state.messages(), Vec::new());
+        for account in self.accounts {
+            if messages.short().profile(account)?.preferences.reminders.contains(&self.lead) {
+                wanting.push(account);
+            }
+        }
+        Ok(wanting)
     }
 }

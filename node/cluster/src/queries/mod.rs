@@ -20,13 +20,13 @@ use marquee_ledger::Order;
 use marquee_ledger::calls::Call;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::migration::Standing;
-use marquee_ledger::{Broken, OrderId};
+use marquee_ledger::{AccountId, Broken, OrderId};
 use marquee_state::accounts::{Account, Follow};
 use marquee_state::catalog::migration::ItemName;
 use marquee_state::messages::{Message, Unwanted};
 use marquee_state::reviews::Review;
 use marquee_state::webhooks::Kinds;
-use messages::{GuestOrders, LanguageOf, MessagesAbout, OrdersAt, UnwantedAt, WaitsStill};
+use messages::{GuestOrders, LanguageOf, MessagesAbout, OrdersAt, UnwantedAt, WaitsStill, WantReminder};
 use orders::{OrderNumbered, Orders, TakingsOf};
 use payments::{CallsOf, OpenPayment, OpenPayments, PaidAfter};
 use sales::{SalesOf, SoldPlacesOf};
@@ -151,6 +151,8 @@ macro_rules! queries {
 queries! {
     /// An account, if there is one.
     Account(Option<Box<Account>>) { Account(AccountById), AccountByEmail(AccountByEmail) }
+    /// Ids of accounts.
+    AccountIds(Vec<AccountId>) { WantReminder(WantReminder) }
     /// Ids of orders.
     OrderIds(Vec<OrderId>) {
         OrdersOf(OrdersOf), OrderNumbered(OrderNumbered), GuestOrders(GuestOrders), OrdersAt(OrdersAt)

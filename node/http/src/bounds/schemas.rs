@@ -13,6 +13,7 @@ use marquee_state::catalog::command::EVENTS_MAX;
 use marquee_state::catalog::entity::Aid;
 use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_state::messages::announcements::TEXT_CHARS_MAX as ANNOUNCEMENT_CHARS_MAX;
+use marquee_state::messages::preferences::{self, Lead};
 use marquee_state::messages::timed::{CATEGORIES_MAX, DAYS};
 use marquee_state::reviews::entity::{STARS, TEXT_MAX};
 use marquee_state::support::State;
@@ -52,6 +53,7 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
     let seat = || like("[0-9a-z]{4}-[0-9]{1,6}", "k7m2-118");
     let happenings = || list(1..=Kind::ALL.len(), one_of(Kind::ALL.map(Kind::word)));
     let aids = || json!({"items": one_of(Aid::ALL.iter().map(|aid| aid.word()))});
+    let notifications = || json!({"items": one_of(preferences::Kind::ALL.map(preferences::Kind::name))});
     vec![
         // Accounts.
         ("SignUp", json!({"email": email(), "password": password(), "name": person(), "zip": zip()})),
@@ -67,6 +69,12 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
                 "performance_id": id(PerformanceId::PREFIX),
             }),
         ),
+        (
+            "NotificationPreferences",
+            json!({"sms": notifications(), "push": notifications(), "reminders": {"items": one_of(Lead::ALL.map(Lead::name))}}),
+        ),
+        ("PhoneForm", json!({"number": like("[+][1-9][0-9]{6,14}", "+12025550143")})),
+        ("PhoneProof", json!({"code": like("[0-9]{6}", "204816")})),
         ("ReturnsForm", json!({"email": email()})),
         ("WebhookEndpointForm", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),
         ("WebhookEndpointPatch", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),

@@ -139,6 +139,20 @@ fn answers(app: &App, text: &mut Text) {
 }
 
 fn machine(app: &App, text: &mut Text) {
+    let doubted = u8::from(app.keeper.is_doubted());
+    text.put(
+        "clock_unconfirmed",
+        "gauge",
+        "Whether nothing is sold until an operator confirms the clock.",
+        [("", doubted)],
+    );
+    let violations = app.violations.load(Ordering::Relaxed);
+    text.put(
+        "ledger_violations_total",
+        "counter",
+        "Contradictions between orders, their index and their seats that were found since the start.",
+        [("", violations)],
+    );
     let folder = &app.settings.storage.data_dir;
     if let Ok(disk) = rustix::fs::statvfs(folder) {
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);

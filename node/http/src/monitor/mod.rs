@@ -11,7 +11,8 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use marquee_replication::Standing;
+use marquee_replication::membership::Liveness;
+use marquee_replication::{NodeId, Standing};
 use parking_lot::Mutex;
 
 use crate::App;
@@ -77,6 +78,9 @@ fn why_not_ready(app: &App) -> Option<String> {
     if app.stopping.is_cancelled() {
         return Some("the node stops".to_owned());
     }
+    if app.keeper.is_doubted() {
+        return Some("the clock is far beyond the last entry: see `marquee clock confirm`".to_owned());
+    }
     let own = app.geo.own();
     if app.geo.all().iter().any(|node| node.node == own && !node.healthy) {
         return Some("the node is drained, or the others do not hear it".to_owned());
@@ -85,8 +89,16 @@ fn why_not_ready(app: &App) -> Option<String> {
     let serves = |standing| matches!(standing, Standing::Agrees { .. });
     let is_served = groups.iter().any(|replica| {
         let metrics = replica.group().metrics();
-        metrics.home.is_some() && serves(metrics.standing)
+        // A home that is cut off stays home, and its replicas remember it.
+        let is_heard = |voter: &&NodeId| {
+            **voter == own
+                || app.net.as_ref().is_some_and(|net| net.liveness(**voter) == Some(Liveness::Alive))
+        };
+        let voters = replica.group().members().voters;
+        let has_quorum = 2 * voters.iter().filter(is_heard).count() > voters.len();
+        metrics.home.is_some() && has_quorum && serves(metrics.standing)
     });
-    (!is_served)
-        .then(|| "no group that this node holds has a home, or its state is not the others'".to_owned())
+    (!is_served).then(|| {
+        "no group that this node holds has a home and a quorum, or its state is not the others'".to_owned()
+    })
 }

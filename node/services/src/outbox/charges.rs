@@ -80,7 +80,10 @@ impl Outbox {
             let is_seen = in_doubt.is_none_or(|since| since.elapsed() > gateway.search_lag());
             let (answer, is_outdated) = {
                 let call = self.0.asking.begin(task.order);
-                (ask(&*gateway, &request, known.as_ref(), standing).await, call.passed_over())
+                (
+                    self.ask(&*gateway, (task.order, &request), known.as_ref(), standing).await,
+                    call.passed_over(),
+                )
             };
             calls.add(words_of(&answer));
             match answer {
@@ -132,6 +135,22 @@ impl Outbox {
             self.go_on_with_calls(task.order, calls, &pause).await;
             self.pause(&mut pause).await?;
             standing = self.standing_read(task.order, &mut pause).await?;
+        }
+    }
+
+    async fn ask(
+        &self,
+        gateway: &dyn PaymentGateway,
+        (order, request): (OrderId, &ChargeRequest),
+        known: Option<&Intent>,
+        standing: Standing,
+    ) -> Result<Option<Intent>, GatewayError> {
+        match known {
+            Some(intent) => gateway.intent(IntentId::clone(&intent.id)).await.map(Some),
+            None if standing == Standing::Wanted => {
+                self.in_turn(order, gateway.charge(request.clone())).await.map(Some)
+            }
+            None => gateway.find(request.order.clone()).await,
         }
     }
 
@@ -239,19 +258,6 @@ fn words_of(answer: &Result<Option<Intent>, GatewayError>) -> String {
         Ok(Some(intent)) => intent_words(&intent.status),
         Ok(None) => "no payment is found".to_owned(),
         Err(error) => error.to_string(),
-    }
-}
-
-async fn ask(
-    gateway: &dyn PaymentGateway,
-    request: &ChargeRequest,
-    known: Option<&Intent>,
-    standing: Standing,
-) -> Result<Option<Intent>, GatewayError> {
-    match known {
-        Some(intent) => gateway.intent(IntentId::clone(&intent.id)).await.map(Some),
-        None if standing == Standing::Wanted => gateway.charge(request.clone()).await.map(Some),
-        None => gateway.find(request.order.clone()).await,
     }
 }
 

@@ -15,6 +15,7 @@
 //! | module | task |
 //! |---|---|
 //! | `charges` | an order's payment: asked for, polled, called off when its time is over |
+//! | `turns` | its places, kept while the gateway takes no more calls |
 //! | `refunds` | money that goes back |
 //! | `webhooks` | what a gateway tells by itself |
 //! | `at_gateway` | refunds and disputes that nobody here asked for |
@@ -41,6 +42,7 @@ mod reconciling;
 mod refunds;
 #[cfg(test)]
 mod tests;
+mod turns;
 mod webhooks;
 
 use std::collections::BTreeMap;

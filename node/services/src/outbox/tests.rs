@@ -52,6 +52,8 @@ struct Book {
     refunds: Vec<Refund>,
     /// Answers a charge with an error that does not say whether it was made; it was not.
     is_broken: bool,
+    /// Asks for fewer charges, and makes none.
+    is_busy: bool,
     /// Whether refunds go through.
     is_solvent: bool,
 }
@@ -73,6 +75,9 @@ impl PaymentGateway for Forgetful {
 
     fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent> {
         self.answer(|book| {
+            if book.is_busy {
+                return Err(GatewayError::Busy { retry_after: None });
+            }
             if book.is_broken {
                 return Err(GatewayError::Unknown { reason: "status 500".to_owned() });
             }
@@ -238,17 +243,16 @@ impl<G: PaymentGateway + Default> Stage<G> {
 
     /// The order once it is as wanted, in virtual time.
     async fn await_order(&self, id: OrderId, is_wanted: impl Fn(&Order) -> bool) -> Order {
-        let waiting = async {
-            loop {
-                let order = self.order(id);
-                if is_wanted(&order) {
-                    return order;
-                }
-                tokio::time::sleep(Duration::from_secs(10)).await;
+        // Virtual time runs on while the store's threads work, so that only the real one says when to give up.
+        let begun = std::time::Instant::now();
+        loop {
+            let order = self.order(id);
+            if is_wanted(&order) {
+                return order;
             }
-        };
-        let waited = tokio::time::timeout(LAG * 3, waiting).await;
-        waited.unwrap_or_else(|_elapsed| panic!("{:?}", self.order(id)))
+            assert!(begun.elapsed() < Duration::from_secs(60), "{order:?}");
+            tokio::time::sleep(Duration::from_secs(10)).await;
+        }
     }
 
     /// Tells the outbox of tasks that came up while it works, as a node does with their commit.
@@ -310,4 +314,40 @@ async fn an_order_that_lapsed_is_not_charged_late() {
     let is_over = |order: &Order| matches!(order.payment, PaymentStatus::Declined { .. });
     stage.await_order(order, is_over).await;
     assert_eq!(stage.gateway.0.lock().charges.len(), 0, "nothing was taken for seats that were let go");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_order_keeps_its_seats_while_its_payment_waits_for_its_turn() {
+    let stage = Stage::<Forgetful>::new().await;
+    stage.gateway.0.lock().is_busy = true;
+    let order = stage.buy_both_seats().await;
+    stage.outbox.begin();
+    let end_ms = |order: &Order| {
+        stage.replica.snapshot().unwrap().ledger().unwrap().hold(order.hold).unwrap().unwrap().expires_at_ms
+    };
+    while end_ms(&stage.order(order)) < START_MS + 2 * HOLD_MS {
+        let before_ms = end_ms(&stage.order(order));
+        stage.now_ms.store(before_ms - 1_000, Ordering::Relaxed);
+        stage.await_order(order, |order| end_ms(order) > before_ms).await;
+    }
+    stage.gateway.0.lock().is_busy = false;
+    stage.await_order(order, |order| order.status == OrderStatus::Booked).await;
+    assert_eq!(stage.gateway.0.lock().charges.len(), 1);
+    stage.close().await;
+}
+
+#[tokio::test]
+async fn it_keeps_them_for_half_an_hour_at_most() {
+    let stage = Stage::<Forgetful>::new().await;
+    let command = Command::AwaitTurn { order: stage.buy_both_seats().await };
+    let mut ends = Vec::new();
+    for minute in 0..40 {
+        stage.now_ms.store(START_MS + minute * 60_000, Ordering::Relaxed);
+        match stage.replica.ledger(Request { key: None, command: command.clone() }).await.unwrap().result {
+            Ok(Outcome::Extended { expires_at_ms }) => ends.push((expires_at_ms - START_MS) / 60_000),
+            refused => assert_eq!(refused, Err(Refusal::NotExtendable)),
+        }
+    }
+    assert_eq!(ends, (11..=30).collect::<Vec<_>>());
+    stage.close().await;
 }

@@ -250,7 +250,7 @@ fn notice(id: DeliveryId, happening: &Happening) -> Notice {
     }
 }
 
-fn instant(ms: u64) -> Timestamp {
+pub(crate) fn instant(ms: u64) -> Timestamp {
     let instant = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     instant.unwrap_or(Timestamp::MAX)
 }

@@ -32,6 +32,12 @@ impl UserAgent {
         self.0.starts_with("Mozilla/")
     }
 
+    /// Whether it is a browser that somebody sits before. Crawlers that call themselves browsers add where to read about them.
+    #[must_use]
+    pub fn is_person(&self) -> bool {
+        self.is_browser() && !["compatible;", "http", "bot/", "Bot/"].iter().any(|mark| self.0.contains(mark))
+    }
+
     /// The browser, or the name that another program gives itself.
     #[must_use]
     pub fn program(&self) -> Option<&str> {

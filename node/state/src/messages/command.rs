@@ -7,6 +7,9 @@ use super::announcements::{Announced, PER_DAY_MAX, PER_PERFORMANCE_MAX, PERFORMA
 use super::choices::{Chooser, Mailbox, Topic, Unwanted};
 use super::entity::{Draft, MessageId};
 use super::notifications::Note;
+use super::phone::PhoneNumber;
+use super::preferences::Preferences;
+use super::short::CODES_PER_DAY_MAX;
 use super::timed::{self, CATEGORIES_MAX, DAYS, Timed};
 use super::wishes::{Calls, LINE_MAX, Wisher, shard_of_line};
 use crate::accounts::EmailAddress;
@@ -161,6 +164,42 @@ pub enum Command {
         /// Who.
         calls: Calls,
     },
+    /// Changes how an account is reached beside e-mail.
+    Profile {
+        /// Which account.
+        account: AccountId,
+        /// What changes.
+        change: ProfileChange,
+    },
+    /// Notes what became of a short message. One that does not wait any more stays as it is.
+    SettleShort {
+        /// Whose it is.
+        account: AccountId,
+        /// Its running number.
+        serial: u64,
+        /// What became of it.
+        result: Sending,
+    },
+}
+
+/// The command [`Command::Profile`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ProfileChange {
+    /// Replaces the preferences.
+    Prefer(Preferences),
+    /// Has a code sent to a number. The account keeps the one that it has until the code is typed in.
+    SendCode {
+        /// Where it goes.
+        number: PhoneNumber,
+        /// Drawn by the node that asks.
+        code: u32,
+        /// The language of short messages from then on.
+        language: String,
+    },
+    /// Somebody typed in this code.
+    Prove(u32),
+    /// Forgets the number, and a code that waits.
+    RemovePhone,
 }
 
 impl Command {
@@ -176,6 +215,8 @@ impl Command {
             Self::Choose { at, .. } | Self::Refuse { at, .. } => at.shard,
             Self::Read { account, .. }
             | Self::ForgetAccount { account }
+            | Self::Profile { account, .. }
+            | Self::SettleShort { account, .. }
             | Self::Announce { by: account, .. }
             | Self::FinishAnnouncement { by: account, .. }
             | Self::PutTimed { by: account, .. }
@@ -241,6 +282,8 @@ pub enum Outcome {
     },
     /// It is noted.
     Noted,
+    /// The code is wrong or too old. No refusal, since the guess is counted.
+    WrongCode,
 }
 
 /// Why a command was not carried out.
@@ -273,6 +316,9 @@ pub enum Refusal {
     /// More people wait for tickets of a performance than can be written to.
     #[error("{LINE_MAX} people wait for these tickets already")]
     LongLine,
+    /// The account has asked for enough codes today.
+    #[error("at most {CODES_PER_DAY_MAX} codes are sent in a day")]
+    EnoughCodes,
 }
 
 /// What changed, for who sends.

@@ -13,10 +13,12 @@
 //! only to who wants it ([`choices`]). Organizers write to all who have tickets ([`announcements`], [`recipients`]), also at a set time
 //! before or after each date ([`timed`]). Who waits for returned tickets stands in a line ([`wishes`]).
 //!
+//! What an account is told also goes to its [`phone`], as a [`short`] message, if its [`preferences`] say so.
+//!
 //! Reading order: [`entity`], [`choices`], [`notifications`], [`announcements`], [`timed`], [`wishes`], [`command`], `part` with its
 //! `tables`.
 //!
-//! **Architecture invariant**: nothing here knows e-mail, or any other way on which a message goes.
+//! **Architecture invariant**: nothing here knows who delivers a message, or whether a node has anybody to do it.
 
 pub mod announcements;
 pub mod choices;
@@ -24,8 +26,11 @@ pub mod command;
 pub mod entity;
 pub mod notifications;
 mod part;
+pub mod phone;
+pub mod preferences;
 pub mod recipients;
 mod returned;
+pub mod short;
 mod tables;
 #[cfg(test)]
 mod tests;

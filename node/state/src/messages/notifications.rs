@@ -108,17 +108,17 @@ impl<'t> Notifications<'t> {
         })
     }
 
-    /// Notes what an account is told, once, and lets go of what is too much.
-    pub(super) fn add(&mut self, Note { account, id, noted }: &Note, at_ms: u64) -> Result<(), Broken> {
+    /// Notes what an account is told, once, and lets go of what is too much. False if it was noted before.
+    pub(super) fn add(&mut self, Note { account, id, noted }: &Note, at_ms: u64) -> Result<bool, Broken> {
         let known = self.keys(*account)?;
         if known.iter().any(|(_account, _at_ms, known)| *known == id.0) {
-            return Ok(());
+            return Ok(false);
         }
         for key in known.iter().take((known.len() + 1).saturating_sub(KEPT_MAX)) {
             self.notifications.remove(key)?;
         }
         self.notifications.insert((account.0, at_ms, id.0), encode(noted).as_slice())?;
-        Ok(())
+        Ok(true)
     }
 
     /// Notes up to when an account has read; never less than before.

@@ -1,20 +1,22 @@
 //! The messages' part of the state machine: every write to their tables.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 
-use marquee_ledger::{Broken, TableVisitor};
+use marquee_ledger::{AccountId, Broken, TableVisitor};
 use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::announcements::{Announcements, PERFORMANCES_MAX, TEXT_CHARS_MAX};
 use super::choices::{Mailbox, Topic};
 use super::command::{
-    ASKED_PER_DAY_MAX, AT_ONCE_MAX, Change, Command, Outcome, QUESTIONS_PER_DAY_MAX, REASON_BYTES_MAX,
-    Refusal, Sending,
+    ASKED_PER_DAY_MAX, AT_ONCE_MAX, Change, Command, Outcome, ProfileChange, QUESTIONS_PER_DAY_MAX,
+    REASON_BYTES_MAX, Refusal, Sending,
 };
 use super::entity::{Counted, Draft, Message, MessageId, State};
 use super::notifications::Note;
+use super::phone::Phone;
 use super::returned;
+use super::short::ShortMessages;
 use super::tables::{Names, People, Tables};
 use super::timed::TimedMessages;
 use super::wishes::{Wish, Wishes};
@@ -78,7 +80,8 @@ impl Part for Messages {
     ) -> Result<Result<Outcome, Refusal>, Broken> {
         let mut tables = Tables::open(entry.state, &self.names)?;
         let (state, now_ms) = (entry.state, entry.at.now_ms);
-        let people = || People::open(state, &self.names);
+        let people = || People::open(state, &self.names, entry.level);
+        let short = || ShortMessages::open(state, &self.names.short);
         let announcements = || Announcements::open(state, &self.names.announcements);
         let timed = || TimedMessages::open(state, &self.names.timed);
         let wishes = || Wishes::open(state, &self.names.wishes);
@@ -111,7 +114,11 @@ impl Part for Messages {
             }
             Command::Tell { notes, .. } => {
                 let mut people = people()?;
-                notes.iter().try_for_each(|note| people.notifications.add(note, now_ms))?;
+                let mut waits = false;
+                for note in notes {
+                    waits |= people.tell(note, now_ms)?;
+                }
+                changes.extend(waits.then_some(Change::Waiting));
                 Ok(Ok(Outcome::Noted))
             }
             Command::Read { account, until_ms } => {
@@ -131,6 +138,9 @@ impl Part for Messages {
                 announcements()?.forget(*account)?;
                 if entry.level >= levels::TIMED {
                     timed()?.forget(*account)?;
+                }
+                if entry.level >= levels::PHONES {
+                    short()?.forget(*account)?;
                 }
                 Ok(Ok(Outcome::Noted))
             }
@@ -181,6 +191,13 @@ impl Part for Messages {
                 wishes()?.end(*performance)?;
                 Ok(Ok(Outcome::Noted))
             }
+            Command::Profile { account, change } => {
+                change_profile(&mut short()?, (*account, change), now_ms, changes)
+            }
+            Command::SettleShort { account, serial, result } => {
+                short()?.settle(*account, *serial, result, now_ms)?;
+                Ok(Ok(Outcome::Noted))
+            }
             Command::NoteCalls { performance, calls } => {
                 wishes()?.note(*performance, calls)?;
                 Ok(Ok(Outcome::Noted))
@@ -225,6 +242,7 @@ impl Part for Messages {
             | Command::Announce { .. }
             | Command::FinishAnnouncement { .. } => levels::REMINDERS,
             Command::Return { .. } => levels::RETURNS,
+            Command::Profile { .. } | Command::SettleShort { .. } => levels::PHONES,
             Command::PutTimed { .. }
             | Command::RemoveTimed { .. }
             | Command::FinishTimed { .. }
@@ -245,13 +263,21 @@ fn write(
     now_ms: u64,
 ) -> Result<u32, Broken> {
     let mut count = 0;
+    // Finding it out reads all messages to an address, and an office has thousands of orders under one.
+    let mut left_alone = BTreeMap::new();
     for draft in drafts {
         if tables.message(shard, draft.id)?.is_some() || is_too_much(tables, draft, now_ms)? {
             continue;
         }
         let mut state = State::Waiting { next_ms: now_ms, because: String::new() };
+        let mut is_left_alone = || match left_alone.entry(Mailbox::of(&draft.to).hash) {
+            btree_map::Entry::Occupied(known) => Ok(*known.get()),
+            btree_map::Entry::Vacant(unknown) => {
+                returned::is_left_alone(tables, &draft.to, now_ms).map(|is| *unknown.insert(is))
+            }
+        };
         // Nothing came back below level 6.
-        if !draft.about.is_awaited() && returned::is_left_alone(tables, &draft.to, now_ms)? {
+        if !draft.about.is_awaited() && is_left_alone()? {
             state = State::GivenUp { at_ms: now_ms, because: returned::LEFT_ALONE.to_owned() };
         }
         if let Some(people) = &mut people {
@@ -260,7 +286,7 @@ fn write(
                 state = State::Unwanted { at_ms: now_ms };
             }
             if let Some(note) = Note::of(draft).filter(|note| note.account.partition() == shard) {
-                people.notifications.add(&note, now_ms)?;
+                people.tell(&note, now_ms)?;
             }
         }
         let message = Message { draft: draft.clone(), written_ms: now_ms, failures: 0, state };
@@ -293,24 +319,50 @@ fn settle(
     if !matches!(before.state, State::Waiting { .. }) {
         return Ok(());
     }
-    let failures = before.failures.saturating_add(1);
-    let after = match result {
-        Sending::Sent => Message { state: State::Sent { at_ms: now_ms }, ..before.clone() },
+    let (state, failures) = after(result, before.failures, now_ms);
+    tables.put(&Message { state, failures, ..before.clone() }, Some(&before))
+}
+
+/// Where a message stands after an attempt, and how many have failed then.
+pub(super) fn after(result: &Sending, failures: u16, at_ms: u64) -> (State, u16) {
+    let failed = |state| (state, failures.saturating_add(1));
+    match result {
+        Sending::Sent => (State::Sent { at_ms }, failures),
+        Sending::Unwanted => (State::Unwanted { at_ms }, failures),
         Sending::Later { next_ms, because } => {
-            let state = State::Waiting { next_ms: *next_ms, because: cut(because) };
-            Message { state, failures, ..before.clone() }
+            failed(State::Waiting { next_ms: *next_ms, because: cut(because) })
         }
-        Sending::GivenUp { because } => {
-            let state = State::GivenUp { at_ms: now_ms, because: cut(because) };
-            Message { state, failures, ..before.clone() }
-        }
-        Sending::Unwanted => Message { state: State::Unwanted { at_ms: now_ms }, ..before.clone() },
+        Sending::GivenUp { because } => failed(State::GivenUp { at_ms, because: cut(because) }),
         Sending::NoMailbox { because } => {
-            let state = State::Bounced { at_ms: now_ms, because: cut(because), is_lasting: true };
-            Message { state, failures, ..before.clone() }
+            failed(State::Bounced { at_ms, because: cut(because), is_lasting: true })
         }
-    };
-    tables.put(&after, Some(&before))
+    }
+}
+
+fn change_profile(
+    short: &mut ShortMessages<'_>,
+    (account, change): (AccountId, &ProfileChange),
+    now_ms: u64,
+    changes: &mut Vec<Change>,
+) -> Result<Result<Outcome, Refusal>, Broken> {
+    match change {
+        ProfileChange::Prefer(chosen) => {
+            short.change(account, |profile| profile.preferences = chosen.clone())?
+        }
+        ProfileChange::RemovePhone => short.change(account, |profile| profile.phone = Phone::default())?,
+        ProfileChange::SendCode { number, code, language } => {
+            if !short.send_code(account, (number, *code), language, now_ms)? {
+                return Ok(Err(Refusal::EnoughCodes));
+            }
+            changes.push(Change::Waiting);
+        }
+        ProfileChange::Prove(code) => {
+            if !short.change(account, |profile| profile.phone.prove(*code, now_ms))? {
+                return Ok(Ok(Outcome::WrongCode));
+            }
+        }
+    }
+    Ok(Ok(Outcome::Noted))
 }
 
 pub(super) fn cut(reason: &str) -> String {

@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use marquee_ledger::change::Notice;
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, OrderId, PerformanceId, TableVisitor};
+use marquee_replication::Level;
 use redb::{
     ReadTransaction, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableHandle,
     WriteTransaction,
@@ -26,10 +27,12 @@ use redb::{
 use super::announcements::{self, Announcement};
 use super::choices::{self, Choices, Mailbox, Unwanted};
 use super::entity::{About, Message, MessageId, State};
-use super::notifications::{self, Notification, Notifications};
+use super::notifications::{self, Note, Notification, Notifications};
+use super::short::{self, ShortMessages};
 use super::timed::{self, TimedMessage};
 use super::wishes::{self, Calls, Wish};
 use crate::accounts::{EmailAddress, shard_of};
+use crate::levels;
 use crate::tables::read_table;
 
 type Records = &'static [u8];
@@ -62,6 +65,7 @@ pub(super) struct Names {
     pub(super) notifications: notifications::Names,
     pub(super) choices: choices::Names,
     pub(super) announcements: announcements::Names,
+    pub(super) short: short::Names,
     pub(super) timed: timed::Names,
     pub(super) wishes: wishes::Names,
 }
@@ -77,6 +81,7 @@ impl Names {
             notifications: notifications::Names::new(namespace),
             choices: choices::Names::new(namespace),
             announcements: announcements::Names::new(namespace),
+            short: short::Names::new(namespace),
             timed: timed::Names::new(namespace),
             wishes: wishes::Names::new(namespace),
         }
@@ -91,6 +96,7 @@ impl Names {
         self.choices.visit(visitor)?;
         self.announcements.visit(visitor)?;
         self.timed.visit(visitor)?;
+        self.short.visit(visitor)?;
         self.wishes.visit(visitor)
     }
 
@@ -200,15 +206,24 @@ impl<'t> Tables<'t> {
 pub(super) struct People<'t> {
     pub(super) notifications: Notifications<'t>,
     pub(super) choices: Choices<'t>,
+    /// None below level 6.
+    short: Option<ShortMessages<'t>>,
 }
 
 impl<'t> People<'t> {
     /// Opens the tables and creates those that are missing. Below level 5 there are none.
-    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &Names, level: Level) -> Result<Self, Broken> {
         Ok(Self {
             notifications: Notifications::open(state, &names.notifications)?,
             choices: Choices::open(state, &names.choices)?,
+            short: (level >= levels::PHONES).then(|| ShortMessages::open(state, &names.short)).transpose()?,
         })
+    }
+
+    /// Tells an account something, once; true if a short message waits by that.
+    pub(super) fn tell(&mut self, note: &Note, now_ms: u64) -> Result<bool, Broken> {
+        let is_first = self.notifications.add(note, now_ms)?;
+        self.short.as_mut().filter(|_short| is_first).map_or(Ok(false), |short| short.forward(note, now_ms))
     }
 }
 
@@ -251,6 +266,12 @@ impl<'t> Snapshot<'t> {
             }
         }
         Ok((due, next))
+    }
+
+    /// What goes to phones.
+    #[must_use]
+    pub const fn short(&self) -> short::Reader<'_> {
+        short::Reader { state: self.state, names: &self.names.short }
     }
 
     /// How many messages are to be sent.

@@ -6,7 +6,8 @@ use marquee_ledger::{AccountId, ConversationId, EventId, OrderId, PerformanceId,
 use marquee_replication::Level;
 use redb::{Database, ReadableDatabase as _, TableHandle as _};
 
-use super::command::{AT_ONCE_MAX, Sending};
+use super::command::{AT_ONCE_MAX, ProfileChange, Sending};
+use super::preferences::{Channel, Kind, Preferences};
 use super::*;
 use crate::accounts::{EmailAddress, UserAgent, shard_of};
 use crate::levels;
@@ -563,4 +564,37 @@ fn anybody_can_have_a_few_offers_written_a_day_and_they_keep_no_other_letter_bac
     assert_eq!(bench.write(&offer("bob", 22)), 1);
     bench.now_ms += 24 * 60 * 60 * 1_000;
     assert_eq!(bench.write(&offer("ann", 23)), 1, "the next day");
+}
+
+#[test]
+fn short_messages_are_written_once_a_few_a_day_and_go_with_their_account() {
+    let (mut bench, account) = (Bench::new(), AccountId(7));
+    let wanted = [(Channel::Push, Kind::Bookings), (Channel::Push, Kind::Returns)].into();
+    let change = ProfileChange::Prefer(Preferences { wanted, ..Preferences::default() });
+    bench.do_it(&Command::Profile { account, change });
+    let tell = |bench: &mut Bench, id: u128, about: About| {
+        let notes = vec![Note { account, id: MessageId(id), noted: Noted { about, performance: None } }];
+        bench.ask(&Command::Tell { shard: account.partition(), notes }).1
+    };
+    let due = |bench: &Bench| -> Vec<u64> {
+        let read = bench.state.begin_read().unwrap();
+        let (due, _next_ms) = Snapshot::new(&read, "g1").short().due(bench.now_ms, 99).unwrap();
+        due.iter().map(|message| message.serial).collect()
+    };
+    assert_eq!((0..15).filter(|id| tell(&mut bench, *id, About::Returned)).count(), 10);
+    assert!(tell(&mut bench, 20, draft("ann", 1).about), "what is optional crowds no booking out");
+    assert!(!tell(&mut bench, 20, draft("ann", 1).about), "it was told before");
+    assert!(!tell(&mut bench, 21, About::News { performances: Vec::new() }), "it is not wanted");
+    assert_eq!(due(&bench)[..3], [10, 0, 1]);
+    for result in [Sending::Sent, Sending::Later { next_ms: 0, because: String::new() }] {
+        bench.do_it(&Command::SettleShort { account, serial: 10, result });
+        assert_eq!(due(&bench)[0], 0, "what was sent stays so");
+    }
+    for id in 100..190 {
+        bench.now_ms += 24 * 3_600_000;
+        assert!(tell(&mut bench, id, About::Returned));
+    }
+    assert_eq!(due(&bench).len(), 80);
+    bench.do_it(&Command::ForgetAccount { account });
+    assert!(!tell(&mut bench, 200, About::Returned) && due(&bench).is_empty());
 }

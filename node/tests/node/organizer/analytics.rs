@@ -60,6 +60,17 @@ async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
     let (holds, bought) = (&told["conversion"]["holds"], &told["conversion"]["bought"]);
     assert!(holds.as_u64() > bought.as_u64(), "{told}");
 
+    // People who look are counted; crawlers and programs are not.
+    let person = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
+    for agent in [person, person, "Mozilla/5.0 (compatible; Examplebot/2.1)", "curl/8.5"] {
+        show.get(&format!("/performances/{}", show.performance), &[("user-agent", agent)]).await;
+        show.house.app.views.count(&show.house.app.replica).await;
+    }
+    assert_eq!(read("").await.json()["conversion"]["views"], 2);
+    assert!(
+        text(&organizer(&show.house).get("/organizer/analytics").await).contains("data-testid=\"views\">2<")
+    );
+
     // The day is the venue's; what lies outside of the period is not told.
     let day = dollars["days"][0]["date"].as_str().unwrap().to_owned();
     let same = read(&format!("?from={day}&to={day}")).await.json();

@@ -22,6 +22,8 @@ sales-sold = Verkauft für
 sales-net = Nach Erstattungen
 sales-tickets = Verkaufte Tickets
 sales-cancelled = Davon storniert
+sales-views = Aufrufe des Saalplans
+sales-views-words = insgesamt; dann reserviert: { $holds }, gekauft: { $bought }
 sales-conversion = Reserviert und gekauft
 sales-conversion-words = insgesamt { $bought } von { $holds }
 

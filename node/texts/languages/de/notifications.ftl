@@ -19,7 +19,7 @@ notification-reminder = Erinnerung: { $title }
 
 letters-heading = E-Mails an Sie
 letters-hint = E-Mails zu Ihren eigenen Käufen kommen immer.
-letters-reminders = Erinnerungen am Tag davor
+letters-reminders = Erinnerungen vor dem Termin
 letters-news = Neue Termine von allem, dem Sie folgen
 letters-announcements = Nachrichten von Veranstaltern an ihre Gäste
 # $topic: eines von denen oben.
@@ -67,3 +67,35 @@ org-letter-unwanted = Nicht gewünscht
 
 problem-announced-enough = Genug für heute
 problem-announced-enough-words = Dieselben Gäste bekommen höchstens drei Nachrichten am Tag. Schreiben Sie morgen wieder.
+
+preferences = Weitere Benachrichtigungen
+remind-also = Zusätzliche Erinnerungen
+remind-also-hint = An die meisten Termine erinnern wir am Tag davor. Zusätzliche Erinnerungen kommen auf demselben Weg und nie nachts.
+remind-week = Eine Woche vorher
+remind-hours = Drei Stunden vorher
+phone-heading = Ihr Handy
+phone-number = Handynummer
+phone-number-hint = Mit Ländervorwahl, etwa +49 171 3920012. Veranstalter sehen sie nicht.
+phone-send = Code senden
+phone-send-again = Neuen Code senden
+phone-code = Code aus der SMS an { $number }
+phone-code-message = { $code } ist Ihr Code für Marquee. Er gilt 10 Minuten.
+phone-prove = Nummer bestätigen
+phone-remove = Nummer entfernen
+phone-unreached = Unsere letzte SMS konnte nicht zugestellt werden. Bitte prüfen Sie die Nummer.
+phone-sms = Per SMS
+phone-sms-hint = Wählen Sie, was wir an Ihre bestätigte Nummer senden.
+phone-push = Per Push-Mitteilung
+phone-push-hint = Auf Geräten, auf denen Sie in unserer App angemeldet sind.
+phone-changes = Verlegungen, Absagen und Stornierungen
+phone-bookings = Buchungen und Erstattungen
+phone-support = Antworten auf Ihre Fragen
+wrong-number = Schreiben Sie die Nummer mit Ländervorwahl, etwa +49 171 3920012.
+problem-number-unreached = An diese Nummer senden wir keine SMS
+problem-number-unreached-words = Prüfen Sie die Ländervorwahl und lassen Sie die 0 danach weg. Ihre E-Mails kommen wie bisher.
+problem-address-unproved = Bestätigen Sie zuerst Ihre E-Mail-Adresse
+problem-address-unproved-words = Folgen Sie dem Link, den wir Ihnen geschickt haben. In Ihrem Konto können Sie ihn erneut anfordern.
+problem-wrong-code = Dieser Code ist falsch oder abgelaufen
+problem-wrong-code-words = Geben Sie ihn noch einmal ein oder fordern Sie einen neuen an.
+problem-codes-enough = Heute keine weiteren Codes
+problem-codes-enough-words = Wir senden fünf Codes am Tag. Versuchen Sie es morgen wieder.

@@ -38,7 +38,7 @@ org-timed-buyers = Wer sie gekauft hat
 org-timed-categories = Preiskategorien
 org-timed-categories-hint = Ohne Auswahl gilt sie für alle.
 org-reminder = Erinnerung, Stunden vorher
-org-reminder-hint = 24 ist der Tag davor, wie ohne Angabe; 72 sind drei Tage davor; bei 0 wird niemand erinnert.
+org-reminder-hint = 24 ist der Tag davor, wie ohne Angabe; 72 sind drei Tage davor; bei 0 wird nur erinnert, wer es selbst einstellt.
 
 letters-returns = Zurückgegebene Tickets, nach denen Sie gefragt haben
 # $title: der Veranstaltung.

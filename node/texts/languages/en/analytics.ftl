@@ -22,6 +22,8 @@ sales-sold = Sold for
 sales-net = After refunds
 sales-tickets = Tickets sold
 sales-cancelled = Cancelled since
+sales-views = Seat map views
+sales-views-words = in all; then held: { $holds }, bought: { $bought }
 sales-conversion = Held seats that were bought
 sales-conversion-words = { $bought } of { $holds } in all
 

@@ -19,7 +19,7 @@ notification-reminder = Reminder: { $title }
 
 letters-heading = E-mails to you
 letters-hint = E-mails about your own purchases always come.
-letters-reminders = Reminders on the day before
+letters-reminders = Reminders before the event
 letters-news = New dates of what you follow
 letters-announcements = Messages from organizers to ticket holders
 # $topic: one of those above.
@@ -67,3 +67,35 @@ org-letter-unwanted = Not wanted
 
 problem-announced-enough = Enough for today
 problem-announced-enough-words = Three messages a day go to the same ticket holders. Write again tomorrow.
+
+preferences = More ways to be notified
+remind-also = Extra reminders
+remind-also-hint = Most events remind you the day before. Extra reminders come the same way, and never at night.
+remind-week = A week before
+remind-hours = Three hours before
+phone-heading = Your phone
+phone-number = Mobile number
+phone-number-hint = With the country code, such as +1 202 555 0143. Organizers do not see it.
+phone-send = Send me a code
+phone-send-again = Send a new code
+phone-code = Code sent to { $number }
+phone-code-message = { $code } is your Marquee code. It is valid for 10 minutes.
+phone-prove = Confirm number
+phone-remove = Remove number
+phone-unreached = Our last text message could not be delivered. Please check the number.
+phone-sms = By text message
+phone-sms-hint = Choose what we send to your confirmed number.
+phone-push = By push notification
+phone-push-hint = On devices where you are signed in to our app.
+phone-changes = Changed dates and cancellations
+phone-bookings = Bookings and refunds
+phone-support = Answers to your questions
+wrong-number = Write the number with its country code, such as +1 202 555 0143.
+problem-number-unreached = We cannot text this number
+problem-number-unreached-words = Check the country code, and leave out a 0 after it. Your e-mails come as before.
+problem-address-unproved = Confirm your e-mail address first
+problem-address-unproved-words = Follow the link that we sent you. Your account page can send it again.
+problem-wrong-code = This code is wrong or has expired
+problem-wrong-code-words = Type it again, or ask for a new one.
+problem-codes-enough = No more codes today
+problem-codes-enough-words = We send five codes a day. Try again tomorrow.

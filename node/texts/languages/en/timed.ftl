@@ -38,7 +38,7 @@ org-timed-buyers = Who bought them
 org-timed-categories = Price categories
 org-timed-categories-hint = Tick none for all.
 org-reminder = Reminder, hours before
-org-reminder-hint = 24 is the day before, as if you leave it empty; 72 is three days before; 0 reminds nobody.
+org-reminder-hint = 24 is the day before, as if you leave it empty; 72 is three days before; 0 reminds only people who ask for it.
 
 letters-returns = Returned tickets that you asked for
 # $title: of the event.

@@ -22,6 +22,8 @@ sales-sold = Importe vendido
 sales-net = Tras reembolsos
 sales-tickets = Entradas vendidas
 sales-cancelled = Canceladas después
+sales-views = Visitas al plano
+sales-views-words = en total; reservas: { $holds }, compras: { $bought }
 sales-conversion = Reservas que acabaron en compra
 sales-conversion-words = { $bought } de { $holds } en total
 

@@ -19,7 +19,7 @@ notification-reminder = Recordatorio: { $title }
 
 letters-heading = Correos para usted
 letters-hint = Los correos sobre sus propias compras llegan siempre.
-letters-reminders = Recordatorios el día anterior
+letters-reminders = Recordatorios antes del evento
 letters-news = Nuevas fechas de lo que sigue
 letters-announcements = Mensajes de los organizadores a quienes tienen entradas
 # $topic: uno de los de arriba.
@@ -67,3 +67,35 @@ org-letter-unwanted = No deseado
 
 problem-announced-enough = Suficiente por hoy
 problem-announced-enough-words = Las mismas personas reciben como mucho tres mensajes al día. Escriba de nuevo mañana.
+
+preferences = Más avisos
+remind-also = Recordatorios adicionales
+remind-also-hint = La mayoría de los eventos avisan el día anterior. Los recordatorios adicionales llegan por la misma vía, y nunca de noche.
+remind-week = Una semana antes
+remind-hours = Tres horas antes
+phone-heading = Su móvil
+phone-number = Número de móvil
+phone-number-hint = Con el prefijo del país, por ejemplo +34. Los organizadores no lo ven.
+phone-send = Enviarme un código
+phone-send-again = Enviar otro código
+phone-code = Código enviado al { $number }
+phone-code-message = { $code } es su clave de Marquee. Caduca en 10 minutos.
+phone-prove = Confirmar el número
+phone-remove = Quitar el número
+phone-unreached = No se pudo entregar nuestro último SMS. Compruebe el número.
+phone-sms = Por SMS
+phone-sms-hint = Elija qué enviamos a su número confirmado.
+phone-push = Por notificación push
+phone-push-hint = En los dispositivos en los que haya iniciado sesión en nuestra aplicación.
+phone-changes = Cambios de fecha y cancelaciones
+phone-bookings = Reservas y reembolsos
+phone-support = Respuestas a sus preguntas
+wrong-number = Escriba el número con el prefijo del país, por ejemplo +34.
+problem-number-unreached = No podemos enviar SMS a este número
+problem-number-unreached-words = Compruebe el prefijo del país y omita el 0 que le siga. Sus correos llegan como siempre.
+problem-address-unproved = Confirme primero su correo
+problem-address-unproved-words = Siga el enlace que le enviamos. Puede pedirlo de nuevo en su cuenta.
+problem-wrong-code = El código es incorrecto o ha caducado
+problem-wrong-code-words = Escríbalo de nuevo o pida otro.
+problem-codes-enough = No hay más códigos por hoy
+problem-codes-enough-words = Enviamos cinco códigos al día. Inténtelo mañana.

@@ -38,7 +38,7 @@ org-timed-buyers = Quienes las compraron
 org-timed-categories = Categorías de precio
 org-timed-categories-hint = No marque ninguna para incluirlas todas.
 org-reminder = Recordatorio, horas antes
-org-reminder-hint = 24 es el día anterior, igual que si lo deja vacío; 72 son tres días antes; con 0 no se recuerda a nadie.
+org-reminder-hint = 24 es el día anterior, igual que si lo deja vacío; 72 son tres días antes; con 0 solo se avisa a quien lo pida.
 
 letters-returns = Entradas devueltas por las que preguntó
 # $title: del evento.

@@ -84,6 +84,8 @@ struct Figures {
     net: String,
     tickets: String,
     cancelled: String,
+    /// How often seat maps were seen, and what came of it.
+    views: Option<(String, String)>,
     /// How many of the holds were bought.
     conversion: Option<(String, String)>,
 }
@@ -335,6 +337,11 @@ impl Figures {
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
         add_days(&mut all, days);
         let (holds, bought) = (analysis.total.holds, analysis.total.holds_bought);
+        let views = (analysis.total.views > 0).then(|| {
+            let words =
+                say.with2("sales-views-words", "holds", &say.number(holds), "bought", &say.number(bought));
+            (say.number(analysis.total.views), words)
+        });
         let conversion = (holds > 0).then(|| {
             let words = say.with2(
                 "sales-conversion-words",
@@ -352,6 +359,7 @@ impl Figures {
             net: say.money(all.sold - all.refunded, currency),
             tickets: say.number(all.tickets.unsigned_abs()),
             cancelled: say.number(all.cancelled.unsigned_abs()),
+            views,
             conversion,
         }
     }

@@ -1,0 +1,60 @@
+//! Orders whose payment waits for its turn at the gateway keep their places: at 25 calls a second, the last of 10,000 buyers waits
+//! longer than a hold lasts. For how long is the ledger's rule, in `ledger/src/apply/holds.rs`.
+
+use std::time::Duration;
+
+use marquee_cluster::replica::Failure;
+use marquee_ledger::{Command, OrderId, Request};
+use marquee_payments::GatewayError;
+use marquee_state::levels;
+
+use super::Outbox;
+
+/// A call that takes longer stands in line.
+const IN_LINE: Duration = Duration::from_secs(20);
+/// A hold is prolonged when less is left of it: more than a pause between two calls and [`IN_LINE`] together.
+const LEFT_MS_MIN: u64 = 60_000;
+
+impl Outbox {
+    /// Makes a call for an order, and keeps its places while that stands in line, or if it is put off.
+    pub(super) async fn in_turn<T>(
+        &self,
+        order: OrderId,
+        call: impl Future<Output = Result<T, GatewayError>>,
+    ) -> Result<T, GatewayError> {
+        let keeping = async {
+            loop {
+                tokio::time::sleep(IN_LINE).await;
+                Box::pin(self.keep_places(order)).await;
+            }
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = call => answer,
+            never = keeping => never,
+        };
+        if matches!(answer, Err(GatewayError::Busy { .. })) {
+            Box::pin(self.keep_places(order)).await;
+        }
+        answer
+    }
+
+    async fn keep_places(&self, order: OrderId) {
+        let replica = &self.0.replica;
+        if replica.group().level() >= levels::TURNS
+            && self.lapses_soon(order).unwrap_or(false)
+            && let Err(failure) =
+                replica.ledger(Request { key: None, command: Command::AwaitTurn { order } }).await
+        {
+            tracing::debug!(%order, %failure, "a hold is prolonged later");
+        }
+    }
+
+    fn lapses_soon(&self, order: OrderId) -> Result<bool, Failure> {
+        let state = self.0.replica.snapshot()?;
+        let ledger = state.ledger()?;
+        let Some(order) = ledger.order(order)? else { return Ok(false) };
+        let soon_ms = self.0.replica.now_ms().saturating_add(LEFT_MS_MIN);
+        Ok(ledger.hold(order.hold)?.is_some_and(|hold| hold.expires_at_ms < soon_ms))
+    }
+}

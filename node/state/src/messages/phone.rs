@@ -1,0 +1,145 @@
+//! An account's mobile number, which counts once a code that was sent there is typed in.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+/// For how long a code is good, in milliseconds.
+pub const CODE_MS: u64 = 10 * 60_000;
+/// Codes are below this: six digits.
+pub const CODES: u32 = 1_000_000;
+/// How often a code may be mistyped.
+const GUESSES_MAX: u8 = 5;
+
+/// A number as E.164 has it: `+`, and 7 to 15 digits of which the first ones are the country's.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct PhoneNumber(String);
+
+/// Text that is no number, or does not say its country.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("must be a mobile number with its country code, such as +1 202 555 0143")]
+pub struct NotAPhoneNumber;
+
+impl PhoneNumber {
+    /// Without blanks: `+12025550143`.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl FromStr for PhoneNumber {
+    type Err = NotAPhoneNumber;
+
+    fn from_str(text: &str) -> Result<Self, NotAPhoneNumber> {
+        // A zero in brackets is dialled within the country only.
+        let mut text = crate::visible::visible(text).replace("(0)", "");
+        text.retain(|sign| !sign.is_whitespace() && !"-‐‑–./()".contains(sign));
+        let digits = text.strip_prefix('+').or_else(|| text.strip_prefix("00")).ok_or(NotAPhoneNumber)?;
+        let is_number = (7..=15).contains(&digits.len())
+            && !digits.starts_with('0')
+            && digits.bytes().all(|digit| digit.is_ascii_digit());
+        is_number.then(|| Self(format!("+{digits}"))).ok_or(NotAPhoneNumber)
+    }
+}
+
+impl fmt::Debug for PhoneNumber {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Logs need not know it.
+        f.write_str("PhoneNumber(..)")
+    }
+}
+
+/// Where an account gets SMS.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Phone {
+    /// The number that was proved last.
+    pub number: Option<PhoneNumber>,
+    /// The code that was sent last. It stays when it was typed in, so that a repeated request is answered alike.
+    challenge: Option<Challenge>,
+}
+
+/// A code, and where it goes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Challenge {
+    /// The number that it proves.
+    pub number: PhoneNumber,
+    /// Below [`CODES`].
+    pub code: u32,
+    /// When it was asked for, in milliseconds since 1970.
+    pub at_ms: u64,
+    guesses: u8,
+}
+
+impl Challenge {
+    const fn is_good(&self, now_ms: u64) -> bool {
+        self.guesses < GUESSES_MAX && now_ms < self.at_ms.saturating_add(CODE_MS)
+    }
+}
+
+impl Phone {
+    /// The code that waits to be typed in.
+    #[must_use]
+    pub fn pending(&self, now_ms: u64) -> Option<&Challenge> {
+        self.challenge.as_ref().filter(|sent| sent.is_good(now_ms) && self.unproved().is_some())
+    }
+
+    /// The number that was named last, if it is not proved; its code may be too old.
+    #[must_use]
+    pub fn unproved(&self) -> Option<&PhoneNumber> {
+        self.challenge.as_ref().map(|sent| &sent.number).filter(|named| Some(*named) != self.number.as_ref())
+    }
+
+    pub(super) fn challenge(&mut self, number: PhoneNumber, code: u32, now_ms: u64) {
+        self.challenge = Some(Challenge { number, code, at_ms: now_ms, guesses: 0 });
+    }
+
+    /// Whether it is the right code; a wrong one is counted.
+    pub(super) fn prove(&mut self, code: u32, now_ms: u64) -> bool {
+        let Some(sent) = self.challenge.as_mut().filter(|sent| sent.is_good(now_ms)) else { return false };
+        if sent.code == code {
+            self.number = Some(sent.number.clone());
+        } else {
+            sent.guesses += 1;
+        }
+        sent.code == code
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_read_as_people_write_them() {
+        for (typed, read) in [
+            ("+1 (202) 555-0143", Some("+12025550143")),
+            ("\u{202a}+1\u{a0}202\u{2011}555\u{2011}0143\u{202c}", Some("+12025550143")),
+            ("0049 171 / 39 200 12", Some("+491713920012")),
+            ("+44 (0)7700 900123", Some("+447700900123")),
+            ("202 555 0143", None),
+            ("0171 3920012", None),
+            ("+0171 3920012", None),
+            ("+1 202", None),
+            ("+1234567890123456", None),
+            ("+1 202 555 0143 ext. 2", None),
+        ] {
+            assert_eq!(typed.parse().ok().as_ref().map(PhoneNumber::as_str), read, "{typed}");
+        }
+    }
+
+    #[test]
+    fn a_code_is_good_for_ten_minutes_and_five_guesses() {
+        for (wrong, at_ms, is_proved) in
+            [(0, 0, true), (4, CODE_MS - 1, true), (5, 0, false), (0, CODE_MS, false)]
+        {
+            let mut phone = Phone::default();
+            phone.challenge("+12025550143".parse().unwrap(), 7, 0);
+            assert!((0..wrong).all(|_nth| !phone.prove(8, 0)));
+            assert_eq!([phone.prove(7, at_ms), phone.prove(7, at_ms)], [is_proved; 2], "{wrong} {at_ms}");
+            assert_eq!((phone.number.is_some(), phone.pending(at_ms)), (is_proved, None));
+        }
+    }
+}

@@ -1,0 +1,314 @@
+//! Short messages: notifications on their way to an account's phone, by SMS or push.
+//!
+//! | table | key | value |
+//! |---|---|---|
+//! | `messages_profiles` | account id | [`Profile`] |
+//! | `messages_short` | account id, running number | [`ShortMessage`] |
+//! | `messages_short_waiting` | urgency, instant, account id, running number | – : which is to be sent when |
+//!
+//! They are in the shard of the account. The commit that adds a notification adds a short message for each channel on which the
+//! account wants its kind; since a notification is added once, so are they. The tables are made from level 6 on.
+
+use marquee_ledger::record::{decode, encode};
+use marquee_ledger::{AccountId, Broken, TableVisitor};
+use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use serde::{Deserialize, Serialize};
+
+use super::command::Sending;
+use super::entity::State;
+use super::notifications::{Note, Noted};
+use super::part::after;
+use super::phone::{Phone, PhoneNumber};
+use super::preferences::{Channel, Kind, Preferences};
+use crate::tables::read_table;
+
+/// How many codes an account has sent in a day.
+pub const CODES_PER_DAY_MAX: usize = 5;
+/// How many messages of one urgency it gets in a day on a channel: the operator pays for each.
+const PER_DAY_MAX: usize = 10;
+/// How many are kept of an account: more than a day can bring, since the limits count them.
+const KEPT_MAX: u64 = 80;
+/// Within which time a number gets one code, however often it is asked for.
+const ONCE_MS: u64 = 60_000;
+const DAY_MS: u64 = 24 * 3_600_000;
+
+/// How an account is reached beside e-mail.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Profile {
+    /// What it chose.
+    pub preferences: Preferences,
+    /// Where it gets SMS.
+    pub phone: Phone,
+}
+
+impl Profile {
+    /// Whether a notification is to go out on a channel, and can.
+    #[must_use]
+    pub fn wants(&self, channel: Channel, noted: &Noted) -> bool {
+        let is_reached = channel == Channel::Push || self.phone.number.is_some();
+        is_reached
+            && Kind::of(&noted.about).is_some_and(|kind| self.preferences.wanted.contains(&(channel, kind)))
+    }
+}
+
+/// A message to a phone, with what became of it. Number and words are looked up when it is sent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShortMessage {
+    /// Whose phone.
+    pub account: AccountId,
+    /// Its running number among the account's.
+    pub serial: u64,
+    /// How it goes.
+    pub channel: Channel,
+    /// What it is about.
+    pub content: Content,
+    /// When it was written, in milliseconds since 1970.
+    pub written_ms: u64,
+    /// How many times it was tried in vain.
+    pub failures: u16,
+    /// Where it stands.
+    pub state: State,
+}
+
+/// What a short message is about.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Content {
+    /// The code that proves a number.
+    Code,
+    /// What the account also reads in the product.
+    Notification(Noted),
+}
+
+/// What is more urgent is sent first, and is not crowded out of a day by what is less so.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Urgency {
+    Code = 0,
+    Change = 1,
+    OwnPurchase = 2,
+    Optional = 3,
+}
+
+impl Content {
+    const fn urgency(&self) -> Urgency {
+        match self {
+            Self::Code => Urgency::Code,
+            Self::Notification(noted) if matches!(Kind::of(&noted.about), Some(Kind::Changes)) => {
+                Urgency::Change
+            }
+            Self::Notification(noted) if noted.about.topic().is_none() => Urgency::OwnPurchase,
+            Self::Notification(_) => Urgency::Optional,
+        }
+    }
+}
+
+type Records = &'static [u8];
+/// Account, running number.
+type Key = (u128, u64);
+/// Urgency, instant, account, running number.
+type Due = (u8, u64, u128, u64);
+
+/// The names of the tables of one group.
+#[derive(Debug, Clone)]
+pub(super) struct Names {
+    profiles: String,
+    messages: String,
+    waiting: String,
+}
+
+impl Names {
+    pub(super) fn new(namespace: &str) -> Self {
+        let name = |table: &str| format!("{namespace}/messages_{table}");
+        Self { profiles: name("profiles"), messages: name("short"), waiting: name("short_waiting") }
+    }
+
+    pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+        visitor.table::<u128, Records>(TableDefinition::new(&self.profiles))?;
+        visitor.table::<Key, Records>(TableDefinition::new(&self.messages))?;
+        visitor.table::<Due, ()>(TableDefinition::new(&self.waiting))
+    }
+}
+
+/// The tables, open for writing.
+pub(super) struct ShortMessages<'t> {
+    profiles: Table<'t, u128, Records>,
+    messages: Table<'t, Key, Records>,
+    waiting: Table<'t, Due, ()>,
+}
+
+impl<'t> ShortMessages<'t> {
+    pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
+        Ok(Self {
+            profiles: state.open_table(TableDefinition::new(&names.profiles))?,
+            messages: state.open_table(TableDefinition::new(&names.messages))?,
+            waiting: state.open_table(TableDefinition::new(&names.waiting))?,
+        })
+    }
+
+    pub(super) fn change<T>(
+        &mut self,
+        account: AccountId,
+        change: impl FnOnce(&mut Profile) -> T,
+    ) -> Result<T, Broken> {
+        let mut profile = profile_in(&self.profiles, account)?;
+        let result = change(&mut profile);
+        self.profiles.insert(account.0, encode(&profile).as_slice())?;
+        Ok(result)
+    }
+
+    /// Has a code sent to a number, unless that is proved or has just got one. False if the account had enough of them today.
+    pub(super) fn send_code(
+        &mut self,
+        account: AccountId,
+        (number, code): (&PhoneNumber, u32),
+        language: &str,
+        now_ms: u64,
+    ) -> Result<bool, Broken> {
+        let phone = profile_in(&self.profiles, account)?.phone;
+        let just_sent = phone.pending(now_ms).filter(|sent| now_ms < sent.at_ms.saturating_add(ONCE_MS));
+        if phone.number.iter().chain(just_sent.map(|sent| &sent.number)).any(|known| known == number) {
+            return Ok(true);
+        }
+        if !self.add(account, Channel::Sms, Content::Code, now_ms)? {
+            return Ok(false);
+        }
+        self.change(account, |profile| {
+            profile.phone.challenge(number.clone(), code, now_ms);
+            language.clone_into(&mut profile.preferences.language);
+            true
+        })
+    }
+
+    /// Has a notification sent on the channels on which it is wanted; tells whether anything waits by that.
+    pub(super) fn forward(&mut self, note: &Note, now_ms: u64) -> Result<bool, Broken> {
+        let (profile, mut waits) = (profile_in(&self.profiles, note.account)?, false);
+        for channel in Channel::ALL.into_iter().filter(|channel| profile.wants(*channel, &note.noted)) {
+            waits |= self.add(note.account, channel, Content::Notification(note.noted.clone()), now_ms)?;
+        }
+        Ok(waits)
+    }
+
+    /// Notes what became of a message that waits.
+    pub(super) fn settle(
+        &mut self,
+        account: AccountId,
+        serial: u64,
+        result: &Sending,
+        now_ms: u64,
+    ) -> Result<(), Broken> {
+        let Some(mut message) = self.take((account.0, serial))? else { return Ok(()) };
+        if matches!(message.state, State::Waiting { .. }) {
+            (message.state, message.failures) = after(result, message.failures, now_ms);
+        }
+        self.put(&message)
+    }
+
+    pub(super) fn forget(&mut self, account: AccountId) -> Result<(), Broken> {
+        for message in all_in(&self.messages, account)? {
+            self.take((account.0, message.serial))?;
+        }
+        self.profiles.remove(account.0)?;
+        Ok(())
+    }
+
+    /// False if the account had enough of the kind today.
+    fn add(
+        &mut self,
+        account: AccountId,
+        channel: Channel,
+        content: Content,
+        now_ms: u64,
+    ) -> Result<bool, Broken> {
+        let (known, urgency) = (all_in(&self.messages, account)?, content.urgency());
+        let today = known.iter().filter(|known| known.written_ms.saturating_add(DAY_MS) > now_ms);
+        let alike = today.filter(|known| known.channel == channel && known.content.urgency() == urgency);
+        if alike.count() >= if urgency == Urgency::Code { CODES_PER_DAY_MAX } else { PER_DAY_MAX } {
+            return Ok(false);
+        }
+        let serial = known.first().map_or(0, |latest| latest.serial + 1);
+        if let Some(oldest) = serial.checked_sub(KEPT_MAX) {
+            self.take((account.0, oldest))?;
+        }
+        let state = State::Waiting { next_ms: now_ms, because: String::new() };
+        self.put(&ShortMessage {
+            account,
+            serial,
+            channel,
+            content,
+            written_ms: now_ms,
+            failures: 0,
+            state,
+        })?;
+        Ok(true)
+    }
+
+    fn put(&mut self, message: &ShortMessage) -> Result<(), Broken> {
+        if let Some(due) = queued(message) {
+            self.waiting.insert(due, ())?;
+        }
+        self.messages.insert((message.account.0, message.serial), encode(message).as_slice())?;
+        Ok(())
+    }
+
+    fn take(&mut self, key: Key) -> Result<Option<ShortMessage>, Broken> {
+        let message = self.messages.remove(key)?.map(|record| decode(record.value())).transpose()?;
+        if let Some(due) = message.as_ref().and_then(queued) {
+            self.waiting.remove(due)?;
+        }
+        Ok(message)
+    }
+}
+
+/// The tables as of one commit.
+pub struct Reader<'t> {
+    pub(super) state: &'t ReadTransaction,
+    pub(super) names: &'t Names,
+}
+
+impl Reader<'_> {
+    /// The default for an account that never chose anything.
+    pub fn profile(&self, account: AccountId) -> Result<Profile, Broken> {
+        let table = read_table::<u128, Records>(self.state, &self.names.profiles)?;
+        table.map_or_else(|| Ok(Profile::default()), |table| profile_in(&table, account))
+    }
+
+    /// What is kept of an account's messages, the latest first.
+    pub fn written(&self, account: AccountId) -> Result<Vec<ShortMessage>, Broken> {
+        let table = read_table::<Key, Records>(self.state, &self.names.messages)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| all_in(&table, account))
+    }
+
+    /// At most `limit` messages that are to be sent by now, the urgent ones first; and when the next one is.
+    pub fn due(&self, now_ms: u64, limit: usize) -> Result<(Vec<ShortMessage>, Option<u64>), Broken> {
+        let waiting = read_table::<Due, ()>(self.state, &self.names.waiting)?;
+        let messages = read_table::<Key, Records>(self.state, &self.names.messages)?;
+        let (mut due, mut later) = (Vec::new(), Vec::new());
+        let Some((waiting, messages)) = waiting.zip(messages) else { return Ok((due, None)) };
+        for urgency in Urgency::Code as u8..=Urgency::Optional as u8 {
+            for row in waiting.range((urgency, 0, 0, 0)..(urgency + 1, 0, 0, 0))? {
+                let (_urgency, next_ms, account, serial) = row?.0.value();
+                if next_ms > now_ms || due.len() == limit {
+                    later.push(next_ms);
+                    break;
+                }
+                if let Some(record) = messages.get((account, serial))? {
+                    due.push(decode(record.value())?);
+                }
+            }
+        }
+        Ok((due, later.into_iter().min()))
+    }
+}
+
+fn queued(message: &ShortMessage) -> Option<Due> {
+    let State::Waiting { next_ms, .. } = message.state else { return None };
+    Some((message.content.urgency() as u8, next_ms, message.account.0, message.serial))
+}
+
+fn profile_in(table: &impl ReadableTable<u128, Records>, account: AccountId) -> Result<Profile, Broken> {
+    table.get(account.0)?.map_or_else(|| Ok(Profile::default()), |record| decode(record.value()))
+}
+
+/// The latest first.
+fn all_in(table: &impl ReadableTable<Key, Records>, account: AccountId) -> Result<Vec<ShortMessage>, Broken> {
+    table.range((account.0, 0)..=(account.0, u64::MAX))?.rev().map(|row| decode(row?.1.value())).collect()
+}

@@ -1,0 +1,71 @@
+//! A node that stands alone, and ran by another clock the last time.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::Request;
+use jiff::{SignedDuration, Timestamp};
+use marquee_cluster::context::NodeContext;
+use marquee_cluster::replica::{Clock, Replica, ReplicaOptions};
+use marquee_config::Settings;
+use marquee_node::http::monitor;
+use marquee_node::node::confirm_clock;
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_services::selling::codes::TicketKeys;
+use marquee_state::keys::KeyFolder;
+use marquee_state::levels;
+use tower::ServiceExt;
+
+use crate::house::House;
+
+const ANN: &str = r#"{"email": "ann@example.com", "password": "correct horse", "name": "Ann"}"#;
+
+/// A house whose last entry was written so many hours from now.
+async fn last_open_in(hours: i64) -> House {
+    let folder = tempfile::tempdir().unwrap();
+    let then_ms = (Timestamp::now() + SignedDuration::from_hours(hours)).as_millisecond().unsigned_abs();
+    let clock: Clock = Arc::new(move || then_ms);
+    TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
+    let store = Store::open(StoreOptions::new(folder.path())).unwrap();
+    let options = ReplicaOptions {
+        group: GroupOptions::new(GroupId(1), NodeId(1), Arc::clone(&clock)),
+        network: GroupNetwork::alone(),
+        founds: true,
+        ledger: marquee_ledger::Options::default(),
+        level_max: levels::LATEST,
+        clock: Arc::clone(&clock),
+        context: NodeContext::alone(clock),
+    };
+    let replica = Replica::open(&store, options, Vec::new()).await.unwrap();
+    replica.raise(replica.first_limits()).await.unwrap();
+    replica.close().await;
+    store.close().await.unwrap();
+    House::over(folder, Settings::default(), None, |_app, router| router).await
+}
+
+async fn is_ready(house: &House) -> bool {
+    let request = Request::get("/readyz").body(Body::empty()).unwrap();
+    monitor::router(house.app.clone()).oneshot(request).await.unwrap().status().is_success()
+}
+
+#[tokio::test]
+async fn after_a_summer_it_only_reads_until_the_clock_is_confirmed() {
+    let house = last_open_in(-90 * 24).await;
+    assert_eq!(house.get("/v1/events").await.status, 200);
+    house.post("/v1/accounts", ANN).await.problem(503, "clock-unconfirmed");
+    assert!(!is_ready(&house).await);
+    confirm_clock(&house.app, &house.app.keeper).await.unwrap();
+    assert_eq!(house.post("/v1/accounts", ANN).await.status, 201);
+    assert!(is_ready(&house).await);
+    house.close().await;
+}
+
+#[tokio::test]
+async fn time_that_ran_ahead_is_set_back() {
+    let house = last_open_in(12).await;
+    let hours_ahead = || house.app.replica.time_ahead_ms().saturating_add(1_800_000) / 3_600_000;
+    assert_eq!(hours_ahead(), 12);
+    confirm_clock(&house.app, &house.app.keeper).await.unwrap();
+    assert_eq!(hours_ahead(), 0);
+    house.close().await;
+}
