@@ -105,6 +105,12 @@ impl Fleet {
         settings::http(&self.ground, member)
     }
 
+    /// Where a member serves `/metrics` and `/readyz`.
+    #[must_use]
+    pub fn monitor(&self, member: u8) -> SocketAddr {
+        settings::monitor(&self.ground, member)
+    }
+
     /// The members that run.
     pub fn running(&self) -> impl Iterator<Item = u8> {
         self.members.keys().copied()
@@ -138,7 +144,8 @@ impl Fleet {
         self.restart(1).await
     }
 
-    async fn join(&mut self, member: u8) -> anyhow::Result<()> {
+    /// Lets a member with an empty data folder join by the first one, and starts it.
+    pub async fn join(&mut self, member: u8) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, member, "")?;
         let mut operator = self.sign_in(1, OPERATOR).await?;
         let form = json!({"lifetime_seconds": 600});

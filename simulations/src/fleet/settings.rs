@@ -7,12 +7,17 @@ use std::path::{Path, PathBuf};
 use super::ground::Ground;
 
 const HTTP: u16 = 8_080;
+const MONITOR: u16 = 9_090;
 const QUIC: u16 = 7_400;
 /// The port of the gateway.
 pub(super) const GATEWAY: u16 = 8_081;
 
 pub(super) fn http(ground: &Ground, member: u8) -> SocketAddr {
     (ground.address(member), HTTP).into()
+}
+
+pub(super) fn monitor(ground: &Ground, member: u8) -> SocketAddr {
+    (ground.address(member), MONITOR).into()
 }
 
 pub(super) fn quic(ground: &Ground, member: u8) -> SocketAddr {
@@ -33,10 +38,10 @@ pub(super) fn file(folder: &Path, member: u8) -> PathBuf {
 
 /// Writes a member's settings, with these lines about how much a customer may have; returns the file's name.
 pub(super) fn write(ground: &Ground, folder: &Path, member: u8, selling: &str) -> anyhow::Result<String> {
-    let (http, quic) = (http(ground, member), quic(ground, member));
+    let (http, monitor, quic) = (http(ground, member), monitor(ground, member), quic(ground, member));
     let data = data(folder, member).display().to_string();
     let mut text = format!(
-        "[node]\nname = \"node-{member}\"\nzone = \"zone-{member}\"\n\n[http]\nlisten = \"{http}\"\n\n\
+        "[node]\nname = \"node-{member}\"\nzone = \"zone-{member}\"\n\n[http]\nlisten = \"{http}\"\nmonitor = \"{monitor}\"\n\n\
          [network]\nlisten = \"{quic}\"\n\n[storage]\ndata_dir = {data:?}\n\n[logging]\nfilter = \"info\"\n\n\
          [limits]\nloopback_exempt = true\n"
     );

@@ -44,6 +44,7 @@ export const CUSTOMER_PAGES = [
   { name: "bookings", path: () => "/bookings", as: "customer", unlisted: true },
   { name: "account", path: () => "/account", as: "customer", unlisted: true },
   { name: "notifications", path: () => "/account/notifications", as: "customer", unlisted: true },
+  { name: "preferences", path: () => "/account/preferences", as: "customer", unlisted: true },
   { name: "letters", path: (world) => world.letters(), unlisted: true },
   { name: "cluster", path: () => "/operator/cluster", as: "operator", unlisted: true },
 ];

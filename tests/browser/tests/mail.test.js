@@ -5,6 +5,7 @@ import { after, before, test } from "node:test";
 
 import { newPerson, openBrowser } from "../src/browser.js";
 import { api, putOnSale, signedIn, startMarquee } from "../src/marquee.js";
+import { checkOut, chooseCard } from "../src/paying.js";
 
 let node, browser, organizer, stage;
 
@@ -30,11 +31,11 @@ async function linkOf(page, subject, name = /^http/, to = "") {
 }
 
 test("a ticket is found again by its letter, and by the address that it was for", async () => {
-  const order = await api(node.url)("POST", `/v1/events/${stage.event}/bookings`, {
-    performance_id: stage.performance, best_available: { quantity: 1 }, payment: { method: "card_ok" },
-    email: "ada@example.com", name: "Ada",
-  }, { prefer: "wait=30" });
-  assert.equal(order.status, "booked");
+  const { page } = await newPerson(browser, node.url);
+  await checkOut(page, stage.performance, "ada@example.com", "Ada");
+  await chooseCard(page);
+  await page.getByTestId("pay").click();
+  await page.getByTestId("qr").waitFor();
   const reader = await newPerson(browser, node.url);
   const fresh = await newPerson(browser, node.url);
   await fresh.page.goto(await linkOf(reader.page, /^Your tickets: /));

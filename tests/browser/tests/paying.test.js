@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
-import { newPerson, openSeats } from "../src/browser.js";
+import { newPerson } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
-import { chooseCard } from "../src/paying.js";
+import { checkOut, chooseCard } from "../src/paying.js";
 
 let node, browser, stage;
 
@@ -20,13 +20,7 @@ async function atCheckout(options = {}, prepare = async () => {}) {
   const person = await newPerson(browser, node.url, options);
   const { context, page } = person;
   await prepare(context);
-  await openSeats(page, stage.performance);
-  await page.getByTestId("best-available").getByLabel("Tickets").fill("1");
-  await page.getByRole("button", { name: "Find the best seats" }).click();
-  await page.getByTestId("proposal-take").click();
-  await page.waitForURL("**/checkout/**");
-  await page.getByLabel("E-mail").fill("pia@example.org");
-  await page.getByLabel("Name").fill("Pia Payer");
+  await checkOut(page, stage.performance, "pia@example.org", "Pia Payer");
   return person;
 }
 

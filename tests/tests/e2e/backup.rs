@@ -3,8 +3,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use hyper::Method;
+use marquee_replication::{Store, StoreOptions};
 use marquee_simulations::fleet::{Fleet, Program, until as fleet_until};
 use marquee_simulations::load::session::Session;
 use marquee_simulations::stage::Stage as Playhouse;
@@ -191,6 +193,15 @@ async fn a_node_that_comes_back_from_an_older_copy_is_turned_away() {
     copy(&data, &backup);
     fleet.restart(2).await.unwrap();
     fleet.until_whole(3).await.unwrap();
+    // So is a copy that runs beside it, on another machine.
+    fleet.pause(2).unwrap();
+    copy(&data, &fleet.data(4));
+    fleet.go_on(2).unwrap();
+    fleet.until_whole(3).await.unwrap();
+    fleet.edit_selling(4, "").unwrap();
+    fleet.start_member(4).unwrap();
+    let words = fleet.ended(4).await.unwrap();
+    assert!(words.contains("from another copy"), "{words}");
     fleet.kill(2).unwrap();
     fs::remove_dir_all(&data).unwrap();
     copy(&backup, &data);
@@ -224,6 +235,13 @@ async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
     fleet.start_member(2).unwrap();
     let words = fleet.ended(2).await.unwrap();
     assert!(words.contains("state.redb.damaged"), "{words}");
+    // With an empty state, as a start leaves it at which no peer answered, it must not shut the others out.
+    let empty = folder.path().join("empty");
+    Store::open(StoreOptions::new(&empty)).unwrap().close().await.unwrap();
+    copy(&empty.join("state.redb"), &state);
+    let refused =
+        fleet.run(2, &["cluster", "recover", "--config", &fleet.settings(2), "--accept-loss"], "").await;
+    assert!(format!("{refused:?}").contains("go on with another node"), "{refused:?}");
     fleet.restart(2).await.unwrap();
     fleet.until_whole(3).await.unwrap();
     let log = fs::read_to_string(folder.path().join("2.log")).unwrap();
@@ -273,4 +291,85 @@ async fn a_node_that_stands_alone_mends_what_has_rotted_and_says_what_it_cannot(
     fleet.start_member(1).unwrap();
     let words = fleet.ended(1).await.unwrap();
     assert!(words.contains("restore a backup"), "{words}");
+}
+
+#[tokio::test]
+async fn a_cluster_that_is_lost_says_so_and_begins_anew_from_backups_made_while_it_sold() {
+    let folder = folder();
+    let (mut fleet, performance) = cluster(folder.path()).await;
+    let mut buyer = fleet.organizer(1).await.unwrap();
+    let known = purchase(&mut buyer, &performance).await;
+    let copies = [1, 2].map(|member| folder.path().join(format!("copy-{member}")).display().to_string());
+    for (member, copy) in (1..).zip(&copies) {
+        let settings = fleet.settings(member);
+        let back_up = ["backup", "--config", &settings, "--to", copy];
+        let sale = async {
+            for _purchase in 0..15 {
+                purchase(&mut buyer, &performance).await;
+            }
+        };
+        let (made, ()) = tokio::join!(run(&back_up), sale);
+        assert!(made.status.success(), "{}", text(&made.stderr));
+    }
+
+    let (node, settings) = (format!("http://{}", fleet.address(1)), fleet.settings(1));
+    let monitor = Client::new(&format!("http://{}", fleet.monitor(1)));
+    let is_ready = async |status: u16| (monitor.get("/readyz").await.status == status).then_some(());
+    fleet_until("a node that is ready", async || is_ready(200).await).await.unwrap();
+    Client::new(&node).get("/v1/nothing").await.expect(404);
+    let words =
+        include_str!("../../../docs/alerts.yml").split(|sign: char| !sign.is_alphanumeric() && sign != '_');
+    for name in words.filter(|word| word.starts_with("marquee_")) {
+        let is_told = async || {
+            text(&monitor.get("/metrics").await.bytes).contains(&format!("# TYPE {name} ")).then_some(())
+        };
+        fleet_until(name, is_told).await.unwrap();
+    }
+    fleet.kill(2).unwrap();
+    fleet.kill(3).unwrap();
+    fleet_until("a node that is not ready", async || is_ready(503).await).await.unwrap();
+    let asked = Instant::now();
+    assert_eq!(hold(&mut buyer, &performance).await, None);
+    assert!(asked.elapsed() < Duration::from_secs(30), "a buyer is not kept waiting for a minute");
+    let status = run(&["cluster", "status", "--json", "--node", &node, "--config", &settings]).await;
+    assert!(
+        text(&status.stdout).contains("\"healthy\":false"),
+        "{}{}",
+        text(&status.stdout),
+        text(&status.stderr)
+    );
+
+    fleet.kill(1).unwrap();
+    fs::remove_dir_all(fleet.data(1)).unwrap();
+    fleet
+        .run(1, &["restore", "--from", &copies[0], "--from", &copies[1], "--config", &settings], "")
+        .await
+        .unwrap();
+    fleet.restart(1).await.unwrap();
+    fleet.join(4).await.unwrap();
+    let mut buyer = fleet.organizer(4).await.unwrap();
+    purchase(&mut buyer, &performance).await;
+    let order: Value = buyer.call("GET", &format!("/v1/bookings/{known}"), None).await.unwrap();
+    assert_eq!(order["status"], "booked");
+    fleet.stop_all().await.unwrap();
+    assert_eq!(fleet.verify(1).unwrap()["whole"], true);
+}
+
+#[tokio::test]
+async fn damage_outside_of_the_ledger_is_named_by_verify() {
+    let folder = folder();
+    let data = folder.path().join("data");
+    let demo = Demo::start(&data).await;
+    Stage::open(&demo.signed_in("organizer").await).await;
+    demo.stop().await;
+    fs::remove_file(data.join("state.parity")).unwrap();
+    let mut state = fs::read(data.join("state.redb")).unwrap();
+    for page in
+        state.chunks_exact_mut(4096).filter(|page| page.windows(11).any(|bytes| bytes == b"Side Street"))
+    {
+        page[100..200].fill(0x55);
+    }
+    fs::write(data.join("state.redb"), state).unwrap();
+    let verified = run(&["ledger", "verify", "--data", data.to_str().unwrap()]).await;
+    assert!(!verified.status.success() && text(&verified.stderr).contains("is damaged"), "{verified:?}");
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::marquee::{Demo, folder, run, run_with, text};
+use crate::stage::{Stage, id, order};
 
 #[tokio::test]
 async fn help_teaches_every_command() {
@@ -137,5 +138,48 @@ async fn the_api_describes_itself() {
     }
     assert_eq!(guest.get("/docs").await.status, 200);
     assert_eq!(guest.get("/health").await.status, 204);
+    demo.stop().await;
+}
+
+#[tokio::test]
+async fn a_node_does_not_start_with_settings_that_cannot_be_or_without_its_keys() {
+    let folder = folder();
+    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
+    Demo::start(&data).await.stop().await;
+    std::fs::remove_dir_all(data.join("keys")).unwrap();
+    let whole = format!("http.listen = '127.0.0.1:0'\nstorage.data_dir = {data:?}");
+    for (settings, more, told) in [
+        ("", &["--check"][..], "is empty"),
+        ("logging.filter = 'inf0=='", &["--check"], "logging.filter"),
+        (&whole, &[], "ticket"),
+        (&whole, &[], "ticket"),
+    ] {
+        std::fs::write(&file, settings).unwrap();
+        let ended = run(&[&["serve", "--config", file.to_str().unwrap()], more].concat()).await;
+        let words = text(&ended.stderr);
+        assert!(!ended.status.success() && words.lines().last().unwrap().contains(told), "{words}");
+    }
+}
+
+#[tokio::test]
+async fn an_operator_looks_after_payments() {
+    let folder = folder();
+    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
+    let demo = Demo::start(&data).await;
+    std::fs::write(&file, format!("storage.data_dir = {data:?}")).unwrap();
+    let (stage, guest) = (Stage::open(&demo.signed_in("organizer").await).await, demo.guest());
+    let paid = id(&guest.post("/v1/bookings", &order(&stage.hold(&guest, 1).await, "card_ok")).await.body);
+    let waits = id(&guest.post("/v1/bookings", &order(&stage.hold(&guest, 1).await, "hosted")).await.body);
+    for (command, is_listed) in
+        [(&["list"][..], true), (&["list", "--stuck"], false), (&["reconcile"], false)]
+    {
+        let ran =
+            run(&[&["payments"], command, &["--node", demo.url(), "--config", file.to_str().unwrap()]]
+                .concat())
+            .await;
+        let words = text(&ran.stdout) + &text(&ran.stderr);
+        assert!(ran.status.success() && !words.contains(&paid), "{command:?}: {words}");
+        assert_eq!(words.contains(&waits), is_listed, "{command:?}: {words}");
+    }
     demo.stop().await;
 }

@@ -1,47 +1,55 @@
-//! People are written to, whatever happens to the node.
+//! People are written to, whatever happens to the node and to mail servers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use marquee_mail::scripted::Scripted;
 
 use crate::client::Client;
-use crate::marquee::{Demo, folder, until};
+use crate::marquee::{Demo, folder, serve, until};
 use crate::stage::{Stage, order};
 
-const BUYERS: usize = 30;
+const BUYERS: usize = 15;
 
-/// Notes the letters that a demo has sent: by whom they are for, the names that they have.
-async fn note(demo: &Demo, letters: &mut BTreeMap<String, BTreeSet<String>>) {
-    let mail = Client::new(demo.told()["mail"].as_str().unwrap());
-    for letter in mail.get("/messages").await.expect(200).as_array().unwrap() {
-        let text = |value: &Value| value.as_str().unwrap().to_owned();
-        letters.entry(text(&letter["to"][0])).or_default().insert(text(&letter["id"]));
+/// The names of the letters that servers took, by the buyer whom they are for.
+fn letters(servers: &[Scripted]) -> BTreeMap<String, BTreeSet<String>> {
+    let mut letters: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (_sender, letter) in servers.iter().flat_map(|server| server.taken.lock().clone()) {
+        let letter = String::from_utf8_lossy(&letter).replace("\r\n ", " ");
+        let header = |name: &str| letter.lines().find_map(|line| line.strip_prefix(name)).unwrap().to_owned();
+        letters.entry(header("To:")).or_default().insert(header("Message-ID:"));
     }
+    letters.retain(|to, _names| to.contains("buyer-"));
+    letters
 }
 
 #[tokio::test]
-async fn every_buyer_gets_one_letter_though_the_node_is_killed_in_the_middle() {
+async fn every_buyer_gets_one_letter_though_a_server_fails_and_the_node_is_killed() {
     let folder = folder();
-    let data = folder.path().join("data");
+    let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
     let demo = Demo::start(&data).await;
-    let stage = Stage::open(&demo.signed_in("organizer").await).await;
-    let (guest, mut letters) = (demo.guest(), BTreeMap::new());
+    let stage = Stage::priced(&demo.signed_in("organizer").await, 0).await;
+    demo.stop().await;
+    // Together they take too few, so that letters are left whenever the node is killed.
+    let servers = [Scripted::start(5).await, Scripted::start(5).await];
+    let address = std::net::TcpListener::bind("127.0.0.2:0").unwrap().local_addr().unwrap();
+    let (url, [first, second]) = (format!("http://{address}"), [&servers[0].url, &servers[1].url]);
+    let settings = format!(
+        "http.listen = '{address}'\nstorage.data_dir = {data:?}\nlimits.loopback_exempt = true\n\
+         [cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{first}' }}, {{ url = '{second}' }}]"
+    );
+    std::fs::write(&file, settings).unwrap();
+    let (mut node, guest) = (serve(&file, &url).await, Client::new(&url));
     for buyer in 0..BUYERS {
         let mut order = order(&stage.hold(&guest, 1).await, "card_ok");
         order["email"] = format!("buyer-{buyer}@example.org").into();
-        let booked = guest.post("/v1/bookings", &order).await.expect(201);
-        assert_eq!(booked["status"], "booked", "{booked}");
+        assert_eq!(guest.post("/v1/bookings", &order).await.expect(201)["status"], "booked");
     }
-    note(&demo, &mut letters).await;
-    demo.kill().await;
+    until("a letter at the second server", async || (!letters(&servers[1..]).is_empty()).then_some(())).await;
+    node.kill().await.unwrap();
 
-    let demo = Demo::start(&data).await;
-    until("a letter for everybody", async || {
-        note(&demo, &mut letters).await;
-        (letters.len() == BUYERS).then_some(())
-    })
-    .await;
+    servers[1].mend(usize::MAX);
+    let _node = serve(&file, &url).await;
+    until("a letter for everybody", async || (letters(&servers).len() == BUYERS).then_some(())).await;
     // One that was sent again has the same name, by which mail programs show it once.
-    assert!(letters.values().all(|names| names.len() == 1), "{letters:?}");
-    demo.stop().await;
+    assert!(letters(&servers).values().all(|names| names.len() == 1), "{:?}", letters(&servers));
 }

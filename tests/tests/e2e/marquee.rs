@@ -141,6 +141,20 @@ impl Demo {
     }
 }
 
+/// `marquee serve` with settings of a test's own. It is killed when this is dropped.
+pub(crate) async fn serve(settings: &Path, url: &str) -> Child {
+    let log = settings.with_extension("log");
+    let mut command = Command::new(binary());
+    command.args(["serve", "--config"]).arg(settings).stderr(std::fs::File::create(&log).unwrap());
+    let mut child = command.stdin(Stdio::null()).kill_on_drop(true).spawn().unwrap();
+    until("a node that answers", async || {
+        assert!(child.try_wait().unwrap().is_none(), "{}", log_of(&log));
+        Client::new(url).try_send(hyper::Method::GET, "/health", &[], None).await.ok()
+    })
+    .await;
+    child
+}
+
 fn log_of(log: &Path) -> String {
     std::fs::read_to_string(log).unwrap_or_default()
 }

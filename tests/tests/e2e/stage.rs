@@ -16,6 +16,11 @@ pub(crate) const SEATS: usize = 400;
 impl Stage {
     /// Puts a performance in a hall with twenty rows of twenty seats on sale.
     pub(crate) async fn open(organizer: &Client) -> Self {
+        Self::priced(organizer, 4_500).await
+    }
+
+    /// The same at a price in cents.
+    pub(crate) async fn priced(organizer: &Client, amount: u32) -> Self {
         let venue = json!({
             "name": "Small House", "kind": "theater", "address": "1 Side Street", "city": "Chicago",
             "region": "IL", "country": "US", "zip": "60601", "time_zone": "America/Chicago"
@@ -32,7 +37,7 @@ impl Stage {
         let event = id(&organizer.post("/v1/events", &event).await.expect(201));
         let performance = json!({
             "event_id": event, "hall_id": hall, "starts_at": "2099-05-01T19:30", "currency": "USD",
-            "prices": [{"category": "standard", "amount": 4500}]
+            "prices": [{"category": "standard", "amount": amount}]
         });
         let performance = id(&organizer.post("/v1/performances", &performance).await.expect(201));
         Self { venue, performance }
