@@ -4,10 +4,13 @@
 //! which there may be several, so that it can be replaced while what it signed is still about, has its number in the
 //! file's name: `access-1.key`. The highest number signs, all of them verify; remove a file when nothing that it signed
 //! is of use any more.
+//!
+//! A digit that rots makes another key, which would sign tickets that no door takes. So a key's hash stands beside it (`access-1.sum`), by
+//! which one wrong bit is turned back. A well-formed key that is further from its hash was replaced on purpose, and gets another.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -173,8 +176,8 @@ impl KeyFolder {
 
     fn read_or_make(&self, file_name: &str) -> Result<SecretKey, KeyError> {
         let path = self.path.join(file_name);
-        match fs::read_to_string(&path).map(Zeroizing::new) {
-            Ok(text) => parse(&text).ok_or(KeyError::Malformed { path }),
+        match fs::read(&path).map(Zeroizing::new) {
+            Ok(mut text) => checked(&path, &mut text).ok_or(KeyError::Malformed { path }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let mut secret = SecretKey::default();
                 getrandom::fill(&mut *secret).map_err(KeyError::Randomness)?;
@@ -193,12 +196,43 @@ impl KeyFolder {
         writeln!(file, "{}", *text)?;
         file.sync_all()?;
         fs::rename(&draft, path)?;
+        note_sum(path, secret);
         File::open(&self.path)?.sync_all()
     }
 }
 
-fn parse(text: &str) -> Option<SecretKey> {
-    let bytes = Zeroizing::new(HEXLOWER.decode(text.trim().as_bytes()).ok()?);
+/// The key in a file's text, mended if a bit of it has rotted.
+fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
+    let known = fs::read(path.with_extension("sum")).unwrap_or_default();
+    let known_in = |text: &[u8]| parse(text).filter(|secret| sum_of(secret)[..] == known);
+    if let Some(secret) = known_in(text) {
+        return Some(secret);
+    }
+    // The digits, and the end of their line.
+    for bit in 0..text.len().min(2 * SECRET_BYTES + 2) * 8 {
+        text[bit / 8] ^= 1 << (bit % 8);
+        if let Some(secret) = known_in(text) {
+            // In place, so that it keeps its owner. If that fails, it is mended again at the next reading.
+            let _ = OpenOptions::new().write(true).open(path).and_then(|file| file.write_all_at(text, 0));
+            tracing::warn!(file = %path.display(), "a bit of a key had rotted; mended");
+            return Some(secret);
+        }
+        text[bit / 8] ^= 1 << (bit % 8);
+    }
+    parse(text).inspect(|secret| note_sum(path, secret))
+}
+
+fn note_sum(key: &Path, secret: &SecretKey) {
+    // Keys may be mounted read-only: they are as good without.
+    let _ = fs::write(key.with_extension("sum"), sum_of(secret));
+}
+
+fn sum_of(secret: &SecretKey) -> [u8; 32] {
+    blake3::derive_key("marquee 2026 checksum of a key file", &**secret)
+}
+
+fn parse(text: &[u8]) -> Option<SecretKey> {
+    let bytes = Zeroizing::new(HEXLOWER.decode(str::from_utf8(text).ok()?.trim().as_bytes()).ok()?);
     let mut secret = SecretKey::default();
     (bytes.len() == SECRET_BYTES).then(|| secret.copy_from_slice(&bytes))?;
     Some(secret)
@@ -254,6 +288,25 @@ mod tests {
         fs::write(dir.path().join("keys/ticket-2.key"), "11".repeat(32) + "\n").unwrap();
         folder.must_have("ticket").unwrap();
         assert_eq!(folder.numbered("ticket").unwrap()[0].0, 2);
+    }
+
+    #[test]
+    fn no_flipped_bit_makes_another_key_and_an_operator_does() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = KeyFolder::open(dir.path()).unwrap();
+        let made = folder.secret("requests").unwrap();
+        for file in ["keys/requests.key", "keys/requests.sum"].map(|name| dir.path().join(name)) {
+            let whole = fs::read(&file).unwrap();
+            for bit in 0..whole.len() * 8 {
+                let mut rotten = whole.clone();
+                rotten[bit / 8] ^= 1 << (bit % 8);
+                fs::write(&file, rotten).unwrap();
+                assert_eq!(folder.secret("requests").unwrap(), made, "bit {bit} of {}", file.display());
+            }
+            assert_eq!(fs::read(&file).unwrap(), whole, "it is mended on the disk too");
+        }
+        fs::write(dir.path().join("keys/requests.key"), "11".repeat(32)).unwrap();
+        assert_eq!(*folder.secret("requests").unwrap(), [0x11; SECRET_BYTES]);
     }
 
     #[test]
