@@ -227,7 +227,8 @@ impl Trip<'_> {
                     return Asked::Answered(stale(&server, self.rebuilt()).await);
                 }
                 self.in_doubt.fetch_or(!matches!(lost, RpcError::NobodyHome(_)), Ordering::Relaxed);
-                let is_homeless = lost != RpcError::Unknown && self.started.elapsed() >= HOMELESS_MAX;
+                let is_slow = lost == RpcError::Unknown && self.is_alive(group);
+                let is_homeless = !is_slow && self.started.elapsed() >= HOMELESS_MAX;
                 if Instant::now() < self.deadline && !is_homeless {
                     return Asked::Again;
                 }
@@ -236,6 +237,17 @@ impl Trip<'_> {
                     true => unknown(),
                     false => Problem::from(Failure::from(lost)).into_response(),
                 })
+            }
+        }
+    }
+
+    /// Whether a group may answer yet. One that is slow is waited for; one that has lost its nodes is just as silent.
+    fn is_alive(&self, group: GroupId) -> bool {
+        let app = &self.front.app;
+        match self.servers.server(group) {
+            Some(server) => app.hears_quorum(&server.app.replica),
+            None => {
+                app.replica.context().home_client.home_of(group).is_some_and(|(home, _term)| app.hears(home))
             }
         }
     }

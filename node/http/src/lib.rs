@@ -91,6 +91,8 @@ use marquee_cluster::net::Net;
 use marquee_cluster::replica::Replica;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{Secret, Settings};
+use marquee_replication::NodeId;
+use marquee_replication::membership::Liveness;
 use marquee_services::accounts::Service;
 use marquee_services::finding::Finder;
 use marquee_services::outbox::Outbox;
@@ -194,6 +196,20 @@ impl App {
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.replica.clock_ms()
+    }
+
+    /// Whether a node is another one, and alive as far as this one knows.
+    pub(crate) fn hears(&self, node: NodeId) -> bool {
+        node != self.geo.own()
+            && self.net.as_ref().is_some_and(|net| net.liveness(node) == Some(Liveness::Alive))
+    }
+
+    /// Whether more than half of a group's voters are alive as far as this node knows. A home that is cut off stays home, so that
+    /// having one does not tell.
+    pub(crate) fn hears_quorum(&self, replica: &Replica) -> bool {
+        let voters = replica.group().members().voters;
+        2 * voters.iter().filter(|voter| **voter == self.geo.own() || self.hears(**voter)).count()
+            > voters.len()
     }
 
     /// 128 random bits, for secrets.

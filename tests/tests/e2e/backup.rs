@@ -329,7 +329,16 @@ async fn a_cluster_that_is_lost_says_so_and_begins_anew_from_backups_made_while_
     fleet.kill(3).unwrap();
     fleet_until("a node that is not ready", async || is_ready(503).await).await.unwrap();
     let asked = Instant::now();
+    // Their accounts would be in all groups, also in those whose homes are gone.
+    let newcomers = (0..12).map(|nth| {
+        let form =
+            json!({"email": format!("new-{nth}@example.org"), "password": "correct horse", "name": "New"});
+        let guest = Client::new(&node);
+        async move { guest.post("/v1/accounts", &form).await.status }
+    });
+    let newcomers: tokio::task::JoinSet<_> = newcomers.collect();
     assert_eq!(hold(&mut buyer, &performance).await, None);
+    assert_eq!(newcomers.join_all().await, [503; 12]);
     assert!(asked.elapsed() < Duration::from_secs(30), "a buyer is not kept waiting for a minute");
     let status = run(&["cluster", "status", "--json", "--node", &node, "--config", &settings]).await;
     assert!(

@@ -11,8 +11,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use marquee_replication::membership::Liveness;
-use marquee_replication::{NodeId, Standing};
+use marquee_replication::Standing;
 use parking_lot::Mutex;
 
 use crate::App;
@@ -89,14 +88,7 @@ fn why_not_ready(app: &App) -> Option<String> {
     let serves = |standing| matches!(standing, Standing::Agrees { .. });
     let is_served = groups.iter().any(|replica| {
         let metrics = replica.group().metrics();
-        // A home that is cut off stays home, and its replicas remember it.
-        let is_heard = |voter: &&NodeId| {
-            **voter == own
-                || app.net.as_ref().is_some_and(|net| net.liveness(**voter) == Some(Liveness::Alive))
-        };
-        let voters = replica.group().members().voters;
-        let has_quorum = 2 * voters.iter().filter(is_heard).count() > voters.len();
-        metrics.home.is_some() && has_quorum && serves(metrics.standing)
+        metrics.home.is_some() && app.hears_quorum(replica) && serves(metrics.standing)
     });
     (!is_served).then(|| {
         "no group that this node holds has a home and a quorum, or its state is not the others'".to_owned()
