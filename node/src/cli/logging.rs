@@ -1,5 +1,7 @@
 //! Log lines, to standard error.
 
+use std::io::IsTerminal;
+
 use marquee_config::{LogFormat, Logging};
 use tracing_subscriber::EnvFilter;
 
@@ -13,6 +15,8 @@ pub(super) fn start(logging: &Logging) -> Result<(), Failed> {
     let filter = EnvFilter::try_new(format!("openraft=off,{filter}"))
         .map_err(|error| Failed::usage(format!("logging.filter {filter:?} cannot be understood: {error}")))?;
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    // Files and journals get no colours.
+    let lines = if std::io::stderr().is_terminal() { lines } else { lines.with_ansi(false) };
     match logging.format {
         LogFormat::Text => lines.init(),
         LogFormat::Json => lines.json().init(),

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::Volume;
+use super::log::REMEDY;
 use super::refusal::FileRefusal;
 
 /// Why a store, or one of its files, cannot be opened, read or closed.
@@ -65,6 +66,9 @@ impl StoreError {
         let error = error.into();
         if matches!(error, redb::Error::DatabaseAlreadyOpen) {
             return Self::InUse { file };
+        }
+        if let redb::Error::Corrupted(how) = &error {
+            return Self::Damaged { file, damage: format!("it is damaged ({how}); {REMEDY}") };
         }
         if let redb::Error::Io(io) = error {
             let refusal = io.get_ref().and_then(|inner| inner.downcast_ref::<FileRefusal>());
