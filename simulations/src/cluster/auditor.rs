@@ -137,6 +137,12 @@ impl Auditor {
         }
     }
 
+    /// The performances that are on sale.
+    #[must_use]
+    pub fn performances(&self) -> Vec<PerformanceId> {
+        self.books.lock().shows.keys().copied().collect()
+    }
+
     /// What is wrong.
     #[must_use]
     pub fn violations(&self) -> Vec<String> {

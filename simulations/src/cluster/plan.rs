@@ -32,6 +32,8 @@ pub struct Plan {
     pub gateway_lost_per_mille: u64,
     /// Whether the first nodes run an earlier version until they start again, or until everything heals.
     pub begins_earlier: bool,
+    /// Whether single bits of keys rot in the state of each node while it is down for the first time. That is no excuse for anything.
+    pub keys_rot: bool,
     /// A replica that gets one entry wrong.
     pub mutant: Option<Mutant>,
     /// For how long faults come, in milliseconds.
@@ -262,6 +264,7 @@ impl Plan {
             log_entries_kept: *dice.pick(&[4, 16, 64, 256]).unwrap_or(&256),
             gateway_lost_per_mille: dice.roll(200),
             begins_earlier,
+            keys_rot: !wishes.calm && seed % 8 == 5,
             mutant,
             storm_ms,
             faults,

@@ -425,6 +425,12 @@ impl World {
         site.starts += 1;
         site.back_at_ms = None;
         site.paused_until_ms = 0;
+        if self.plan.keys_rot && site.starts == 2 {
+            let keys: Vec<_> =
+                self.auditor.performances().iter().map(|performance| performance.0.to_be_bytes()).collect();
+            note!(self.trace, "keys of {} rot", name(node));
+            rot_keys(&mut site.content.state, &keys);
+        }
         if site.rots > 0 {
             let mut dice = dice.clone();
             let Content { log, state, log_latest, .. } = &mut site.content;
@@ -637,6 +643,15 @@ impl World {
         match self.view() {
             Some(view) => self.unsettled(&view, &self.homesteads()),
             None => Some("the directory has no home".to_owned()),
+        }
+    }
+}
+
+/// Flips the last bit of the first of these keys in every page that has one.
+fn rot_keys(state: &mut [u8], keys: &[[u8; 16]]) {
+    for page in state.chunks_exact_mut(4_096).filter(|page| **page != [0; 4_096]) {
+        if let Some(at) = page.array_windows().position(|bytes| keys.contains(bytes)) {
+            page[at + 15] ^= 1;
         }
     }
 }

@@ -171,6 +171,17 @@ fn a_node_with_old_disks_is_turned_away() {
     assert!(is_found, "nobody compared, and nothing came of it: {output}");
 }
 
+/// A seed in which keys rot on nodes that come back.
+const KEYS_ROT: &str = "21";
+
+#[test]
+fn keys_that_rot_change_nothing() {
+    let output = text(&cluster(&["--seeds", "1", "--first-seed", KEYS_ROT, "--trace"]));
+    assert!(output.contains(": ok") && output.contains("keys of node-4 rot"), "{output}");
+    let output = text(&cluster(&["--seeds", "1", "--first-seed", KEYS_ROT, "--sabotage", "pages-unchecked"]));
+    assert!(output.contains("WRONG"), "pages were believed, and nothing came of it: {output}");
+}
+
 #[test]
 fn a_mistake_is_found_and_the_program_tells_how_to_see_it_again() {
     for mistake in ["log-unsynced", "applied-twice"] {
