@@ -198,10 +198,10 @@ impl App {
         self.replica.clock_ms()
     }
 
-    /// Whether a node is another one, and alive as far as this one knows.
+    /// Whether a node is another one, and alive as far as this one knows: a suspicion passes.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
         node != self.geo.own()
-            && self.net.as_ref().is_some_and(|net| net.liveness(node) == Some(Liveness::Alive))
+            && self.net.as_ref().is_some_and(|net| net.liveness(node).is_some_and(Liveness::is_active))
     }
 
     /// Whether more than half of a group's voters are alive as far as this node knows. A home that is cut off stays home, so that

@@ -219,7 +219,12 @@ fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
         }
         text[bit / 8] ^= 1 << (bit % 8);
     }
-    parse(text).inspect(|secret| note_sum(path, secret))
+    let secret = parse(text)?;
+    if !known.is_empty() {
+        tracing::warn!(file = %path.display(), "a key does not fit its checksum: unless you replaced it, compare it with a backup");
+    }
+    note_sum(path, &secret);
+    Some(secret)
 }
 
 fn note_sum(key: &Path, secret: &SecretKey) {

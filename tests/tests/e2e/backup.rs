@@ -144,8 +144,14 @@ async fn hold(guest: &mut Session, performance: &str) -> Option<Value> {
 async fn purchase(guest: &mut Session, performance: &str) -> String {
     let held = fleet_until("a hold", async || hold(guest, performance).await).await.unwrap();
     let booked: Value = guest.call("POST", "/v1/bookings", Some(&order(&held, "card_ok"))).await.unwrap();
-    assert_eq!(booked["status"], "booked", "{booked}");
-    booked["id"].as_str().unwrap().to_owned()
+    let id = booked["id"].as_str().unwrap().to_owned();
+    // On a busy machine the answer may come before the payment.
+    let is_booked = async || {
+        let order: Value = guest.call("GET", &format!("/v1/bookings/{id}"), None).await.ok()?;
+        (order["status"] == "booked").then_some(())
+    };
+    fleet_until("a payment", is_booked).await.unwrap();
+    id
 }
 
 #[tokio::test]

@@ -168,7 +168,11 @@ async fn an_operator_looks_after_payments() {
     let demo = Demo::start(&data).await;
     std::fs::write(&file, format!("storage.data_dir = {data:?}")).unwrap();
     let (stage, guest) = (Stage::open(&demo.signed_in("organizer").await).await, demo.guest());
-    let paid = id(&guest.post("/v1/bookings", &order(&stage.hold(&guest, 1).await, "card_ok")).await.body);
+    let paid = order(&stage.hold(&guest, 1).await, "card_ok");
+    let paid = id(&guest
+        .send(hyper::Method::POST, "/v1/bookings", &[("prefer", "wait=30")], Some(&paid))
+        .await
+        .expect(201));
     let waits = id(&guest.post("/v1/bookings", &order(&stage.hold(&guest, 1).await, "hosted")).await.body);
     for (command, is_listed) in
         [(&["list"][..], true), (&["list", "--stuck"], false), (&["reconcile"], false)]
