@@ -16,6 +16,7 @@
 //! | 5 | format 6 | Whoever needs help has a conversation with support. People are reminded, and choose of what. What was sold is counted as it is sold. An order names its seller. The books have refunds and disputes that are made at the gateway. |
 //! | 6 | format 7 | Whoever has an account proves its address. Programs hear of sales. What gateways said of an order's money is kept; organizers hear of disputes; what was restored counts on the day on which it was paid. Letters come back. Organizers write at set times, and choose when people are reminded. Who waits for returned tickets is told. Whoever has a ticket hears what becomes of it, and who did not see that their payment failed; buyers say whether they come to another start. An order gets another name or address, and keeps who cancelled what costs nothing. Who helps hears of questions. Accounts get SMS and push, and further reminders. Views of seat maps are counted. An order keeps its places while its payment waits for its turn. |
 //! | 7 | format 8 | Box offices have tills, doors and allotments; their nodes can be confined, and shut out. Passes in wallets follow their tickets. |
+//! | 8 | format 9 | Events and venues have pictures; events have trailers, and can be drafts or promoted; performances name their version. The best seats are those near a focal point. Accounts keep lists. |
 //!
 //! **To add one**: raise [`LATEST`], add a row here, let the part name the commands that need it ([`Part::level`]), and let
 //! whatever answers differently ask the level of the entry. A field that is new in a command or record is the last one, has a default, and
@@ -36,7 +37,7 @@ use crate::machine::Command;
 use crate::part::Part;
 
 /// The level that this version brings a group to.
-pub const LATEST: Level = Level(7);
+pub const LATEST: Level = Level(8);
 /// The level from which on limits are state of the group.
 pub const LIMITS: Level = Level(1);
 /// The level from which on orders can be restored that only a parted replica had.
@@ -100,6 +101,13 @@ pub const TURNS: Level = Level(6);
 
 /// The level from which on there are tills, doors and allotments.
 pub const OFFICES: Level = Level(7);
+
+/// The level from which on there are pictures, trailers, versions, drafts and promoted events.
+pub const SHOWCASE: Level = Level(8);
+/// The level from which on the best seats are those near a hall's focal point.
+pub const FOCAL_POINTS: Level = Level(8);
+/// The level from which on accounts keep a watchlist, and lists to share.
+pub const LISTS: Level = Level(8);
 
 /// Under which key nodes tell the highest level that they know. One that tells none knows the first only.
 pub const KEY: &str = "level";

@@ -225,6 +225,7 @@ fn tell(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
                 cancelled_because: String::new(),
                 moved_from_ms: None,
                 accessibility: BTreeSet::new(),
+                formats: BTreeSet::new(),
             };
             say(Change::Performance(Arc::new(performance)), false);
         }
@@ -254,7 +255,7 @@ fn venue(venue: &catalog::Venue) -> Venue {
         point: place.point.and_then(|point| Point::from_degrees(point.lat_deg(), point.lon_deg())),
         time_zone: "America/Chicago".to_owned(),
     };
-    Venue { id: VenueId(venue.id), stamp: stamp_of(), facts }
+    Venue { id: VenueId(venue.id), stamp: stamp_of(), facts, pictures: Vec::new() }
 }
 
 fn event(event: catalog::Event) -> Event {
@@ -268,7 +269,7 @@ fn event(event: catalog::Event) -> Event {
         duration_min: Some(120),
         ..EventFacts::default()
     };
-    Event { id: EventId(event.id), stamp: stamp_of(), facts }
+    Event { id: EventId(event.id), stamp: stamp_of(), facts, showcase: Default::default() }
 }
 
 fn sale(event: &catalog::Event) -> anyhow::Result<Sale> {

@@ -39,7 +39,7 @@ fn venue(id: VenueId, name: &str) -> Public {
         time_zone: "UTC".to_owned(),
     };
     let stamp = Stamp { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None };
-    Public::Catalog(catalog::Change::Venue(Arc::new(Venue { id, stamp, facts })))
+    Public::Catalog(catalog::Change::Venue(Arc::new(Venue { id, stamp, facts, pictures: Vec::new() })))
 }
 
 #[test]

@@ -53,6 +53,9 @@ form! {
         #[serde(default)]
         #[schema(example = 72)]
         pub reminder_hours: Option<u16>,
+        /// The web address of its trailer.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        pub trailer: String,
     }
 }
 

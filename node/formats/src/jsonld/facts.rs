@@ -64,6 +64,7 @@ pub(super) fn read(
         duration_min: duration(node, faults).or(before.duration_min),
         age_rating: rating.unwrap_or_else(|| before.age_rating.clone()),
         reminder_hours: before.reminder_hours,
+        trailer: before.trailer.clone(),
     }
 }
 

@@ -94,7 +94,7 @@ fn venue() -> Venue {
         point: Point::from_degrees(37.8, -122.3),
         time_zone: "America/Los_Angeles".to_owned(),
     };
-    Venue { id: VenueId(3), stamp: stamp(), facts }
+    Venue { id: VenueId(3), stamp: stamp(), facts, pictures: Vec::new() }
 }
 
 fn event() -> Event {
@@ -110,8 +110,9 @@ fn event() -> Event {
         age_rating: "PG".to_owned(),
         subtitle_languages: vec!["de".to_owned(), "fr".to_owned()],
         reminder_hours: None,
+        trailer: String::new(),
     };
-    Event { id: EventId(4), stamp: stamp(), facts }
+    Event { id: EventId(4), stamp: stamp(), facts, showcase: Default::default() }
 }
 
 fn performance() -> Performance {
@@ -142,6 +143,7 @@ fn performance() -> Performance {
         cancelled_because: String::new(),
         moved_from_ms: None,
         accessibility: Aid::ALL.iter().copied().collect(),
+        formats: Default::default(),
     }
 }
 

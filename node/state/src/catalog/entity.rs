@@ -15,6 +15,7 @@ use marquee_replication::Level;
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::showcase::{Picture, Showcase};
 use crate::levels;
 
 /// What every entity has.
@@ -41,6 +42,9 @@ pub struct Venue {
     pub stamp: Stamp,
     /// What is told of it.
     pub facts: VenueFacts,
+    /// In the order of the gallery. Of level 8.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pictures: Vec<Picture>,
 }
 
 /// What is told of a venue.
@@ -124,6 +128,9 @@ pub struct Event {
     pub stamp: Stamp,
     /// What is told of it.
     pub facts: EventFacts,
+    /// How it is presented. Of level 8.
+    #[serde(default, skip_serializing_if = "Showcase::is_plain")]
+    pub showcase: Showcase,
 }
 
 /// What is told of an event. It is written by position, up to its last field that says something.
@@ -153,6 +160,9 @@ pub struct EventFacts {
     /// How many hours before its dates people are reminded: 0 if they are not, and on the day before unless it is said. Of level 6.
     #[serde(default)]
     pub reminder_hours: Option<u16>,
+    /// The web address of its trailer. May be empty. Of level 8.
+    #[serde(default)]
+    pub trailer: String,
 }
 
 impl EventFacts {
@@ -166,6 +176,7 @@ impl EventFacts {
     #[must_use]
     pub const fn level(&self) -> Level {
         match (self.reminder_hours, self.subtitle_languages.is_empty()) {
+            _ if !self.trailer.is_empty() => levels::SHOWCASE,
             (Some(_hours), _) => levels::TIMED,
             (None, false) => levels::SUBTITLES,
             (None, true) => Level::FIRST,
@@ -177,6 +188,7 @@ impl EventFacts {
 impl Serialize for EventFacts {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let later = match (self.reminder_hours, self.subtitle_languages.is_empty()) {
+            _ if !self.trailer.is_empty() => 3,
             (Some(_hours), _) => 2,
             (None, false) => 1,
             (None, true) => 0,
@@ -196,6 +208,9 @@ impl Serialize for EventFacts {
         }
         if later >= 2 {
             facts.serialize_field("reminder_hours", &self.reminder_hours)?;
+        }
+        if later >= 3 {
+            facts.serialize_field("trailer", &self.trailer)?;
         }
         facts.end()
     }
@@ -230,6 +245,9 @@ pub struct Performance {
     /// What it has for those who need it; places for wheelchairs are the hall's.
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
+    /// In which version it is shown. Of level 8.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub formats: BTreeSet<Format>,
 }
 
 /// When a performance takes place and is sold.
@@ -498,6 +516,22 @@ words! {
         Hearing = "hearing",
         /// With softer sound and light, and doors that stay open.
         Relaxed = "relaxed",
+    }
+}
+
+words! {
+    /// In which version a performance is shown.
+    Format {
+        /// Stereoscopic.
+        ThreeD = "3d",
+        /// On an IMAX screen.
+        Imax = "imax",
+        /// In the language in which it was made.
+        Original = "original",
+        /// In the language of the place.
+        Dubbed = "dubbed",
+        /// With subtitles.
+        Subtitled = "subtitled",
     }
 }
 

@@ -25,6 +25,7 @@ pub mod migration;
 mod part;
 pub mod query;
 pub mod seat_map;
+pub mod showcase;
 mod tables;
 #[cfg(test)]
 mod tests;

@@ -17,6 +17,7 @@ use super::entity::{
 };
 use super::migration::{Migration, MigrationStage};
 use super::seat_map::{SeatMap, layout_of};
+use super::showcase::Showcase;
 use super::tables::{EntityKind, Names, Snapshot, Tables};
 use crate::levels;
 use crate::machine::Public;
@@ -251,7 +252,7 @@ impl Step<'_, '_> {
             None => self.tables.next_venue()?,
         };
         let id = VenueId::from_parts(self.now_ms, number, self.tables.next_counter()?);
-        let venue = Venue { id, stamp: self.first_stamp(key), facts: facts.clone() };
+        let venue = Venue { id, stamp: self.first_stamp(key), facts: facts.clone(), pictures: Vec::new() };
         self.tables.put_key(self.by.account, EntityKind::Venue, key, id.0)?;
         self.tables.venues.put(id.0, &venue)?;
         self.changes.push(Change::Venue(Arc::new(venue)));
@@ -398,7 +399,12 @@ impl Step<'_, '_> {
         for (key, facts) in events {
             // Events belong to no venue: their ids name the owner 0.
             let id = EventId::from_parts(self.now_ms, 0, self.tables.next_counter()?);
-            let event = Event { id, stamp: self.first_stamp(key.as_deref()), facts: facts.clone() };
+            let event = Event {
+                id,
+                stamp: self.first_stamp(key.as_deref()),
+                facts: facts.clone(),
+                showcase: Showcase::default(),
+            };
             self.tables.put_key(self.by.account, EntityKind::Event, key.as_deref(), id.0)?;
             self.tables.events.put(id.0, &event)?;
             self.changes.push(Change::Event(Arc::new(event)));
@@ -468,6 +474,7 @@ impl Step<'_, '_> {
             cancelled_because: String::new(),
             moved_from_ms: None,
             accessibility: offer.accessibility.clone(),
+            formats: BTreeSet::new(),
         };
         let terms = performance.terms();
         self.ask(marquee_ledger::Command::OpenPerformance { performance: id, terms })?;

@@ -1,0 +1,1 @@
+//! Pictures that people bring: read, made safe, and scaled.
