@@ -9,8 +9,10 @@
 //!
 //! Reading order: `fonts` has the letters; [`typeface`] measures and breaks lines; `run` parts a line by script and direction;
 //! `pen` writes them on a page and into its structure, for those who have it read to them; `column` stacks them; [`ticket`]
-//! says what stands on which paper, and [`slip`] what a till adds; [`escpos`] says both to a receipt printer; [`picture`] paints.
+//! says what stands on which paper, and [`slip`] what a till adds; [`escpos`] says both to a receipt printer; [`picture`] paints
+//! the cards of links, [`art`] the posters of what has no picture.
 
+pub mod art;
 mod column;
 pub mod escpos;
 mod fonts;

@@ -1,0 +1,143 @@
+//! Art for what has no picture: a print in five inks, as SVG of a few kilobytes.
+//!
+//! Kind and title choose the motif; a title that names the sea gets the sea. The id chooses the inks and seeds everything within the
+//! motif, so two events never have the same picture, and one has the same on every node. Letters are outlines: no font is loaded,
+//! and none of the title's characters stands in the markup.
+//!
+//! Reading order: `canvas` has inks and shapes; `scenes` and `patterns` are the motifs; `lettering` sets the title.
+
+mod canvas;
+mod lettering;
+mod patterns;
+mod scenes;
+
+use canvas::{Canvas, INKS, PALETTES};
+use lettering::Title;
+use patterns::{grooves, lanes, pipes, rays, ribbons, tiles};
+use scenes::{arches, forest, orbits, ridges, sea, skyline};
+use twox_hash::XxHash3_64;
+
+/// Width and height of a poster.
+pub const POSTER: (u16, u16) = (600, 900);
+/// Width and height of a backdrop.
+pub const BACKDROP: (u16, u16) = (1_600, 680);
+
+type Motif = fn(&mut Canvas);
+
+/// Words of titles that ask for a motif.
+const THEMES: [(&str, Motif); 6] = [
+    ("sea ocean lake river harbor harbour ferry whale blue island tempest meer fluss hafen mar río", sea),
+    ("orbit planet sky star starlight space galaxy moon stern sterne mond estrella luna", orbits),
+    ("city metropolis street neon broadway stadt ciudad", skyline),
+    ("forest wood orchard winter christmas nutcracker hound wald weihnachten bosque navidad", forest),
+    ("mountain canyon basin country sunrise desert dust valley berg montaña", ridges),
+    ("pipe organ piano bamboo variation orgel klavier", pipes),
+];
+
+/// What a picture is of.
+#[derive(Debug, Clone, Copy)]
+pub struct Subject<'t> {
+    /// The word for its kind of event or venue, as in the API.
+    pub kind: &'t str,
+    /// Its title or name.
+    pub title: &'t str,
+    /// Tells it from others of its title.
+    pub id: u128,
+}
+
+impl Subject<'_> {
+    /// Upright, with the title below the motif.
+    #[must_use]
+    pub fn poster(&self) -> String {
+        let (width, height) = (f32::from(POSTER.0), f32::from(POSTER.1));
+        let title = Title::set(self.title, width);
+        let top = height - title.height();
+        let mut canvas = self.painted(width, top, 0.5);
+        let (ground, ink) = if self.choice("band", 3) == 0 { (0.0, INKS) } else { (INKS, 0.0) };
+        canvas.rect((0.0, top), (width, height), ground);
+        canvas.path(&title.outlines(top), ink, 1.0);
+        canvas.svg(POSTER)
+    }
+
+    /// Wide and without letters. The motif keeps to the right, since pages write over the left.
+    #[must_use]
+    pub fn backdrop(&self) -> String {
+        self.painted(BACKDROP.0.into(), BACKDROP.1.into(), 0.82).svg(BACKDROP)
+    }
+
+    fn painted(&self, width: f32, height: f32, middle: f32) -> Canvas {
+        // Ids count from their second byte: the events of one programme take the palettes in turn.
+        let palette = PALETTES[usize::from((self.id >> 8) as u8) % PALETTES.len()];
+        let seed = XxHash3_64::oneshot(&self.id.to_le_bytes());
+        let mut canvas = Canvas::new((width, height), width * middle, palette, seed);
+        self.motif()(&mut canvas);
+        canvas
+    }
+
+    fn motif(&self) -> Motif {
+        let usual: &[Motif] = match self.kind {
+            // Teams are named after lakes and cities.
+            "sport" | "stadium" | "arena" => return lanes,
+            "movie" => &[skyline, arches, ridges, ribbons, forest],
+            "cinema" => &[skyline],
+            "concert" | "concert_hall" | "club" => &[grooves, ribbons, pipes, tiles],
+            "theatre" | "theater" | "opera" | "opera_house" => &[arches, arches, arches, ribbons],
+            "musical" => &[rays, skyline],
+            "dance" => &[ribbons],
+            "comedy" | "comedy_club" | "family" => &[rays, tiles],
+            "festival" | "open_air" => &[ridges],
+            _other => &[tiles, grooves, orbits],
+        };
+        let title = self.title.to_lowercase();
+        let themed = title.split(|letter: char| !letter.is_alphabetic()).find_map(|word| {
+            let is_it = |known: &str| word == known || word.strip_suffix('s') == Some(known);
+            THEMES.iter().find(|(words, _motif)| words.split(' ').any(is_it))
+        });
+        themed.map_or_else(|| usual[self.choice("motif", usual.len())], |(_words, motif)| *motif)
+    }
+
+    /// One of `count`, by the title.
+    fn choice(&self, of: &str, count: usize) -> usize {
+        (XxHash3_64::oneshot([of, self.title].concat().as_bytes()) % count as u64) as usize
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use resvg::usvg::{Options, Tree};
+
+    use super::*;
+
+    #[test]
+    fn a_subject_has_one_picture_and_shares_it_with_none() {
+        let mut seen = BTreeSet::new();
+        for kind in ["movie", "concert", "opera", "musical", "dance", "sport", "comedy", "talk"] {
+            for title in ["Hamlet", "Aida", "Up", "Swan Lake", "The Planets", "Dust", "Winter", "Pipes"] {
+                for _again in 0..2 {
+                    let subject = Subject { kind, title, id: seen.len() as u128 };
+                    assert_eq!(subject.backdrop(), subject.backdrop());
+                    for svg in [subject.poster(), subject.backdrop()] {
+                        assert!(svg.len() < 40_000 && !svg.contains("NaN"), "{subject:?}: {}", svg.len());
+                        assert!(seen.insert(svg), "{subject:?}");
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn every_title_stays_on_its_poster_and_out_of_the_markup() {
+        let (long, wide) = ("Wagner ".repeat(42), "W".repeat(300));
+        for title in ["<script>&\"'", &long, &wide, "東京の夜 🎭", "أم كلثوم", "Åsa: Ljög", "!!!", ": –"]
+        {
+            let svg = Subject { kind: "concert", title, id: 1 }.poster();
+            assert!(svg.is_ascii() && !svg.contains("script"), "{title}");
+            let tree = Tree::from_str(&svg, &Options::default()).unwrap();
+            let letters = tree.root().children().last().unwrap().bounding_box();
+            let is_within = letters.left() > 20.0 && letters.right() < 580.0 && letters.bottom() < 890.0;
+            assert!(is_within && letters.top() > 500.0, "{title}: {letters:?}");
+        }
+    }
+}
