@@ -9,6 +9,7 @@ use futures_util::future::join_all;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::{AccountId, Broken, EventId, Order, OrderId, PerformanceId};
 use marquee_replication::{GroupId, Level, NodeId};
+use marquee_state::accounts::lists::EventList;
 use marquee_state::accounts::{Account, EmailAddress, Follow, Revocations, shard_of};
 use marquee_state::catalog::{CatalogCopy, Created, Outcome};
 use marquee_state::directory::{DIRECTORY, SHARDS, Views};
@@ -21,7 +22,7 @@ use tokio::time::Instant;
 
 use super::home_client::{HomeClient, RpcError};
 use super::migration::progress::Moves;
-use super::queries::accounts::{AccountByEmail, AccountById, Follows, OrdersOf, ReviewsBy};
+use super::queries::accounts::{AccountByEmail, AccountById, Follows, ListsOf, OrdersOf, ReviewsBy};
 use super::queries::orders::Orders;
 use super::queries::{Found, Query, Travels};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
@@ -271,6 +272,15 @@ impl NodeContext {
     pub async fn follows(&self, here: GroupId, account: AccountId) -> Result<Vec<Follow>, Failure> {
         let group = self.group(Partition::Shard(account.partition()), here);
         self.query(group, Follows(account)).await
+    }
+
+    /// An account's lists of events, from its home.
+    ///
+    /// # Errors
+    /// When there is no answer.
+    pub async fn lists(&self, here: GroupId, account: AccountId) -> Result<Vec<EventList>, Failure> {
+        let group = self.group(Partition::Shard(account.partition()), here);
+        self.query(group, ListsOf(account)).await
     }
 
     /// An account's reviews of some events, from the home of all reviews.

@@ -21,6 +21,7 @@ use super::bookings::body::OrderBody;
 use super::extract::{Caller, Signed};
 use super::follows::FollowBody;
 use super::instant::instant;
+use super::lists::ListBody;
 use super::long::{self, Ends};
 use super::notifications::{ChoicesBody, NotificationBody, unwanted};
 use super::preferences::{self, PhoneBody, PreferencesBody};
@@ -56,6 +57,8 @@ pub(crate) struct Everything {
     reviews: Vec<OwnReview>,
     /// What the person follows.
     follows: Vec<FollowBody>,
+    /// The person's watchlist and other lists.
+    lists: Vec<ListBody>,
     /// What the person was told lately.
     notifications: Vec<NotificationBody>,
     /// What the person wrote to ticket holders lately.
@@ -188,6 +191,7 @@ async fn everything(app: &App, by: &Signed, orders: &[Proved]) -> Result<Everyth
     let (account, id) = (app.accounts().read(by, by.account)?, by.account);
     let snapshot = app.replica.snapshot()?;
     let sessions = snapshot.accounts().sessions(id).map_err(Failure::from)?;
+    let lists = snapshot.accounts().lists(id).map_err(Failure::from)?;
     let follows = snapshot.accounts().follows(id).map_err(Failure::from)?;
     let reviewed = snapshot.accounts().reviewed(id, REVIEWS_MAX).map_err(Failure::from)?;
     let told = snapshot.messages().told(id, None, KEPT_MAX).map_err(Failure::from)?;
@@ -215,6 +219,7 @@ async fn everything(app: &App, by: &Signed, orders: &[Proved]) -> Result<Everyth
                 review: review.into(),
             })
             .collect(),
+        lists: lists.into_iter().map(|list| ListBody::new(id, list)).collect(),
         follows: follows.into_iter().map(|follow| FollowBody::new(&catalog, follow)).collect(),
         notifications,
         preferences: (&profile.preferences).into(),

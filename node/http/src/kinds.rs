@@ -82,6 +82,8 @@ kinds! {
     // Accounts.
     UNKNOWN_ACCOUNT = 404 "unknown-account", "There is no such account",
         "Check the id.";
+    LISTS_FULL = 409 "lists-full", "There is no room in your lists",
+        "Take an event out of the list, or delete a list.";
     TOO_MANY_FOLLOWS = 409 "too-many-follows", "You follow as much as you may",
         "Follow something no more first.";
     EMAIL_TAKEN = 409 "email-taken", "There is an account with this e-mail address",

@@ -38,6 +38,7 @@ pub mod instant;
 mod kills;
 pub mod kinds;
 pub mod limits;
+pub mod lists;
 pub mod long;
 pub mod monitor;
 mod nearest;

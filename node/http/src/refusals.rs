@@ -178,6 +178,7 @@ impl From<accounts::Refusal> for Problem {
             accounts::Refusal::CredentialChanged => Self::new(kinds::PASSWORD_WRONG),
             // Only the outbox names orders, and it keeps to the bound.
             accounts::Refusal::TooManyOrders => Self::internal(&refusal),
+            accounts::Refusal::ListsFull => Self::new(kinds::LISTS_FULL).detail(refusal.to_string()),
             accounts::Refusal::TooManyFollows => {
                 Self::new(kinds::TOO_MANY_FOLLOWS).detail(refusal.to_string())
             }

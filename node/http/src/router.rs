@@ -8,9 +8,9 @@ use super::openapi::Encoded;
 use super::routing::Routes;
 use super::{
     App, accounts, analytics, announcements, bookings, cluster, docs, events, export, follows, halls, holds,
-    kills, nearest, notifications, office, openapi, payments, performances, plans, preferences, returns,
-    reviews, routes, search, seats, sessions, staleness, support, tickets, timed_messages, venues, wallets,
-    webhook_endpoints, webhooks,
+    kills, lists, nearest, notifications, office, openapi, payments, performances, plans, preferences,
+    returns, reviews, routes, search, seats, sessions, staleness, support, tickets, timed_messages, venues,
+    wallets, webhook_endpoints, webhooks,
 };
 
 /// The API and its documentation.
@@ -50,6 +50,7 @@ fn api(app: &App) -> Routes {
         .merge(search::router(app))
         .merge(reviews::router(app))
         .merge(follows::router(app))
+        .merge(lists::router(app))
         .merge(notifications::router(app))
         .merge(preferences::router(app))
         .merge(announcements::router(app))

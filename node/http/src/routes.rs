@@ -120,6 +120,12 @@ routes! {
     GET    "/v1/accounts/me/follows"                         Session       SignedIn  Usual Small => FOLLOWS;
     PUT    "/v1/accounts/me/follows/{kind}/{id}"             Session       SignedIn  Usual Small => FOLLOW_PUT;
     DELETE "/v1/accounts/me/follows/{kind}/{id}"             Session       SignedIn  Usual Small => FOLLOW_DELETE;
+    GET    "/v1/accounts/me/lists"                           Session       SignedIn  Usual Small => LISTS;
+    DELETE "/v1/accounts/me/lists/{list}"                    Session       SignedIn  Usual Small => LIST_DELETE;
+    PUT    "/v1/accounts/me/lists/{list}/events/{event}"     Session       SignedIn  Usual Small => LIST_ADD;
+    DELETE "/v1/accounts/me/lists/{list}/events/{event}"     Session       SignedIn  Usual Small => LIST_REMOVE;
+    PUT    "/v1/accounts/me/lists/{list}/link"               Session       SignedIn  Usual Small => LIST_SHARE;
+    DELETE "/v1/accounts/me/lists/{list}/link"               Session       SignedIn  Usual Small => LIST_UNSHARE;
     GET    "/v1/notifications"                               Session       SignedIn  Usual Small => NOTIFICATIONS;
     GET    "/v1/accounts/{id}/notifications"                 Session       SignedIn  Usual Small => ACCOUNT_NOTIFICATIONS;
     POST   "/v1/notifications/read"                          Session       SignedIn  Usual Small => NOTIFICATIONS_READ;
@@ -374,6 +380,10 @@ routes! {
     GET    "/account"                                        Session       SignedIn  Usual Small => PAGE_ACCOUNT;
     POST   "/account"                                        Session       SignedIn  Usual Small => PAGE_ACCOUNT_POST;
     POST   "/account/sessions"                               Session       SignedIn  Usual Small => PAGE_ACCOUNT_SESSIONS;
+    GET    "/account/following"                              Session       SignedIn  Usual Small => PAGE_FOLLOWING;
+    POST   "/account/following"                              Session       SignedIn  Usual Small => PAGE_FOLLOWING_POST;
+    GET    "/account/lists"                                  Session       SignedIn  Usual Small => PAGE_LISTS;
+    POST   "/account/lists"                                  Session       SignedIn  Usual Small => PAGE_LISTS_POST;
     GET    "/account/export"                                 Session       SignedIn  Usual Small => PAGE_EXPORT;
     POST   "/account/password"                               Session       SignedIn  Usual Small => PAGE_PASSWORD;
     POST   "/account/address"                                Session       SignedIn  Usual Small => PAGE_ADDRESS;
@@ -401,6 +411,8 @@ routes! {
     GET    "/door-worker.js"                                 Anywhere      Anyone    Usual Small => DOOR_WORKER;
     GET    "/"                                               Anywhere      Anyone    Usual Small => PAGE_EVENTS;
     GET    "/search"                                         Anywhere      Anyone    Usual Small => PAGE_SEARCH;
+    GET    "/people/{name}"                                  Anywhere      Anyone    Usual Small => PAGE_PERSON;
+    GET    "/lists/{account}/{link}"                         FullNode      Anyone    Usual Small => PAGE_SHARED_LIST;
     GET    "/venues/{id}"                                    Anywhere      Anyone    Usual Small => PAGE_VENUE;
     GET    "/events/{id}"                                    Anywhere      Anyone    Usual Small => PAGE_EVENT;
     POST   "/events/{id}/follow"                             Session       SignedIn  Usual Small => PAGE_FOLLOW;
@@ -417,6 +429,9 @@ routes! {
     GET    "/styleguide"                                     Anywhere      Anyone    Usual Small => PAGE_STYLE_GUIDE;
     GET    "/calendar.ics"                                   Anywhere      Anyone    Usual Small => CALENDAR;
     GET    "/events/{id}/calendar.ics"                       Anywhere      Anyone    Usual Small => EVENT_CALENDAR;
+    GET    "/events/{id}/poster.svg"                         Anywhere      Anyone    Usual Small => EVENT_POSTER;
+    GET    "/events/{id}/backdrop.svg"                       Anywhere      Anyone    Usual Small => EVENT_BACKDROP;
+    GET    "/venues/{id}/backdrop.svg"                       Anywhere      Anyone    Usual Small => VENUE_BACKDROP;
     GET    "/events/{id}/picture.png"                        Anywhere      Anyone    Usual Small => EVENT_PICTURE;
     GET    "/picture.png"                                    Anywhere      Anyone    Usual Small => SITE_PICTURE;
     GET    "/feed.atom"                                      Anywhere      Anyone    Usual Small => FEED;
@@ -427,12 +442,13 @@ routes! {
 }
 
 /// What the addresses of pages begin with that are somebody's own: no cache keeps them, no search engine shows them.
-pub const PAGES_PERSONAL: [&str; 9] = [
+pub const PAGES_PERSONAL: [&str; 10] = [
     "/account",
     "/bookings",
     "/checkout",
     "/conversations",
     "/letters",
+    "/lists",
     "/operator",
     "/organizer",
     "/support",

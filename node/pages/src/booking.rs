@@ -26,7 +26,7 @@ use marquee_state::levels;
 use marquee_texts::{Texts, When};
 use serde::Deserialize;
 
-use super::events::Fact;
+use super::event::about::Fact;
 use super::passing::{self, Passing, TransferForm, whose};
 use super::problems::ProblemView;
 use super::visit::{Frame, Here, NoFields, Posted, Visit, go_to};

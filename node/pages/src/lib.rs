@@ -43,27 +43,33 @@ mod account_letters;
 mod addresses;
 mod articles;
 mod assets;
+mod billboard;
 mod booking;
 mod bookings;
 mod by_mail;
 mod cancelling;
+mod card;
 mod checkout;
 mod cluster;
 mod conversations;
 mod dispute_letters;
 mod door;
+mod event;
 mod events;
+mod figure;
+mod following;
 mod help;
 mod helpers;
 mod languages;
 pub mod letters;
-mod liking;
+mod lists;
 mod notifications;
 mod optional_letters;
 mod organizer;
 mod outlets;
 mod passing;
 mod performance;
+mod person;
 mod preferences;
 mod printed;
 mod problems;
@@ -113,10 +119,16 @@ async fn method_not_allowed(method: Method) -> Problem {
 fn pages(app: &App) -> Router<App> {
     let pages = Routes::new(app)
         .on(&routes::PAGE_EVENTS, events::list)
-        .on(&routes::PAGE_EVENT, events::event)
+        .on(&routes::PAGE_EVENT, event::event)
         .on(&routes::PAGE_SEARCH, searching::search)
         .on(&routes::PAGE_VENUE, venue::venue)
-        .on(&routes::PAGE_FOLLOW, liking::follow)
+        .on(&routes::PAGE_FOLLOW, following::follow_at_event)
+        .on(&routes::PAGE_FOLLOWING, following::list)
+        .on(&routes::PAGE_FOLLOWING_POST, following::follow)
+        .on(&routes::PAGE_LISTS, lists::own)
+        .on(&routes::PAGE_LISTS_POST, lists::edit)
+        .on(&routes::PAGE_SHARED_LIST, lists::shared)
+        .on(&routes::PAGE_PERSON, person::person)
         .on(&routes::PAGE_REVIEW, reviewing::review)
         .on(&routes::PAGE_PERFORMANCE, performance::seats)
         .on(&routes::PAGE_HOLD, performance::hold)
@@ -200,6 +212,9 @@ fn pages(app: &App) -> Router<App> {
         .on(&routes::DOOR_WORKER, door::worker)
         .on(&routes::CALENDAR, outlets::calendar)
         .on(&routes::EVENT_CALENDAR, outlets::event_calendar)
+        .on(&routes::EVENT_POSTER, outlets::art::event_poster)
+        .on(&routes::EVENT_BACKDROP, outlets::art::event_backdrop)
+        .on(&routes::VENUE_BACKDROP, outlets::art::venue_backdrop)
         .on(&routes::EVENT_PICTURE, outlets::event_picture)
         .on(&routes::SITE_PICTURE, outlets::site_picture)
         .on(&routes::FEED, outlets::feed)

@@ -14,7 +14,7 @@ use marquee_state::reviews::{Review, Stars};
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use super::events;
+use super::event::{Excerpt, event_page};
 use super::problems::ProblemView;
 use super::visit::{Posted, Visit, go_to};
 
@@ -116,6 +116,6 @@ pub(super) async fn review(
         },
     };
     form.is_refused = true;
-    let page = events::event_page(&visit, &front, event, None, form).await?;
+    let page = event_page(&visit, &front, event, Excerpt::default(), form).await?;
     visit.show_refused(status, &page)
 }

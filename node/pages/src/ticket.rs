@@ -23,7 +23,7 @@ use serde::Deserialize;
 
 use super::booking::{Key, Status, place_facts, qr};
 use super::checkout::person;
-use super::events::Fact;
+use super::event::about::Fact;
 use super::passing::{self, Passing, TransferForm};
 use super::printed;
 use super::problems::ProblemView;

@@ -5,9 +5,14 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Page, cursor_of};
 use marquee_ledger::VenueId;
+use marquee_state::accounts::Followed;
+use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::query::{EventCursor, EventFilter};
 
-use super::events::{Card, Position};
+use super::card::Card;
+use super::events::Position;
+use super::figure::Figure;
+use super::following::{Followable, followed};
 use super::visit::{Frame, Here, Visit};
 
 /// How many events a page shows.
@@ -18,10 +23,45 @@ const EVENTS: usize = 24;
 struct VenuePage {
     frame: Frame,
     kind: String,
-    name: String,
-    place: String,
+    house: House,
+    gallery: Vec<Figure>,
+    follow: Followable,
     cards: Vec<Card>,
     next: Option<String>,
+}
+
+/// A venue and the way there.
+pub(super) struct House {
+    pub(super) href: String,
+    pub(super) name: String,
+    pub(super) place: String,
+    pub(super) picture: Figure,
+    /// On OpenStreetMap, which hears of nobody before they follow it.
+    pub(super) map: String,
+}
+
+impl House {
+    pub(super) fn new(venue: &Venue) -> Self {
+        let facts = &venue.facts;
+        let parts = [&facts.address, &facts.city, &facts.region, &facts.zip];
+        let place = parts
+            .into_iter()
+            .map(String::as_str)
+            .filter(|part| !part.is_empty())
+            .collect::<Vec<_>>()
+            .join(", ");
+        // Its point may be no more than the middle of its postal code; the address leads to the door.
+        let first = if facts.address.is_empty() { &facts.name } else { &facts.address };
+        let sought = format!("{first}, {}, {}", facts.city, facts.country);
+        let sought: String = form_urlencoded::byte_serialize(sought.as_bytes()).collect();
+        Self {
+            href: format!("/venues/{}", venue.id),
+            name: facts.name.clone(),
+            place,
+            picture: Figure::of_venue(venue),
+            map: format!("https://www.openstreetmap.org/search?query={sought}"),
+        }
+    }
 }
 
 /// Shows a venue.
@@ -32,21 +72,24 @@ pub(super) async fn venue(visit: Visit, Id(id): Id<VenueId>, page: Page) -> Resu
         .position::<(u64, Position)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
     let filter = EventFilter { venue: Some(id), ..EventFilter::default() };
+    let followed = followed(&visit).await;
     let page = {
         let catalog = visit.app.replica.catalog_copy().read();
-        let facts = &catalog.venue(id).ok_or_else(|| Problem::not_found("venue"))?.facts;
+        let venue = catalog.venue(id).ok_or_else(|| Problem::not_found("venue"))?;
         let found = catalog.events(&filter, cursor, now_ms, EVENTS);
-        let parts = [&facts.address, &facts.city, &facts.region, &facts.zip];
-        let place: Vec<&str> =
-            parts.into_iter().map(String::as_str).filter(|part| !part.is_empty()).collect();
+        let card = |listed| {
+            let card = Card::new(&catalog, texts, listed, now_ms);
+            Card { href: format!("{}?at={id}", card.href), place: String::new(), ..card }
+        };
         let next = found.next.map(|next| (next.from_ms, Position::from(next.after)));
         let next = next.and_then(cursor_of);
         VenuePage {
             frame: visit.frame(Here::Elsewhere),
-            kind: texts.word("venue", facts.kind.word()),
-            name: facts.name.clone(),
-            place: place.join(", "),
-            cards: found.items.iter().map(|listed| Card::new(&catalog, texts, listed, now_ms)).collect(),
+            kind: texts.word("venue", venue.facts.kind.word()),
+            house: House::new(venue),
+            gallery: Figure::gallery(&venue.pictures),
+            follow: Followable::new(&Followed::Venue(id), &venue.facts.name, &followed),
+            cards: found.items.iter().map(card).collect(),
             next: next.map(|cursor| format!("/venues/{id}?cursor={cursor}")),
         }
     };

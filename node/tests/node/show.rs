@@ -270,7 +270,7 @@ impl Watch {
     }
 }
 
-async fn create(house: &House, action: Action) -> Created {
+pub(crate) async fn create(house: &House, action: Action) -> Created {
     let by = By { account: ORGANIZER, operator: false };
     match house.app.replica.catalog(None, Command { by, action }).await.unwrap() {
         Ok(Outcome::Created(created)) => created[0],

@@ -19,6 +19,10 @@ export const CUSTOMER_PAGES = [
   { name: "search", path: () => "/search?q=jazz" },
   { name: "search-empty", path: () => "/search?q=zzzyzx" },
   { name: "event", path: ({ event }) => `/events/${event}` },
+  { name: "film", path: async (world) => `/events/${await world.film()}`, as: "customer" },
+  { name: "person", path: () => "/people/Buster%20Keaton" },
+  { name: "following", path: async (world) => { await world.film(); return "/account/following"; }, as: "customer", unlisted: true },
+  { name: "lists", path: async (world) => { await world.film(); return "/account/lists"; }, as: "customer", unlisted: true },
   { name: "venue", path: ({ venue }) => `/venues/${venue}` },
   { name: "performance", path: ({ performance }) => `/performances/${performance}`, unlisted: true, ready: SEATS_READY },
   { name: "sign-in", path: () => "/sign-in" },
@@ -101,6 +105,12 @@ export async function furnish(node) {
     ...picturesque,
     venue: performance.venue.id,
     hall: performance.hall.id,
+    /** A film with many showtimes, which the customer follows and has on a shared watchlist. */
+    async film() {
+      const { id } = (await guest("GET", "/v1/events?q=orbit")).items[0];
+      for (const path of [`follows/event/${id}`, `lists/watchlist/events/${id}`, "lists/watchlist/link"]) await customer("PUT", `/v1/accounts/me/${path}`);
+      return id;
+    },
     /** Seats kept for the customer: a hold is short, so another one is made in time. */
     async checkout() {
       if (!hold || Date.parse(hold.expires_at) - Date.now() < 2 * 60_000) {

@@ -1,6 +1,7 @@
 //! What is read of accounts, at the home of each one's shard.
 
 use marquee_ledger::{AccountId, EventId, OrderId};
+use marquee_state::accounts::lists::EventList;
 use marquee_state::accounts::{Account, Follow};
 use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,18 @@ impl Ask for Follows {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.accounts().follows(self.0)?)
+    }
+}
+
+/// An account's lists of events.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ListsOf(pub AccountId);
+
+impl Ask for ListsOf {
+    type Answer = Vec<EventList>;
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.accounts().lists(self.0)?)
     }
 }
 

@@ -16,7 +16,7 @@ pub mod support;
 pub mod venues;
 pub mod webhooks;
 
-use accounts::{AccountByEmail, AccountById, Follows, OrdersOf, ReviewsBy};
+use accounts::{AccountByEmail, AccountById, Follows, ListsOf, OrdersOf, ReviewsBy};
 use branches::{AllottedTo, BranchNews, BranchesOf};
 use marquee_ledger::Order;
 use marquee_ledger::calls::Call;
@@ -24,6 +24,7 @@ use marquee_ledger::journal::ChainLink;
 use marquee_ledger::migration::Standing;
 use marquee_ledger::office::allotment::Branch;
 use marquee_ledger::{AccountId, Broken, OfficeId, OrderId};
+use marquee_state::accounts::lists::EventList;
 use marquee_state::accounts::{Account, Follow};
 use marquee_state::catalog::migration::ItemName;
 use marquee_state::messages::{Message, Unwanted};
@@ -162,6 +163,8 @@ queries! {
     }
     /// What somebody follows.
     Follows(Vec<Follow>) { Follows(Follows) }
+    /// An account's lists of events.
+    Lists(Vec<EventList>) { ListsOf(ListsOf) }
     /// Reviews.
     Reviews(Vec<Review>) { ReviewsBy(ReviewsBy) }
     /// Orders with their receipts.

@@ -10,6 +10,7 @@ use marquee_search::document::Kind;
 use marquee_search::query::{LIMIT_MAX as RESULTS_MAX, RADIUS_KM_MAX as SEARCH_KM_MAX};
 use marquee_search::text::TEXT_CHARS_MAX as SEARCH_CHARS_MAX;
 use marquee_state::accounts::follows::PERFORMER_CHARS_MAX;
+use marquee_state::accounts::lists::LIST_NAME_CHARS_MAX;
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::checks::{KEY_CHARS_MAX, TEXT_CHARS_MAX};
 use marquee_state::catalog::entity::Aid;
@@ -49,6 +50,7 @@ pub(super) fn of(path: &str, name: &str) -> Option<Value> {
         "cursor" => like("[A-Za-z0-9_-]+", "kgcB"),
         "after" | "order_id" => id(OrderId::PREFIX),
         "performance_id" if path.starts_with("/v1/offices/") => id(PerformanceId::PREFIX),
+        "list" => line(LIST_NAME_CHARS_MAX),
         "gate" => line_or_none(NAME_CHARS_MAX),
         "event" => id(EventId::PREFIX),
         "organizer" => id(AccountId::PREFIX),

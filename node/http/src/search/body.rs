@@ -284,7 +284,7 @@ impl FoundBody {
                 venue = Some(VenueReference::new(found));
                 ("venue", found.id.to_string(), format!("/venues/{}", found.id))
             }
-            Class::Person => ("performer", hit.title.text.clone(), search_path(&hit.title.text)),
+            Class::Person => ("performer", hit.title.text.clone(), person_path(&hit.title.text)),
             Class::Help => {
                 let article = ARTICLES.get(usize::try_from(id).ok()?)?;
                 ("help", article.title.to_owned(), article.address.to_owned())
@@ -326,6 +326,14 @@ impl FoundPerformance {
 pub fn search_path(text: &str) -> String {
     let query = form_urlencoded::Serializer::new(String::new()).append_pair("q", text).finish();
     format!("/search?{query}")
+}
+
+/// The page of a performer.
+#[must_use]
+pub fn person_path(name: &str) -> String {
+    // A plus sign of the name is encoded, so each one that is left was a space.
+    let encoded: String = form_urlencoded::byte_serialize(name.as_bytes()).collect();
+    format!("/people/{}", encoded.replace('+', "%20"))
 }
 
 impl From<Marked> for MarkedBody {
@@ -408,7 +416,7 @@ impl SuggestionBody {
                 let path = match key.class {
                     Class::Event => format!("/events/{}", EventId(key.id)),
                     Class::Venue => format!("/venues/{}", VenueId(key.id)),
-                    Class::Person => search,
+                    Class::Person => person_path(&text),
                     Class::Help => usize::try_from(key.id)
                         .ok()
                         .and_then(|number| ARTICLES.get(number))

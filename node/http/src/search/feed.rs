@@ -120,13 +120,13 @@ struct BecauseBody {
 /// What a feed was made of.
 pub struct Made {
     pub picked: Vec<Picked>,
-    near: Option<(Point, &'static str)>,
+    pub near: Option<(Point, &'static str)>,
     pub personal: bool,
 }
 
 /// Your feed
 ///
-/// What you may like: what you follow, what is like what you booked, what is well liked, soon and near; varied. Who is not
+/// What you may like: what you follow, however far away; then what is like what you booked, what is well liked, soon and near; varied. Who is not
 /// signed in gets what is asked for near them.
 #[utoipa::path(
     get, path = routes::WHATS_NEXT.path, tag = "catalog", params(FeedRequest),
@@ -249,8 +249,10 @@ async fn pick(
         })?;
         let availability = Availability::new(app);
         let catalog = app.replica.catalog_copy().read();
+        let candidates = taste.with_followed(&catalog, &candidates, near, app.now_ms());
         let picked = taste.pick(&catalog, &candidates, from, |id| availability.has_free(id), limit);
-        if !picked.is_empty() || radius_km == 0.0 {
+        let is_near = |one: &Picked| one.distance_km.is_none_or(|km| km <= radius_km);
+        if picked.iter().any(is_near) || radius_km == 0.0 {
             return Ok(picked);
         }
     }

@@ -9,6 +9,7 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
+pub use body::person_path;
 pub(crate) use feed::{FEED_ITEMS, FEED_KM};
 pub use feed::{FeedRequest, feed_of};
 use jiff::Timestamp;

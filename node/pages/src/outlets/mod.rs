@@ -5,10 +5,12 @@
 //! | `/calendar.ics`, `/events/{id}/calendar.ics` | performances, as iCalendar (RFC 5545) | calendars |
 //! | `/feed.atom` | events, the latest first, as Atom (RFC 4287) | feed readers |
 //! | `/events/{id}/picture.png`, `/picture.png` | a picture of 1200×630 | whoever shows links |
+//! | `/events/{id}/poster.svg`, `…/backdrop.svg`, `/venues/{id}/backdrop.svg` | generated art | pages, and programmes on other sites |
 //! | `/sitemap.xml`, `/sitemap-{part}.xml`, `/robots.txt` | every page that is worth finding | search engines |
 //!
 //! Event pages carry the same as JSON-LD ([`structured`]). The lists take the filters of the page of events.
 
+pub(super) mod art;
 mod calendar;
 mod feed;
 mod pictures;

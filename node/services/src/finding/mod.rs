@@ -13,6 +13,7 @@
 //! | [`documents`] | what of an event, a venue or a performer is searched |
 //! | [`indexer`] | follows the catalog |
 //! | [`nearby`] | remembers what is near a place |
+//! | [`shelves`] | what is on around a place, by occasion |
 //! | [`taste`] | what somebody likes, and a varied feed of it |
 //! | [`help`] | the help articles |
 //!
@@ -22,6 +23,7 @@ pub mod documents;
 pub mod help;
 pub mod indexer;
 pub mod nearby;
+pub mod shelves;
 pub mod taste;
 
 use std::path::Path;
@@ -41,11 +43,14 @@ use tokio::sync::{Notify, Semaphore, watch};
 
 use self::documents::point_of;
 use self::nearby::{Nearby, Spot};
+use self::shelves::Shelves;
 
 /// How much memory the index's writer fills before it writes.
 const WRITER_HEAP_BYTES: usize = 24 << 20;
 /// For how long it is known which time zone a place has: venues come and go.
 const ZONE_FOR: Duration = Duration::from_secs(600);
+/// For how long shelves are kept while the catalog stays the same: seats are sold, and shows begin.
+const SHELVES_FOR: Duration = Duration::from_secs(10);
 
 /// The node's index, and where it stands.
 pub struct Finder {
@@ -61,6 +66,8 @@ pub struct Finder {
     /// By half degrees.
     zones: Cache<(i32, i32), TimeZone>,
     nearby: Nearby,
+    /// By the catalog's generation and tenths of degrees.
+    shelves: Cache<(u64, Option<[i32; 2]>), Arc<Shelves>>,
 }
 
 /// Why there are no candidates.
@@ -120,7 +127,18 @@ impl Finder {
             searches: Semaphore::new(searches),
             zones: Cache::builder().max_capacity(10_000).time_to_live(ZONE_FOR).build(),
             nearby: Nearby::default(),
+            shelves: Cache::builder().max_capacity(1_000).time_to_live(SHELVES_FOR).build(),
         }))
+    }
+
+    /// What is on around a place.
+    #[must_use]
+    pub fn shelves(&self, near: Option<Point>, now_ms: u64) -> Arc<Shelves> {
+        let cell = near.map(|near| [near.lat_deg(), near.lon_deg()].map(|degrees| (degrees * 10.0) as i32));
+        let generation = self.copy.read().generation();
+        self.shelves.get_with((generation, cell), || {
+            Arc::new(Shelves::around(&self.copy.read(), near, now_ms, |id| self.spread.free(id)))
+        })
     }
 
     /// The index.

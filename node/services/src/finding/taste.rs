@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::document::Kind;
+use marquee_search::document::{Key, Kind};
 use marquee_search::feed::{Candidate, Interests};
 use marquee_search::fold::fold;
 use marquee_search::places::Point;
@@ -22,8 +23,10 @@ const CANDIDATES_EACH: usize = 8;
 const SAME_KIND: f32 = 0.92;
 const SAME_PEOPLE: f32 = 0.5;
 const SAME_VENUE: f32 = 0.75;
-/// What a follow adds to the worth of what is followed.
-const FOLLOWED: f32 = 3.0;
+/// How many events of one followed venue or performer are brought in from afar.
+const FOLLOWED_EACH: usize = 3;
+/// How many of a venue's dates or a performer's events, and of an event's dates, are looked at for that.
+const LOOKED_AT_MAX: usize = 50;
 /// How much a rating moves the worth: one star more or less than the middle.
 const STAR: f32 = 0.15;
 
@@ -117,7 +120,47 @@ impl Taste {
         }
     }
 
-    /// Picks a varied feed: the best of what is left, each time, where what is like what was picked is worth less.
+    /// The candidates, and what is followed but not among them: at the nearest of its next venues, however far that is.
+    #[must_use]
+    pub fn with_followed(
+        &self,
+        catalog: &CatalogIndex,
+        candidates: &[Candidate],
+        near: Option<Point>,
+        now_ms: u64,
+    ) -> Vec<Candidate> {
+        let takes_place = |shown: &&Arc<Performance>| shown.status == PerformanceStatus::Scheduled;
+        let km = |shown: &Performance| Some(near?.distance_km(point_of(catalog.venue(shown.venue)?)?));
+        let nearest = |event: EventId| {
+            let ahead = catalog.ahead_of(event, now_ms).take(LOOKED_AT_MAX).filter(takes_place);
+            ahead.min_by_key(|shown| km(shown).map_or(u64::MAX, |km| km as u64))
+        };
+        let mut known: BTreeSet<u128> = candidates.iter().map(|candidate| candidate.key.id).collect();
+        let mut is_new = |shown: &&Arc<Performance>| known.insert(shown.event.0);
+        let mut followed: Vec<_> =
+            self.events.iter().copied().filter_map(nearest).filter(&mut is_new).collect();
+        for name in self.people.values() {
+            let dates = catalog.featuring(name).take(LOOKED_AT_MAX).filter_map(|event| nearest(event.id));
+            followed.extend(dates.filter(&mut is_new).take(FOLLOWED_EACH));
+        }
+        for venue in &self.venues {
+            let dates = catalog.ahead_at(*venue, now_ms).take(LOOKED_AT_MAX).filter(takes_place);
+            followed.extend(dates.filter(&mut is_new).take(FOLLOWED_EACH));
+        }
+        let score = candidates.first().map_or(1.0, |best| best.score);
+        let followed = followed.into_iter().filter_map(|shown| {
+            Some(Candidate {
+                key: Key::engagement(shown.event.0, shown.venue.0),
+                kind: Kind::from_word(catalog.event(shown.event)?.facts.kind.word())?,
+                next_start: Timestamp::from_millisecond(shown.schedule.starts_at_ms.try_into().ok()?).ok(),
+                distance_km: km(shown),
+                score,
+            })
+        });
+        candidates.iter().copied().chain(followed).collect()
+    }
+
+    /// Picks a varied feed, what is followed first: the best of what is left, each time, where what is like what was picked is worth less.
     #[must_use]
     pub fn pick(
         &self,
@@ -132,7 +175,9 @@ impl Taste {
         let mut left: Vec<(f32, Picked)> = weighed.collect();
         let mut picked: Vec<Picked> = Vec::new();
         while picked.len() < limit {
-            let best = (0..left.len()).max_by(|a, b| left[*a].0.total_cmp(&left[*b].0));
+            let is_followed = |nth: &usize| matches!(left[*nth].1.because, Because::Followed(_));
+            let best = (0..left.len())
+                .max_by(|a, b| is_followed(a).cmp(&is_followed(b)).then(left[*a].0.total_cmp(&left[*b].0)));
             let Some(best) = best else { break };
             let (_worth, best) = left.swap_remove(best);
             for (worth, one) in &mut left {
@@ -158,15 +203,13 @@ impl Taste {
         })?;
         let at = catalog.venue(performance.venue).and_then(|venue| point_of(venue));
         let distance_km = from.point.zip(at).map(|(from, at)| from.distance_km(at));
-        if from.radius_km > 0.0 && distance_km.is_some_and(|km| km > from.radius_km) {
+        let because = self.because(catalog, &event, performance.venue, distance_km.is_some());
+        let is_far = from.radius_km > 0.0 && distance_km.is_some_and(|km| km > from.radius_km);
+        if is_far && !matches!(because, Because::Followed(_)) {
             return None;
         }
-        let because = self.because(catalog, &event, performance.venue, distance_km.is_some());
         let stars = catalog.score(event.id) as f32 - 3.0;
-        let mut worth = candidate.score.max(f32::MIN_POSITIVE) * (1.0 + STAR * stars).max(0.1);
-        if matches!(because, Because::Followed(_)) {
-            worth *= FOLLOWED;
-        }
+        let worth = candidate.score.max(f32::MIN_POSITIVE) * (1.0 + STAR * stars).max(0.1);
         let performance = Arc::clone(performance);
         Some((worth, Picked { event, performance, distance_km, because }))
     }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::agent::UserAgent;
 use super::email::EmailAddress;
 use super::follows::{FOLLOWS_MAX, Followed};
+use super::lists::{LISTED_MAX, LISTS_MAX, ListEdit};
 use super::passwords::PasswordHash;
 use super::person::{PersonName, ZipCode};
 use super::refresh::RefreshHash;
@@ -126,6 +127,15 @@ pub enum Command {
         /// The next password, hashed.
         password: PasswordHash,
     },
+    /// Changes a list of events. Of level 8.
+    EditList {
+        /// Whose.
+        account: AccountId,
+        /// The list's name.
+        name: String,
+        /// What is changed.
+        edit: ListEdit,
+    },
 }
 
 impl Command {
@@ -145,6 +155,7 @@ impl Command {
             | Self::NoteReview { account, .. }
             | Self::Follow { account, .. }
             | Self::Unfollow { account, .. }
+            | Self::EditList { account, .. }
             | Self::ProveAddress { account, .. }
             | Self::KeepAddress { account, .. }
             | Self::FinishDeletion { account, .. } => account.partition(),
@@ -317,6 +328,9 @@ pub enum Refusal {
     /// The address is neither the account's nor to be. A retry is of no use. Of level 6.
     #[error("the account has another e-mail address")]
     OtherAddress,
+    /// There is no room for another list, or in this one. Remove something first. Of level 8.
+    #[error("an account has at most {LISTS_MAX} lists of at most {LISTED_MAX} events")]
+    ListsFull,
 }
 
 impl Refusal {
@@ -332,6 +346,7 @@ impl Refusal {
             Self::OtherAddress => 13,
             Self::TooManyOrders => 20,
             Self::TooManyFollows => 21,
+            Self::ListsFull => 22,
         }
     }
 }

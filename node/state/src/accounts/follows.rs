@@ -15,6 +15,8 @@ use marquee_search::fold::fold;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
+use super::lists::ListKey;
+
 /// The most that an account follows.
 pub const FOLLOWS_MAX: usize = 500;
 /// The longest name of a performer.
@@ -122,12 +124,13 @@ type FollowKey = (u128, &'static [u8]);
 pub(super) struct Names {
     pub(super) follows: String,
     pub(super) reviews: String,
+    pub(super) lists: String,
 }
 
 impl Names {
     pub(super) fn new(namespace: &str) -> Self {
         let name = |table: &str| format!("{namespace}/accounts_{table}");
-        Self { follows: name("follows"), reviews: name("reviews") }
+        Self { follows: name("follows"), reviews: name("reviews"), lists: name("lists") }
     }
 
     pub(super) fn follows(&self) -> TableDefinition<'_, FollowKey, &'static [u8]> {
@@ -138,9 +141,14 @@ impl Names {
         TableDefinition::new(&self.reviews)
     }
 
+    pub(super) fn lists(&self) -> TableDefinition<'_, ListKey, &'static [u8]> {
+        TableDefinition::new(&self.lists)
+    }
+
     pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table(self.follows())?;
-        visitor.table(self.reviews())
+        visitor.table(self.reviews())?;
+        visitor.table(self.lists())
     }
 }
 

@@ -13,7 +13,7 @@
 //! them anonymous too. A crash between the two leaves the list, never a name.
 //!
 //! Reading order: [`email`], [`person`], [`roles`], [`passwords`], [`tokens`], [`refresh`], [`agent`], [`address`], [`entity`], [`command`],
-//! `part` with its `tables`, [`follows`], [`revocations`].
+//! `part` with its `tables`, [`follows`], [`lists`], [`revocations`].
 //!
 //! **Architecture invariant**: nothing here knows JSON or status codes, and personal data is in no outcome, change or log
 //! line.
@@ -24,6 +24,7 @@ pub mod command;
 pub mod email;
 pub mod entity;
 pub mod follows;
+pub mod lists;
 mod part;
 pub mod passwords;
 pub mod person;

@@ -89,6 +89,9 @@ impl Part for Accounts {
     }
 
     fn level(command: &Command) -> Level {
+        if let Command::EditList { .. } = command {
+            return levels::LISTS;
+        }
         let proves = matches!(
             command,
             Command::ProveAddress { .. }
@@ -161,6 +164,11 @@ impl Step<'_, '_> {
             Command::Unfollow { account, what } => {
                 self.account(*account)?;
                 self.tables.likes()?.remove(*account, what)?;
+                Ok(Outcome::Noted)
+            }
+            Command::EditList { account, name, edit } => {
+                self.account(*account)?;
+                self.tables.lists()?.edit(*account, name, *edit)??;
                 Ok(Outcome::Noted)
             }
             Command::ProveAddress { account, email } => self.prove_address(*account, email),
@@ -288,6 +296,7 @@ impl Step<'_, '_> {
         self.end_all(id, None)?;
         self.tables.remove_account(&account)?;
         self.tables.likes()?.remove_all(id)?;
+        self.tables.lists()?.remove_all(id)?;
         if self.tables.has_traces(id)? {
             self.tables.put_deletion(id, self.now_ms)?;
             self.changes.push(Change::DeletionUnfinished(id));

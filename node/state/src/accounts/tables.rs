@@ -24,6 +24,7 @@ use serde::de::DeserializeOwned;
 use super::command::ORDERS_MAX;
 use super::entity::{Account, Credential, Session};
 use super::follows::{self, Follow, Likes};
+use super::lists::{EventList, Lists, lists_of};
 use super::tokens::SessionId;
 use crate::tables::read_table;
 
@@ -117,6 +118,11 @@ impl<'t> Tables<'t> {
     /// What accounts like. One at a time.
     pub(super) fn likes(&self) -> Result<Likes<'t>, Broken> {
         Likes::open(self.state, &self.names)
+    }
+
+    /// The lists of accounts. One at a time.
+    pub(super) fn lists(&self) -> Result<Lists<'t>, Broken> {
+        Ok(Lists(self.state.open_table(self.names.lists())?))
     }
 
     /// The next number of an id.
@@ -415,6 +421,15 @@ impl<'t> Snapshot<'t> {
     pub fn follows(&self, account: AccountId) -> Result<Vec<Follow>, Broken> {
         let table = self.table(&self.names.likes.follows)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::follows_of(&table, account))
+    }
+
+    /// An account's lists: the watchlist first, then by name.
+    ///
+    /// # Errors
+    /// When the storage broke.
+    pub fn lists(&self, account: AccountId) -> Result<Vec<EventList>, Broken> {
+        let table = self.table(&self.names.likes.lists)?;
+        table.map_or_else(|| Ok(Vec::new()), |table| lists_of(&table, account))
     }
 
     /// At most `limit` of the events that an account has reviewed, or had.

@@ -8,6 +8,7 @@
 //! terms in memory when those are equal, as they mostly are.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -110,6 +111,8 @@ pub struct CatalogIndex {
     pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
     pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
+    /// By [`name_hash`]: a million events' names would take several times the room.
+    by_performer: BTreeSet<(u64, EventId)>,
     halls: BTreeMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
     /// What owners call their things.
@@ -245,6 +248,19 @@ impl CatalogIndex {
             .map(|(_id, performance)| performance)
     }
 
+    /// The performances of a venue that start then or later, in their order.
+    pub fn ahead_at(&self, venue: VenueId, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
+        let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
+        self.by_venue.range(ahead).filter_map(|(_, _, performance)| self.performances.get(performance))
+    }
+
+    /// The events in which somebody performs, whatever the name's case and accents; the youngest first.
+    pub fn featuring(&self, name: &str) -> impl Iterator<Item = &Arc<Event>> {
+        let hash = name_hash(name);
+        let events = self.by_performer.range((hash, EventId(0))..=(hash, EventId(u128::MAX)));
+        events.rev().filter_map(|(_, event)| self.event(*event))
+    }
+
     /// How many performances a venue has from then on; a thousand are as good as more.
     #[must_use]
     pub fn count_ahead(&self, venue: VenueId, from_ms: u64) -> usize {
@@ -333,6 +349,7 @@ impl CatalogIndex {
             Change::SeatMap(..) | Change::SeatMapGone(..) => {}
             Change::Event(event) => self.take_event(event),
             Change::EventGone(id) => {
+                self.forget_performers(id);
                 if let Some(known) = self.events.remove(&id) {
                     self.forget_key(EntityKind::Event, &known.event.stamp);
                 }
@@ -403,7 +420,15 @@ impl CatalogIndex {
         self.venues.insert(venue.id, known);
     }
 
+    fn forget_performers(&mut self, id: EventId) {
+        for name in self.events.get(&id).into_iter().flat_map(|known| &known.event.facts.performers) {
+            self.by_performer.remove(&(name_hash(name), id));
+        }
+    }
+
     fn take_event(&mut self, event: Arc<Event>) {
+        self.forget_performers(event.id);
+        self.by_performer.extend(event.facts.performers.iter().map(|name| (name_hash(name), event.id)));
         let facts = &event.facts;
         let people = facts.performers.iter().chain(&facts.genres).map(String::as_str);
         let words = Document::new([facts.title.as_str(), &facts.host].into_iter().chain(people));
@@ -434,4 +459,10 @@ impl CatalogIndex {
         self.by_event.remove(&(known.event, start, id));
         self.by_venue.remove(&(known.venue, start, id));
     }
+}
+
+/// The same for names that differ in case and accents only. A name without letters counts as it is written.
+fn name_hash(name: &str) -> u64 {
+    let folded = fold(name);
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(if folded.is_empty() { name } else { &folded })
 }

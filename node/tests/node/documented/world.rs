@@ -67,6 +67,7 @@ impl World {
             ("kind", "accounts") => json!("performer"),
             ("id", "accounts") if path.contains("follows") => json!("Max Schreck"),
             ("id", "accounts") => json!("me"),
+            ("event", "accounts") => self.movie["id"].clone(),
             ("id", "events") => json!(self.show.event.to_string()),
             ("id", "movies") => self.movie["id"].clone(),
             ("id", "venues" | "theaters") => self.venue["id"].clone(),

@@ -1,0 +1,185 @@
+//! An account's watchlist and its other lists of events. They are answered at the account's home.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use marquee_cluster::replica::Failure;
+use marquee_ledger::command::Secret;
+use marquee_ledger::{AccountId, EventId};
+use marquee_state::accounts::Command;
+use marquee_state::accounts::lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST};
+use marquee_state::keys::random;
+use marquee_state::visible::visible;
+use serde::Serialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::extract::{Caller, List};
+use super::problem::Problem;
+use super::routing::Routes;
+use super::{App, kinds, routes, tokens};
+
+pub(crate) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api(&routes::LISTS, routes!(own_lists))
+        .api(&routes::LIST_DELETE, routes!(delete_list))
+        .api(&routes::LIST_ADD, routes!(add_to_list))
+        .api(&routes::LIST_REMOVE, routes!(remove_from_list))
+        .api(&routes::LIST_SHARE, routes!(share_list))
+        .api(&routes::LIST_UNSHARE, routes!(unshare_list))
+}
+
+/// Events that you have collected.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Collection)]
+pub(crate) struct ListBody {
+    /// `watchlist`, or what you called it.
+    name: String,
+    /// Their ids, in the order in which they were added.
+    events: Vec<String>,
+    /// The page on which others read it, from the node's address on; none while it is private.
+    shared_path: Option<String>,
+}
+
+impl ListBody {
+    pub(crate) fn new(account: AccountId, list: EventList) -> Self {
+        let events = list.events.iter().map(ToString::to_string).collect();
+        Self { shared_path: shared_path(account, &list), name: list.name, events }
+    }
+}
+
+/// The page on which others read a list, if it is shared.
+#[must_use]
+pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
+    list.link.map(|link| format!("/lists/{account}/{}", tokens::text(link)))
+}
+
+/// The edit that gives a list a link which nobody guesses.
+#[must_use]
+pub fn sharing() -> ListEdit {
+    ListEdit::Share(Secret(u128::from_be_bytes(random())))
+}
+
+/// Changes the list whose name was typed.
+///
+/// # Errors
+/// `invalid` for the name, `unknown-event`, `lists-full`.
+pub async fn edit(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
+    let mut name = visible(typed).trim().to_owned();
+    if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {
+        return Err(Problem::invalid(
+            "/list",
+            &format!("name the list in one line of 1 to {LIST_NAME_CHARS_MAX} characters"),
+        ));
+    }
+    if name.eq_ignore_ascii_case(WATCHLIST) {
+        name.make_ascii_lowercase();
+    }
+    if let ListEdit::Add(event) = edit
+        && app.replica.catalog_copy().read().event(event).is_none()
+    {
+        return Err(Problem::new(kinds::UNKNOWN_EVENT));
+    }
+    app.replica.accounts(None, Command::EditList { account, name, edit }).await??;
+    Ok(())
+}
+
+/// Your watchlist and other lists
+#[utoipa::path(
+    get, path = routes::LISTS.path, tag = "accounts",
+    responses((status = 200, description = "All of them", body = List<ListBody>)),
+)]
+async fn own_lists(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<ListBody>>, Problem> {
+    let account = caller.account()?.account;
+    let lists = app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
+    let items = lists.into_iter().map(|list| ListBody::new(account, list)).collect();
+    Ok(axum::Json(List::new(items, None::<()>)))
+}
+
+/// Add an event to a list
+///
+/// A list begins with its first event; the watchlist is called `watchlist`. At most 30 lists of 500 events.
+#[utoipa::path(
+    put, path = routes::LIST_ADD.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
+    responses((status = 204, description = "It is so")),
+)]
+async fn add_to_list(
+    State(app): State<App>,
+    Path((list, event)): Path<(String, String)>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit(&app, caller.account()?.account, &list, ListEdit::Add(event_id(&event)?)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Take an event out of a list
+#[utoipa::path(
+    delete, path = routes::LIST_REMOVE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
+    responses((status = 204, description = "It is so")),
+)]
+async fn remove_from_list(
+    State(app): State<App>,
+    Path((list, event)): Path<(String, String)>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit(&app, caller.account()?.account, &list, ListEdit::Remove(event_id(&event)?)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Share a list
+///
+/// It gets a `shared_path`, or keeps the one that it has. The page does not name you.
+#[utoipa::path(
+    put, path = routes::LIST_SHARE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "It is so")),
+)]
+async fn share_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit(&app, caller.account()?.account, &list, sharing()).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Make a list private
+///
+/// Its link ends for good.
+#[utoipa::path(
+    delete, path = routes::LIST_UNSHARE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "It is so")),
+)]
+async fn unshare_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit(&app, caller.account()?.account, &list, ListEdit::Unshare).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Delete a list
+#[utoipa::path(
+    delete, path = routes::LIST_DELETE.path, tag = "accounts",
+    params(("list" = String, Path, description = "The list's name")),
+    responses((status = 204, description = "It is so")),
+)]
+async fn delete_list(
+    State(app): State<App>,
+    Path(list): Path<String>,
+    caller: Caller,
+) -> Result<StatusCode, Problem> {
+    edit(&app, caller.account()?.account, &list, ListEdit::Delete).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// An event's id as it was sent.
+///
+/// # Errors
+/// `unknown-event` for other text.
+pub fn event_id(text: &str) -> Result<EventId, Problem> {
+    text.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))
+}

@@ -1,0 +1,146 @@
+//! What is told of an event in words.
+
+use std::borrow::Cow;
+
+use marquee_state::catalog::entity::{Event, EventFacts};
+use marquee_texts::{Texts, sentence};
+use pulldown_cmark::{Event as Mark, Parser, Tag};
+
+/// A name and a value.
+pub(crate) struct Fact {
+    pub(crate) name: Cow<'static, str>,
+    pub(crate) value: String,
+}
+
+/// A piece of a description.
+#[derive(Default)]
+pub(super) struct Passage {
+    pub(super) text: String,
+    pub(super) is_strong: bool,
+    pub(super) href: Option<String>,
+}
+
+/// A description with its `**strong words**` and links. All else stays as it was typed: `M*A*S*H` is a title.
+pub(super) fn passages(description: &str) -> Vec<Passage> {
+    let (mut passages, mut done) = (Vec::new(), 0);
+    for (mark, range) in Parser::new(description).into_offset_iter() {
+        let typed = &description[range.clone()];
+        let marked = if let Mark::Start(Tag::Link { dest_url, .. }) = &mark {
+            let text =
+                typed.strip_prefix('[').and_then(|rest| rest.rsplit_once("](")).map(|(text, _to)| text);
+            text.filter(|_text| is_web(dest_url)).map(|text| (text, Some(dest_url.to_string())))
+        } else if mark == Mark::Start(Tag::Strong) {
+            typed.strip_prefix("**").and_then(|rest| rest.strip_suffix("**")).map(|text| (text, None))
+        } else {
+            None
+        };
+        if let Some((text, href)) = marked.filter(|_marked| range.start >= done) {
+            push_plain(&mut passages, &description[done..range.start]);
+            passages.push(Passage { text: text.to_owned(), is_strong: href.is_none(), href });
+            done = range.end;
+        }
+    }
+    push_plain(&mut passages, &description[done..]);
+    passages
+}
+
+/// Web addresses in it become links.
+fn push_plain(passages: &mut Vec<Passage>, text: &str) {
+    let mut plain = Passage::default();
+    for word in text.split_inclusive(char::is_whitespace) {
+        let address = word.trim_end().trim_end_matches(['.', ',', ';', ':', '!', '?']);
+        if is_web(address) {
+            let link = Passage { text: address.to_owned(), is_strong: false, href: Some(address.to_owned()) };
+            passages.extend([std::mem::take(&mut plain), link]);
+            plain.text.push_str(&word[address.len()..]);
+        } else {
+            plain.text.push_str(word);
+        }
+    }
+    passages.extend(Some(plain).filter(|plain| !plain.text.is_empty()));
+}
+
+fn is_web(address: &str) -> bool {
+    address.starts_with("https://") || address.starts_with("http://")
+}
+
+/// What the event is, in as many words as search engines show.
+pub(crate) fn summary(texts: Texts, event: &Event) -> String {
+    /// Of what is longer, search engines show a part.
+    const LETTERS: usize = 155;
+    let facts = &event.facts;
+    let plain: String = passages(&facts.description).into_iter().map(|passage| passage.text).collect();
+    let description = plain.split_whitespace().collect::<Vec<_>>().join(" ");
+    if description.is_empty() {
+        let kind = texts.word("kind", facts.kind.word());
+        return texts.with2("event-summary", "kind", kind, "title", &facts.title);
+    }
+    let Some((end, _letter)) = description.char_indices().nth(LETTERS) else { return description };
+    let words = description[..end].rsplit_once(' ').map_or(&description[..end], |(words, _broken)| words);
+    format!("{}…", words.trim_end_matches([',', ';', '.', ' ']))
+}
+
+/// Age, length and the first genres.
+pub(super) fn brief(texts: Texts, facts: &EventFacts) -> Vec<String> {
+    let genres = facts.genres.iter().take(3).map(|genre| sentence(genre));
+    [facts.age_rating.clone(), length(texts, facts)]
+        .into_iter()
+        .chain(genres)
+        .filter(|fact| !fact.is_empty())
+        .collect()
+}
+
+pub(super) fn facts(texts: Texts, facts: &EventFacts) -> Vec<Fact> {
+    let mut shown = Vec::new();
+    let mut add = |name, value: String| {
+        if !value.is_empty() {
+            shown.push(Fact { name: texts.t(name), value });
+        }
+    };
+    add("presented-by", facts.host.clone());
+    add("genre", facts.genres.iter().map(|genre| sentence(genre)).collect::<Vec<_>>().join(", "));
+    add("spoken-language", language(texts, &facts.language));
+    let subtitles = facts.subtitle_languages.iter().map(|tag| language(texts, tag));
+    add("subtitles", subtitles.collect::<Vec<_>>().join(", "));
+    add("length", length(texts, facts));
+    add("rated", facts.age_rating.clone());
+    shown
+}
+
+fn length(texts: Texts, facts: &EventFacts) -> String {
+    facts.duration_min.map_or_else(String::new, |minutes| match (minutes / 60, minutes % 60) {
+        (0, minutes) => texts.with("only-minutes", "minutes", minutes),
+        (hours, 0) => texts.with("only-hours", "hours", hours),
+        (hours, minutes) => texts.with2("hours-and-minutes", "hours", hours, "minutes", minutes),
+    })
+}
+
+/// The name of a language; what is not known is shown by its tag.
+fn language(texts: Texts, tag: &str) -> String {
+    let key = format!("language-{}", tag.split('-').next().unwrap_or_default());
+    texts.known(&key).unwrap_or_else(|| tag.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_strong_words_and_links_are_marked() {
+        for (typed, expected) in [
+            ("The **Bar** is open.\n\nCome!", "The {Bar} is open.\n\nCome!"),
+            ("See [the menü](https://a.example/m).", "See {the menü → https://a.example/m}."),
+            ("At https://a.example, daily", "At {https://a.example → https://a.example}, daily"),
+            ("**a **b** c**", "{a **b** c}"),
+            ("# 1: M*A*S*H <b>&amp; __init__", "# 1: M*A*S*H <b>&amp; __init__"),
+            ("[x](javascript:alert(1))", "[x](javascript:alert(1))"),
+        ] {
+            let shown = passages(typed).into_iter().map(|Passage { text, is_strong, href }| match href {
+                Some(href) => format!("{{{text} → {href}}}"),
+                None if is_strong => format!("{{{text}}}"),
+                None => text,
+            });
+            assert_eq!(shown.collect::<String>(), expected);
+        }
+    }
+}

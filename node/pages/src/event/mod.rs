@@ -1,0 +1,195 @@
+//! `/events/{id}`: an event with its pictures, showtimes, people, houses and reviews.
+
+pub(super) mod about;
+mod showtimes;
+
+use askama::Template;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_cluster::replica::Failure;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Page, Query, Storefront};
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_state::accounts::Followed;
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::partition::Partition;
+use marquee_state::reviews::Review;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use self::about::{Fact, Passage};
+use self::showtimes::{Dates, Showtimes};
+use super::figure::Figure;
+use super::following::{Followable, followed};
+use super::lists::Listing;
+use super::outlets::structured;
+use super::person::Person;
+use super::reviewing::{self, Reviewing};
+use super::venue::House;
+use super::visit::{Frame, Here, Visit};
+
+/// How many reviews the page shows.
+const REVIEWS: usize = 10;
+/// How many dates it describes to search engines.
+const STRUCTURED_DATES: usize = 60;
+/// To how many houses it shows the way.
+const HOUSES: usize = 3;
+
+#[derive(Template)]
+#[template(path = "event.html")]
+pub(super) struct EventPage {
+    frame: Frame,
+    id: EventId,
+    kind: String,
+    title: String,
+    poster: Figure,
+    backdrop: Figure,
+    gallery: Vec<Figure>,
+    /// Age, length and genres, below the title.
+    brief: Vec<String>,
+    trailer: String,
+    cast: Vec<Person>,
+    description: Vec<Passage>,
+    /// A sentence or two for who finds the page elsewhere.
+    summary: String,
+    facts: Vec<Fact>,
+    showtimes: Showtimes,
+    houses: Vec<House>,
+    address: String,
+    /// What stands beside the page's link where it is shared, if a picture was brought.
+    shared_picture: Option<String>,
+    structured: String,
+    rating: Option<Rating>,
+    reviews: Vec<ReviewView>,
+    reviewing: Reviewing,
+    follow: Followable,
+    listing: Listing,
+}
+
+/// Which of an event's dates a page shows.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Excerpt {
+    pub(super) after: Option<(u64, PerformanceId)>,
+    pub(super) venue: Option<VenueId>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct At {
+    /// A venue's id.
+    #[serde(default)]
+    at: String,
+}
+
+/// What reviews say of an event.
+struct Rating {
+    /// `4.3`
+    mean: String,
+    /// `from 1 review`, `from 1,204 reviews`
+    count: String,
+    /// The stars in tenths of their width: 0 to 50.
+    tenths: u64,
+}
+
+struct ReviewView {
+    author: String,
+    stars: u8,
+    date: String,
+    text: String,
+    answer: Option<String>,
+}
+
+/// Shows an event and its dates.
+pub(super) async fn event(
+    visit: Visit,
+    front: Storefront,
+    Id(id): Id<EventId>,
+    Query(At { at }): Query<At>,
+    page: Page,
+) -> Result<Response, Problem> {
+    let own = reviewing::own(&visit, id).await;
+    let excerpt = Excerpt { after: page.position()?, venue: at.parse().ok() };
+    visit.show(&event_page(&visit, &front, id, excerpt, Reviewing::of(own)).await?)
+}
+
+/// The page, with a form that says how it was.
+pub(super) async fn event_page(
+    visit: &Visit,
+    front: &Storefront,
+    id: EventId,
+    excerpt: Excerpt,
+    reviewing: Reviewing,
+) -> Result<EventPage, Problem> {
+    let now_ms = visit.app.now_ms();
+    let texts = visit.texts();
+    let reviews = reviews(visit, id, now_ms)?;
+    let (followed, listing) = tokio::join!(followed(visit), Listing::of(visit, id));
+    let copy = visit.app.replica.catalog_copy();
+    let dates = Dates::of(&copy.read(), id, excerpt, now_ms);
+    let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
+    let free = visit.app.selling.free(&ids)?;
+    let full = ids.iter().zip(&free).filter(|(_id, free)| free.is_some_and(|free| free.free == 0));
+    let full = full.map(|(id, _free)| *id).collect();
+    let described = &dates.shown[..dates.shown.len().min(STRUCTURED_DATES)];
+    let frame = visit.frame(Here::Events);
+
+    let catalog = copy.read();
+    let event = catalog.event(id).ok_or_else(|| Problem::not_found("event"))?;
+    let (poster, backdrop) = (Figure::poster(event), Figure::backdrop(event));
+    let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
+    let houses = dates.venues.iter().filter(|venue| excerpt.venue.is_none_or(|only| only == **venue));
+    Ok(EventPage {
+        frame,
+        id,
+        kind: texts.word("kind", event.facts.kind.word()),
+        title: event.facts.title.clone(),
+        shared_picture: brought.map(|figure| visit.absolute(&figure.src)),
+        poster,
+        backdrop,
+        gallery: Figure::gallery(&event.showcase.pictures),
+        brief: about::brief(texts, &event.facts),
+        trailer: event.facts.trailer.clone(),
+        cast: event
+            .facts
+            .performers
+            .iter()
+            .map(|name| Person::new(name, Figure::portrait(event, name)))
+            .collect(),
+        description: about::passages(&event.facts.description),
+        summary: about::summary(texts, event),
+        facts: about::facts(texts, &event.facts),
+        houses: houses.filter_map(|venue| Some(House::new(catalog.venue(*venue)?))).take(HOUSES).collect(),
+        showtimes: Showtimes::new(&catalog, texts, &dates, &free, now_ms),
+        address: format!("{}/events/{id}", front.0),
+        structured: structured::event(&catalog, event, described, &full, now_ms, &front.0),
+        rating: rating(&catalog, texts, id),
+        reviews,
+        reviewing,
+        follow: Followable::new(&Followed::Event(id), &event.facts.title, &followed),
+        listing,
+    })
+}
+
+fn rating(catalog: &CatalogIndex, texts: Texts, event: EventId) -> Option<Rating> {
+    let rating = catalog.rating(event);
+    let mean = rating.mean()?;
+    Some(Rating {
+        mean: texts.decimal(mean, 1),
+        count: texts.count("from-reviews", rating.count()),
+        tenths: (mean * 10.0).round() as u64,
+    })
+}
+
+/// The latest reviews, where this node has them: the words of a review are where the events are.
+fn reviews(visit: &Visit, event: EventId, now_ms: u64) -> Result<Vec<ReviewView>, Problem> {
+    let Some(replica) = visit.app.replica.replica_for(Partition::Venue(0)) else { return Ok(Vec::new()) };
+    let texts = visit.texts();
+    let found = replica.snapshot()?.reviews().list(event, None, REVIEWS, false).map_err(Failure::from)?;
+    let shown = |review: Review| ReviewView {
+        author: review.author,
+        stars: review.stars.into(),
+        date: texts.when(review.updated_ms, &TimeZone::UTC, now_ms).date,
+        text: review.text,
+        answer: review.answer.map(|answer| answer.text),
+    };
+    Ok(found.into_iter().map(shown).collect())
+}

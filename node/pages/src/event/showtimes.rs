@@ -1,0 +1,203 @@
+//! An event's dates: by day, within a day by venue, each a button that says how full it is.
+//!
+//! Days are those of each venue's calendar. A run at few venues has a tab for each day; a tour or a handful of dates is a list.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use marquee_cluster::spread::Free;
+use marquee_http::extract::cursor_of;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, VenueId};
+use marquee_services::finding::shelves::has_few;
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_texts::{Texts, When};
+
+use super::Excerpt;
+use crate::card::{from_price, place_of};
+
+/// The most days of a page; `event.css` has a rule for each tab.
+const DAYS_MAX: usize = 14;
+/// The most dates of a page.
+const DATES_MAX: usize = 200;
+/// Among how many of the next dates the venues to choose from are looked for, and how many are offered.
+const LOOKED_AT_MAX: usize = 2_000;
+const VENUES_MAX: usize = 200;
+/// With more dates than this for each venue, days are tabs.
+const LISTED_EACH_MAX: usize = 4;
+
+/// The performances of one page.
+pub(super) struct Dates {
+    pub(super) shown: Vec<Arc<Performance>>,
+    /// Where the event is to be shown, by the first date there.
+    pub(super) venues: Vec<VenueId>,
+    only: Option<VenueId>,
+    has_more: bool,
+}
+
+pub(super) struct Showtimes {
+    pub(super) days: Vec<Day>,
+    pub(super) has_tabs: bool,
+    /// Empty where there is no choice.
+    pub(super) venues: Vec<VenueChoice>,
+    /// The query of the page with later dates.
+    pub(super) next: Option<String>,
+}
+
+pub(super) struct VenueChoice {
+    pub(super) id: VenueId,
+    pub(super) name: String,
+    pub(super) is_chosen: bool,
+}
+
+pub(super) struct Day {
+    pub(super) when: When,
+    pub(super) stages: Vec<VenueDay>,
+}
+
+pub(super) struct VenueDay {
+    venue: VenueId,
+    pub(super) place: String,
+    pub(super) zone: String,
+    pub(super) showings: Vec<Showing>,
+}
+
+pub(super) struct Showing {
+    /// None if nothing is to be had there, now or later.
+    pub(super) href: Option<String>,
+    pub(super) when: When,
+    /// Empty where the venue has one only.
+    pub(super) hall: String,
+    pub(super) from: Option<String>,
+    /// `open`, `few`, `full`, `soon` or `over`.
+    pub(super) state: &'static str,
+    /// The state in words, unless it is open.
+    pub(super) note: String,
+    /// Tenths of its places that are taken, where that is known.
+    pub(super) taken: Option<u64>,
+    pub(super) formats: Vec<String>,
+    /// What it has for those who need it.
+    pub(super) aids: Vec<String>,
+}
+
+impl Dates {
+    pub(super) fn of(catalog: &CatalogIndex, event: EventId, excerpt: Excerpt, now_ms: u64) -> Self {
+        let mut seen = BTreeSet::new();
+        let venues = catalog.ahead_of(event, now_ms).take(LOOKED_AT_MAX).map(|shown| shown.venue);
+        let venues = excerpt
+            .venue
+            .into_iter()
+            .chain(venues)
+            .filter(|venue| seen.insert(*venue))
+            .take(VENUES_MAX)
+            .collect();
+        let from_ms = excerpt.after.map_or(now_ms, |(start_ms, _id)| start_ms.max(now_ms));
+        let mut ahead = catalog
+            .ahead_of(event, from_ms)
+            .filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after)
+            .filter(|shown| excerpt.venue.is_none_or(|only| shown.venue == only))
+            .peekable();
+        let mut days = BTreeSet::new();
+        let mut has_room = |shown: &&Arc<Performance>| {
+            days.insert(day_of(catalog, shown));
+            days.len() <= DAYS_MAX
+        };
+        let shown = std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(DATES_MAX).cloned().collect();
+        Self { shown, venues, only: excerpt.venue, has_more: ahead.peek().is_some() }
+    }
+}
+
+impl Showtimes {
+    /// `free` has an entry for each of the dates.
+    pub(super) fn new(
+        catalog: &CatalogIndex,
+        texts: Texts,
+        dates: &Dates,
+        free: &[Option<Free>],
+        now_ms: u64,
+    ) -> Self {
+        let place = |venue| catalog.venue(venue).map(|venue| place_of(&venue.facts));
+        let mut days: BTreeMap<Option<Date>, Day> = BTreeMap::new();
+        for (performance, free) in dates.shown.iter().zip(free) {
+            let (venue, showing) =
+                (performance.venue, Showing::new(catalog, texts, performance, *free, now_ms));
+            let day = days.entry(day_of(catalog, performance));
+            let stages =
+                &mut day.or_insert_with(|| Day { when: showing.when.clone(), stages: Vec::new() }).stages;
+            // When the clocks go back, an hour comes twice, under two names of the zone.
+            match stages.iter_mut().find(|stage| stage.venue == venue && stage.zone == showing.when.zone) {
+                Some(stage) => stage.showings.push(showing),
+                None => stages.push(VenueDay {
+                    venue,
+                    place: place(venue).unwrap_or_default(),
+                    zone: showing.when.zone.clone(),
+                    showings: vec![showing],
+                }),
+            }
+        }
+        let shown_at: BTreeSet<_> = dates.shown.iter().map(|shown| shown.venue).collect();
+        let choices = dates.venues.iter().filter(|_venue| dates.venues.len() > 1);
+        let choices = choices.filter_map(|id| {
+            Some(VenueChoice { id: *id, name: place(*id)?, is_chosen: dates.only == Some(*id) })
+        });
+        let last = dates.shown.last().filter(|_last| dates.has_more);
+        let cursor = last.and_then(|last| cursor_of((last.schedule.starts_at_ms, last.id)));
+        let at = dates.only.map(|venue| format!("&at={venue}")).unwrap_or_default();
+        let mut venues: Vec<_> = choices.collect();
+        venues.sort_by(|one, other| one.name.cmp(&other.name));
+        Self {
+            has_tabs: days.len() > 1 && dates.shown.len() > LISTED_EACH_MAX * shown_at.len().min(days.len()),
+            days: days.into_values().collect(),
+            venues,
+            next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),
+        }
+    }
+}
+
+impl Showing {
+    fn new(
+        catalog: &CatalogIndex,
+        texts: Texts,
+        performance: &Performance,
+        free: Option<Free>,
+        now_ms: u64,
+    ) -> Self {
+        let (schedule, zone) = (&performance.schedule, catalog.zone(performance.venue));
+        let (state, note) = match free {
+            _ if performance.status == PerformanceStatus::Cancelled => ("over", texts.t("cancelled").into()),
+            _ if now_ms >= schedule.sold_until_ms() => ("over", texts.t("sale-is-over").into()),
+            _ if now_ms < schedule.on_sale_from_ms => (
+                "soon",
+                texts.with("on-sale-from", "when", texts.when(schedule.on_sale_from_ms, &zone, now_ms).text),
+            ),
+            // Its page takes the names of those who wait for returns.
+            Some(Free { free: 0, .. }) => ("full", texts.t("sold-out").into()),
+            Some(free) if has_few(free) => ("few", texts.count("places-left", free.free)),
+            Some(_) | None => ("open", String::new()),
+        };
+        let has_halls = catalog.halls_of(performance.venue).nth(1).is_some();
+        let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
+        let is_sold = matches!(state, "open" | "few");
+        Self {
+            href: (state != "over").then(|| format!("/performances/{}", performance.id)),
+            when: texts.when(schedule.starts_at_ms, &zone, now_ms),
+            hall: hall.map(|hall| hall.name.clone()).unwrap_or_default(),
+            from: from_price(texts, performance).filter(|_price| is_sold || state == "soon"),
+            state,
+            note,
+            taken: free.filter(|_free| is_sold).and_then(|Free { free, capacity, .. }| {
+                (u64::from(capacity.saturating_sub(free)) * 10).checked_div(capacity.into())
+            }),
+            formats: performance.formats.iter().map(|format| texts.word("format", format.word())).collect(),
+            aids: performance.accessibility.iter().map(|aid| texts.word("aid", aid.word())).collect(),
+        }
+    }
+}
+
+fn day_of(catalog: &CatalogIndex, performance: &Performance) -> Option<Date> {
+    let start = Timestamp::from_millisecond(performance.schedule.starts_at_ms.try_into().ok()?).ok()?;
+    Some(catalog.zone(performance.venue).to_datetime(start).date())
+}

@@ -1,0 +1,173 @@
+//! Following events, venues and people: the button on their pages, and `/account/following`.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::extract::Id;
+use marquee_http::follows::news_language;
+use marquee_http::search::person_path;
+use marquee_http::{Problem, kinds};
+use marquee_ledger::EventId;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_state::accounts::{Command, Followed};
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::query::ListedEvent;
+use marquee_texts::Texts;
+use serde::Deserialize;
+
+use super::card::Card;
+use super::figure::Figure;
+use super::visit::{Frame, Here, Posted, Visit, go_to, local};
+
+/// How many of a performer's events or a venue's dates are looked at for the next one.
+const LOOKED_AT_MAX: usize = 50;
+
+/// For the macro `follow_button`.
+pub(super) struct Followable {
+    /// `event`, `venue` or `performer`.
+    pub(super) kind: &'static str,
+    /// Its id, or a performer's name.
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) is_followed: bool,
+}
+
+#[derive(Template)]
+#[template(path = "following.html")]
+struct FollowingPage {
+    frame: Frame,
+    rows: Vec<Row>,
+}
+
+struct Row {
+    follow: Followable,
+    kind: String,
+    /// None of what is gone from the catalog.
+    page: Option<(String, Figure)>,
+    next: Option<Card>,
+}
+
+/// The form that follows something, or follows it no more.
+#[derive(Debug, Deserialize)]
+pub(super) struct FollowForm {
+    kind: String,
+    id: String,
+    /// `on` or `off`.
+    follow: String,
+    /// The page that it stands on.
+    #[serde(default)]
+    back: String,
+}
+
+impl Followable {
+    pub(super) fn new(what: &Followed, name: &str, followed: &[Followed]) -> Self {
+        let (kind, id) = match what {
+            Followed::Event(id) => ("event", id.to_string()),
+            Followed::Venue(id) => ("venue", id.to_string()),
+            Followed::Performer(name) => ("performer", name.to_string()),
+        };
+        Self { kind, id, name: name.to_owned(), is_followed: followed.contains(what) }
+    }
+}
+
+/// What the visitor follows; nothing for a guest, or when the account's home does not answer.
+pub(super) async fn followed(visit: &Visit) -> Vec<Followed> {
+    let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else { return Vec::new() };
+    let follows = replica.context().follows(replica.id(), signed.account).await;
+    follows.unwrap_or_default().into_iter().map(|follow| follow.what).collect()
+}
+
+/// Shows all that somebody follows, each with what comes next.
+pub(super) async fn list(visit: Visit) -> Result<Response, Problem> {
+    let (replica, now_ms) = (&visit.app.replica, visit.app.now_ms());
+    let account = visit.caller.caller().account()?.account;
+    let follows = replica.snapshot()?.accounts().follows(account).map_err(Failure::from)?;
+    let row = |what| Row::new(&replica.catalog_copy().read(), visit.texts(), what, now_ms);
+    let rows = follows.iter().map(|follow| row(&follow.what)).collect();
+    visit.show(&FollowingPage { frame: visit.frame(Here::Account), rows })
+}
+
+/// The same as [`follow`], for forms that name their page by the address.
+pub(super) async fn follow_at_event(
+    visit: Visit,
+    Id(event): Id<EventId>,
+    mut posted: Posted<FollowForm>,
+) -> Result<Response, Problem> {
+    posted.form.back = format!("/events/{event}#follow");
+    follow(visit, posted).await
+}
+
+/// Follows something, and shows the form's page again.
+pub(super) async fn follow(visit: Visit, posted: Posted<FollowForm>) -> Result<Response, Problem> {
+    let by = visit.caller.signed().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?.account;
+    let FollowForm { kind, id, follow, back } = posted.form;
+    let what = match kind.as_str() {
+        "event" => id.parse().ok().map(Followed::Event),
+        "venue" => id.parse().ok().map(Followed::Venue),
+        "performer" => id.parse().ok().map(Followed::Performer),
+        _other => None,
+    };
+    let what = what.ok_or_else(|| Problem::new(kinds::INVALID))?;
+    let command = match follow.as_str() {
+        "off" => Command::Unfollow { account: by, what },
+        _on => {
+            let language = news_language(&visit.app, visit.texts().language());
+            Command::Follow { account: by, what, language }
+        }
+    };
+    visit.app.replica.accounts(None, command).await??;
+    Ok(go_to(local(&back)))
+}
+
+impl Row {
+    fn new(catalog: &CatalogIndex, texts: Texts, what: &Followed, now_ms: u64) -> Self {
+        let (known, next) = match what {
+            Followed::Event(id) => {
+                let known = catalog.event(*id).map(|event| {
+                    (
+                        event.facts.title.clone(),
+                        event.facts.kind.word(),
+                        format!("/events/{id}"),
+                        Figure::backdrop(event),
+                    )
+                });
+                (known, catalog.next_of(*id, now_ms))
+            }
+            Followed::Venue(id) => {
+                let known = catalog.venue(*id).map(|venue| {
+                    (venue.facts.name.clone(), "venue", format!("/venues/{id}"), Figure::of_venue(venue))
+                });
+                let mut ahead = catalog.ahead_at(*id, now_ms).take(LOOKED_AT_MAX);
+                (
+                    known,
+                    ahead.find(|shown| {
+                        shown.status == PerformanceStatus::Scheduled && catalog.event(shown.event).is_some()
+                    }),
+                )
+            }
+            Followed::Performer(name) => {
+                let (name, events) =
+                    (name.as_str(), catalog.featuring(name.as_str()).take(LOOKED_AT_MAX).collect::<Vec<_>>());
+                let portrait = events.iter().rev().find_map(|event| Figure::portrait(event, name));
+                let picture = portrait.or_else(|| Some(Figure::backdrop(events.first()?)));
+                let dates = events.iter().filter_map(|event| catalog.next_of(event.id, now_ms));
+                let known = picture.map(|picture| (name.to_owned(), "person", person_path(name), picture));
+                (known, dates.min_by_key(|shown| shown.schedule.starts_at_ms))
+            }
+        };
+        let next = next.and_then(|next| {
+            Some(ListedEvent { event: catalog.event(next.event)?.clone(), next: Some(next.clone()) })
+        });
+        let (name, kind, page) = match (known, what) {
+            (Some((name, kind, href, picture)), _) => (name, kind, Some((href, picture))),
+            (None, Followed::Performer(name)) => (name.to_string(), "person", None),
+            (None, _) => (texts.t("no-longer-listed").into_owned(), "other", None),
+        };
+        Self {
+            follow: Followable::new(what, &name, std::slice::from_ref(what)),
+            kind: texts.word("kind", kind),
+            page,
+            next: next.map(|listed| Card::new(catalog, texts, &listed, now_ms)),
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The watchlist and other lists of events: their buttons on an event's page, `/account/lists`, and a list that is shared.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::extract::Query;
+use marquee_http::lists::{self, event_id, shared_path, sharing};
+use marquee_http::{Problem, tokens};
+use marquee_ledger::EventId;
+use marquee_state::accounts::lists::{EventList, ListEdit, WATCHLIST};
+use serde::Deserialize;
+
+use super::card::Card;
+use super::visit::{Frame, Here, Posted, Visit, go_to, local};
+
+/// In which of the visitor's lists an event is.
+#[derive(Default)]
+pub(super) struct Listing {
+    pub(super) is_watched: bool,
+    /// The names of their other lists, and whether it is in each.
+    pub(super) others: Vec<(String, bool)>,
+}
+
+#[derive(Template)]
+#[template(path = "lists.html")]
+struct ListsPage {
+    frame: Frame,
+    /// Names and headings of all lists; none on a shared one.
+    tabs: Vec<(String, String)>,
+    is_own: bool,
+    name: String,
+    heading: String,
+    /// The latest first. What is gone from the catalog has no card, but can be taken out.
+    entries: Vec<(EventId, Option<Card>)>,
+    link: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Chosen {
+    #[serde(default)]
+    list: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ListForm {
+    list: String,
+    edit: Verb,
+    #[serde(default)]
+    event: String,
+    /// The page that it stands on.
+    back: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Verb {
+    Add,
+    Remove,
+    Share,
+    Unshare,
+    Delete,
+}
+
+impl Listing {
+    /// In none for a guest, or when the account's home does not answer.
+    pub(super) async fn of(visit: &Visit, event: EventId) -> Self {
+        let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else {
+            return Self::default();
+        };
+        let lists = replica.context().lists(replica.id(), signed.account).await.unwrap_or_default();
+        let is_watched = lists.iter().any(|list| list.name == WATCHLIST && list.events.contains(&event));
+        let others = lists.into_iter().filter(|list| list.name != WATCHLIST);
+        Self { is_watched, others: others.map(|list| (list.name, list.events.contains(&event))).collect() }
+    }
+}
+
+/// Shows one of somebody's own lists, and leads to the others.
+pub(super) async fn own(visit: Visit, Query(chosen): Query<Chosen>) -> Result<Response, Problem> {
+    let account = visit.caller.caller().account()?.account;
+    let lists = visit.app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
+    let none = EventList { name: WATCHLIST.to_owned(), events: Vec::new(), link: None };
+    let list = lists.iter().find(|list| list.name == chosen.list).or(lists.first()).unwrap_or(&none);
+    visit.show(&ListsPage {
+        tabs: lists.iter().map(|list| (list.name.clone(), heading(&visit, list))).collect(),
+        is_own: true,
+        link: shared_path(account, list).map(|path| visit.absolute(&path)),
+        ..page(&visit, Here::Account, list)
+    })
+}
+
+/// Shows a list to whoever has its link.
+pub(super) async fn shared(
+    visit: Visit,
+    Path((account, link)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let unknown = || Problem::not_found("list");
+    let (account, link) = account.parse().ok().zip(tokens::secret(&link)).ok_or_else(unknown)?;
+    let replica = &visit.app.replica;
+    let lists = replica.context().lists(replica.id(), account).await?;
+    let list = lists.iter().find(|list| list.link == Some(link)).ok_or_else(unknown)?;
+    let mut page = page(&visit, Here::Elsewhere, list);
+    page.entries.retain(|(_event, card)| card.is_some());
+    visit.show(&page)
+}
+
+/// Changes a list, and shows the form's page again.
+pub(super) async fn edit(visit: Visit, Posted { form, .. }: Posted<ListForm>) -> Result<Response, Problem> {
+    let edit = match form.edit {
+        Verb::Add => ListEdit::Add(event_id(&form.event)?),
+        Verb::Remove => ListEdit::Remove(event_id(&form.event)?),
+        Verb::Share => sharing(),
+        Verb::Unshare => ListEdit::Unshare,
+        Verb::Delete => ListEdit::Delete,
+    };
+    lists::edit(&visit.app, visit.caller.caller().account()?.account, &form.list, edit).await?;
+    Ok(go_to(local(&form.back)))
+}
+
+fn page(visit: &Visit, here: Here, list: &EventList) -> ListsPage {
+    let (frame, now_ms) = (visit.frame(here), visit.app.now_ms());
+    let catalog = visit.app.replica.catalog_copy().read();
+    let card = |id| catalog.event(id).map(|event| Card::of(&catalog, visit.texts(), event, now_ms));
+    ListsPage {
+        frame,
+        tabs: Vec::new(),
+        is_own: false,
+        name: list.name.clone(),
+        heading: heading(visit, list),
+        entries: list.events.iter().rev().map(|id| (*id, card(*id))).collect(),
+        link: None,
+    }
+}
+
+fn heading(visit: &Visit, list: &EventList) -> String {
+    if list.name == WATCHLIST { visit.texts().t("watchlist").into_owned() } else { list.name.clone() }
+}

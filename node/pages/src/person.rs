@@ -1,0 +1,73 @@
+//! `/people/{name}`: somebody who performs, and where. A person is a name that events share.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::search::person_path;
+use marquee_search::fold::fold;
+use marquee_state::accounts::Followed;
+
+use super::card::Card;
+use super::figure::Figure;
+use super::following::{Followable, followed};
+use super::visit::{Frame, Here, Visit};
+
+/// How many of their latest events are looked at, and how many are shown.
+const LOOKED_AT_MAX: usize = 500;
+const EVENTS: usize = 60;
+
+#[derive(Template)]
+#[template(path = "person.html")]
+struct PersonPage {
+    frame: Frame,
+    person: Person,
+    backdrop: Figure,
+    /// None for a name without letters, which cannot be followed.
+    follow: Option<Followable>,
+    cards: Vec<Card>,
+}
+
+/// For the macro `face`.
+pub(super) struct Person {
+    pub(super) name: String,
+    pub(super) href: String,
+    pub(super) portrait: Option<Figure>,
+    /// Stand in for the portrait.
+    pub(super) initials: String,
+}
+
+impl Person {
+    pub(super) fn new(name: &str, portrait: Option<Figure>) -> Self {
+        let mut letters = name.split_whitespace().filter_map(|word| word.chars().next());
+        let initials = [letters.next(), letters.next_back()].into_iter().flatten().collect();
+        Self { name: name.to_owned(), href: person_path(name), portrait, initials }
+    }
+}
+
+/// Shows somebody's events: by their next date, then those without one.
+pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Response, Problem> {
+    let (now_ms, texts, frame) = (visit.app.now_ms(), visit.texts(), visit.frame(Here::Elsewhere));
+    let followed = followed(&visit).await;
+    let page = {
+        let catalog = visit.app.replica.catalog_copy().read();
+        let mut events: Vec<_> = catalog.featuring(&asked).take(LOOKED_AT_MAX).collect();
+        // Whoever lists the same name later does not change how it is spelt, or its picture.
+        let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
+        let name =
+            names.find(|name| fold(name) == fold(&asked)).ok_or_else(|| Problem::not_found("performer"))?;
+        let person = Person::new(name, events.iter().rev().find_map(|event| Figure::portrait(event, name)));
+        events.sort_by_cached_key(|event| {
+            catalog.next_of(event.id, now_ms).map_or(u64::MAX, |next| next.schedule.starts_at_ms)
+        });
+        let what = person.name.parse().ok().map(Followed::Performer);
+        PersonPage {
+            frame,
+            backdrop: Figure::backdrop(events[0]),
+            follow: what.map(|what| Followable::new(&what, &person.name, &followed)),
+            cards: events.iter().take(EVENTS).map(|event| Card::of(&catalog, texts, event, now_ms)).collect(),
+            person,
+        }
+    };
+    visit.show(&page)
+}

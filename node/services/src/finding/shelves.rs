@@ -1,0 +1,188 @@
+//! What is on around a place, sorted by occasion: tonight, the weekend, just announced, last seats.
+//!
+//! Beside one pass over the venues, the work is bounded by [`VENUES_MAX`] × [`DATES_EACH_MAX`], however large the catalog is.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use jiff::civil::{DateTime, Weekday};
+use jiff::tz::TimeZone;
+use marquee_cluster::spread::Free;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{PerformanceId, VenueId};
+use marquee_search::places::Point;
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::query::ListedEvent;
+
+use super::documents::point_of;
+
+/// How many events a shelf has.
+pub const SHELF_EVENTS: usize = 6;
+/// How many of the nearest venues are looked at.
+pub const VENUES_MAX: usize = 100;
+/// How many of the next dates of each.
+pub const DATES_EACH_MAX: usize = 500;
+/// Venues beyond this are looked at only where there is none within it.
+const NEAR_KM: f64 = 100.0;
+const HOUR_MS: u64 = 3_600_000;
+/// For how long an event counts as just announced.
+const ANNOUNCED_MS: u64 = 14 * 24 * HOUR_MS;
+/// A show at one in the morning belongs to the night before: days begin at this hour.
+const DAY_BEGINS: u8 = 4;
+const EVENING_BEGINS: u8 = 17;
+
+/// Events by occasion, each with its first date that fits and can be bought.
+#[derive(Debug, Default)]
+pub struct Shelves {
+    /// What organizers feature, in an order that turns by the hour.
+    pub promoted: Vec<ListedEvent>,
+    /// From five in the afternoon on, by the venue's clock.
+    pub tonight: Vec<ListedEvent>,
+    /// At any time of the next day.
+    pub tomorrow: Vec<ListedEvent>,
+    /// From Friday evening to Sunday night, without tonight.
+    pub weekend: Vec<ListedEvent>,
+    /// The latest first.
+    pub announced: Vec<ListedEvent>,
+    /// See [`has_few`].
+    pub last_seats: Vec<ListedEvent>,
+}
+
+/// Whether some places are left, but no more than a tenth.
+#[must_use]
+pub const fn has_few(free: Free) -> bool {
+    free.free > 0 && free.free <= free.capacity / 10
+}
+
+impl Shelves {
+    /// Around a place; without one, of the venues that play next.
+    #[must_use]
+    pub fn around(
+        catalog: &CatalogIndex,
+        near: Option<Point>,
+        now_ms: u64,
+        free: impl Fn(PerformanceId) -> Option<Free>,
+    ) -> Self {
+        let mut dates = Vec::new();
+        for venue in venues(catalog, near, now_ms) {
+            let zone = catalog.zone(venue);
+            let ahead = catalog.ahead_at(venue, now_ms).take(DATES_EACH_MAX).filter(|shown| {
+                shown.status == PerformanceStatus::Scheduled
+                    && now_ms < shown.schedule.sold_until_ms()
+                    && free(shown.id).is_none_or(|free| free.free > 0)
+            });
+            dates.extend(ahead.map(|shown| {
+                let is_on_sale = shown.schedule.on_sale_from_ms <= now_ms;
+                let occasion = Occasion::of(shown.schedule.starts_at_ms, now_ms, &zone);
+                (shown, occasion.filter(|_occasion| is_on_sale).unwrap_or_default())
+            }));
+        }
+        dates.sort_unstable_by_key(|(shown, _occasion)| (shown.schedule.starts_at_ms, shown.id));
+        let shelf = |limit, fits: &dyn Fn(&Performance, Occasion) -> bool| -> Vec<ListedEvent> {
+            let mut seen = BTreeSet::new();
+            let first =
+                dates.iter().filter(|(shown, occasion)| fits(shown, *occasion) && seen.insert(shown.event));
+            let listed = first.filter_map(|(shown, _occasion)| {
+                Some(ListedEvent {
+                    event: Arc::clone(catalog.event(shown.event)?),
+                    next: Some(Arc::clone(shown)),
+                })
+            });
+            listed.take(limit).collect()
+        };
+        let mut all = shelf(usize::MAX, &|_shown, _occasion| true);
+        all.sort_by_key(|listed| (listed.event.stamp.created_ms, listed.event.id));
+        let promoted: Vec<_> = all.iter().filter(|listed| listed.event.showcase.is_promoted).collect();
+        let turn = (now_ms / HOUR_MS) as usize % promoted.len().max(1);
+        let is_new = |listed: &&ListedEvent| listed.event.stamp.created_ms + ANNOUNCED_MS > now_ms;
+        Self {
+            promoted: promoted[turn..]
+                .iter()
+                .chain(&promoted[..turn])
+                .take(SHELF_EVENTS)
+                .copied()
+                .cloned()
+                .collect(),
+            tonight: shelf(SHELF_EVENTS, &|_shown, occasion| occasion.is_tonight),
+            tomorrow: shelf(SHELF_EVENTS, &|_shown, occasion| occasion.is_tomorrow),
+            weekend: shelf(SHELF_EVENTS, &|_shown, occasion| occasion.is_weekend),
+            announced: all.iter().rev().take_while(is_new).take(SHELF_EVENTS).cloned().collect(),
+            last_seats: shelf(SHELF_EVENTS, &|shown, _occasion| free(shown.id).is_some_and(has_few)),
+        }
+    }
+}
+
+/// The nearest venues in which something is to come.
+fn venues(catalog: &CatalogIndex, near: Option<Point>, now_ms: u64) -> Vec<VenueId> {
+    let playing = catalog.venues_all().filter_map(|venue| {
+        let next_ms = catalog.ahead_at(venue.id, now_ms).next()?.schedule.starts_at_ms;
+        let km = near.zip(point_of(venue)).map_or(f64::INFINITY, |(near, at)| near.distance_km(at));
+        Some((km, next_ms, venue.id))
+    });
+    let mut playing: Vec<_> = playing.collect();
+    if playing.iter().any(|(km, ..)| *km <= NEAR_KM) {
+        playing.retain(|(km, ..)| *km <= NEAR_KM);
+    }
+    playing.sort_unstable_by(|a, b| a.0.total_cmp(&b.0).then((a.1, a.2).cmp(&(b.1, b.2))));
+    playing.into_iter().take(VENUES_MAX).map(|(.., venue)| venue).collect()
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Occasion {
+    is_tonight: bool,
+    is_tomorrow: bool,
+    is_weekend: bool,
+}
+
+impl Occasion {
+    fn of(start_ms: u64, now_ms: u64, zone: &TimeZone) -> Option<Self> {
+        let local = |ms: u64| -> Option<DateTime> {
+            let at = zone.to_datetime(Timestamp::from_millisecond(ms.try_into().ok()?).ok()?);
+            at.checked_sub(jiff::SignedDuration::from_hours(DAY_BEGINS.into())).ok()
+        };
+        let (start, now) = (local(start_ms)?, local(now_ms)?);
+        let days = start.date().duration_since(now.date()).as_hours() / 24;
+        let is_evening = i64::from(start.hour()) >= i64::from(EVENING_BEGINS - DAY_BEGINS);
+        let is_tonight = days == 0 && is_evening;
+        let before_sunday = i64::from(now.weekday().until(Weekday::Sunday)) - days;
+        let is_weekend = matches!((before_sunday, is_evening), (0 | 1, _) | (2, true)) && !is_tonight;
+        Some(Self { is_tonight, is_tomorrow: days == 1, is_weekend })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn occasions_go_by_the_clock_of_the_venue() {
+        let zone = TimeZone::get("America/New_York").unwrap();
+        let ms = |day_and_time: &str| {
+            let local: DateTime = format!("2027-03-{day_and_time}").parse().unwrap();
+            zone.to_timestamp(local).unwrap().as_millisecond() as u64
+        };
+        // The 12th is a Friday; clocks change on the 14th.
+        for (now, start, expected) in [
+            ("10T09:00", "10T14:00", ""),
+            ("10T09:00", "10T17:00", "tonight"),
+            ("10T22:00", "11T01:00", "tonight"),
+            ("11T00:30", "11T01:00", "tonight"),
+            ("10T09:00", "11T11:00", "tomorrow"),
+            ("10T09:00", "12T14:00", ""),
+            ("10T09:00", "12T20:00", "weekend"),
+            ("12T09:00", "12T20:00", "tonight"),
+            ("13T09:00", "13T14:00", "weekend"),
+            ("13T23:00", "14T04:30", "tomorrow weekend"),
+            ("14T09:00", "15T20:00", "tomorrow"),
+            ("14T09:00", "20T20:00", ""),
+        ] {
+            let is = Occasion::of(ms(start), ms(now), &zone).unwrap();
+            let words =
+                [(is.is_tonight, "tonight"), (is.is_tomorrow, "tomorrow"), (is.is_weekend, "weekend")];
+            let words: Vec<_> = words.into_iter().filter_map(|(is_so, word)| is_so.then_some(word)).collect();
+            assert_eq!(words.join(" "), expected, "{start} seen at {now}");
+        }
+    }
+}
