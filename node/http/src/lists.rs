@@ -8,6 +8,8 @@ use marquee_ledger::{AccountId, EventId};
 use marquee_state::accounts::Command;
 use marquee_state::accounts::lists::{EventList, LIST_NAME_CHARS_MAX, ListEdit, WATCHLIST};
 use marquee_state::keys::random;
+use marquee_state::levels;
+use marquee_state::partition::Partition;
 use marquee_state::visible::visible;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -50,7 +52,18 @@ impl ListBody {
 /// The page on which others read a list, if it is shared.
 #[must_use]
 pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
-    list.link.map(|link| format!("/lists/{account}/{}", tokens::text(link)))
+    list.link.map(|link| format!("/lists/{account}?key={}", tokens::text(link)))
+}
+
+/// Whether this node can ask for an account's lists: a confined box office is refused, and a home of an earlier version is silent.
+#[must_use]
+pub fn are_reachable(app: &App, account: AccountId) -> bool {
+    let context = app.replica.context();
+    let home =
+        context.home_client.home_of(context.group(Partition::Shard(account.partition()), app.replica.id()));
+    let level =
+        app.net.as_ref().zip(home).and_then(|(net, (home, _term))| levels::told_by(&net.gossip, home));
+    !app.is_confined() && level.is_none_or(|level| level >= levels::LISTS)
 }
 
 /// The edit that gives a list a link which nobody guesses.

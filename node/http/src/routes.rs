@@ -412,7 +412,7 @@ routes! {
     GET    "/"                                               Anywhere      Anyone    Usual Small => PAGE_EVENTS;
     GET    "/search"                                         Anywhere      Anyone    Usual Small => PAGE_SEARCH;
     GET    "/people/{name}"                                  Anywhere      Anyone    Usual Small => PAGE_PERSON;
-    GET    "/lists/{account}/{link}"                         FullNode      Anyone    Usual Small => PAGE_SHARED_LIST;
+    GET    "/lists/{account}"                                FullNode      Anyone    Usual Small => PAGE_SHARED_LIST;
     GET    "/venues/{id}"                                    Anywhere      Anyone    Usual Small => PAGE_VENUE;
     GET    "/events/{id}"                                    Anywhere      Anyone    Usual Small => PAGE_EVENT;
     POST   "/events/{id}/follow"                             Session       SignedIn  Usual Small => PAGE_FOLLOW;

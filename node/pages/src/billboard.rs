@@ -48,7 +48,7 @@ impl Billboard {
         let account = visit.caller.signed().map(|signed| signed.account);
         let made = feed_of(app, account, Sight::whole(address), &request).await;
         let (picked, near) = made.map(|made| (made.picked, made.near)).unwrap_or_default();
-        let around = app.finder.shelves(near.map(|(point, _by)| point), now_ms);
+        let around = app.finder.shelves(near.map(|(point, _by)| point), now_ms).await;
 
         let catalog = app.replica.catalog_copy().read();
         let card = |listed: &ListedEvent| Card::new(&catalog, texts, listed, now_ms);

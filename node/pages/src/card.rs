@@ -34,6 +34,10 @@ impl Card {
         let next = listed.next.as_deref();
         let venue = next.and_then(|next| catalog.venue(next.venue));
         let dates = catalog.ahead_of(listed.event.id, now_ms).take(DATES + 1).count();
+        // The page opens at the date that the card names.
+        let later =
+            next.filter(|next| catalog.next_of(next.event, now_ms).is_some_and(|first| first.id != next.id));
+        let query = later.map(|next| format!("?at={}&date={}", next.venue, next.id)).unwrap_or_default();
         let note = match dates {
             0 => texts.t("no-dates-yet").into_owned(),
             1 => String::new(),
@@ -41,7 +45,7 @@ impl Card {
             dates => texts.count("dates", dates),
         };
         Self {
-            href: format!("/events/{}", listed.event.id),
+            href: format!("/events/{}{query}", listed.event.id),
             kind: texts.word("kind", facts.kind.word()),
             title: facts.title.clone(),
             when: next.map(|next| texts.when(next.schedule.starts_at_ms, &catalog.zone(next.venue), now_ms)),

@@ -5,6 +5,7 @@ use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_http::extract::Id;
 use marquee_http::follows::news_language;
+use marquee_http::lists::are_reachable;
 use marquee_http::search::person_path;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::EventId;
@@ -17,7 +18,8 @@ use serde::Deserialize;
 
 use super::card::Card;
 use super::figure::Figure;
-use super::visit::{Frame, Here, Posted, Visit, go_to, local};
+use super::person::portrait;
+use super::visit::{Frame, Here, Posted, Visit, go_to, if_prompt, local};
 
 /// How many of a performer's events or a venue's dates are looked at for the next one.
 const LOOKED_AT_MAX: usize = 50;
@@ -70,11 +72,17 @@ impl Followable {
     }
 }
 
-/// What the visitor follows; nothing for a guest, or when the account's home does not answer.
-pub(super) async fn followed(visit: &Visit) -> Vec<Followed> {
-    let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else { return Vec::new() };
-    let follows = replica.context().follows(replica.id(), signed.account).await;
-    follows.unwrap_or_default().into_iter().map(|follow| follow.what).collect()
+/// What the visitor follows: nothing for a guest; none if it is not known, and then no button is shown.
+pub(super) async fn followed(visit: &Visit) -> Option<Vec<Followed>> {
+    let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else {
+        return Some(Vec::new());
+    };
+    // The home that has lists has the address of the button's form.
+    if !are_reachable(&visit.app, signed.account) {
+        return None;
+    }
+    let follows = if_prompt(replica.context().follows(replica.id(), signed.account)).await?;
+    Some(follows.into_iter().map(|follow| follow.what).collect())
 }
 
 /// Shows all that somebody follows, each with what comes next.
@@ -148,7 +156,7 @@ impl Row {
             Followed::Performer(name) => {
                 let (name, events) =
                     (name.as_str(), catalog.featuring(name.as_str()).take(LOOKED_AT_MAX).collect::<Vec<_>>());
-                let portrait = events.iter().rev().find_map(|event| Figure::portrait(event, name));
+                let portrait = portrait(&events, name);
                 let picture = portrait.or_else(|| Some(Figure::backdrop(events.first()?)));
                 let dates = events.iter().filter_map(|event| catalog.next_of(event.id, now_ms));
                 let known = picture.map(|picture| (name.to_owned(), "person", person_path(name), picture));

@@ -5,17 +5,16 @@ use axum::extract::Path;
 use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_http::extract::Query;
-use marquee_http::lists::{self, event_id, shared_path, sharing};
+use marquee_http::lists::{self, are_reachable, event_id, shared_path, sharing};
 use marquee_http::{Problem, tokens};
 use marquee_ledger::EventId;
 use marquee_state::accounts::lists::{EventList, ListEdit, WATCHLIST};
 use serde::Deserialize;
 
 use super::card::Card;
-use super::visit::{Frame, Here, Posted, Visit, go_to, local};
+use super::visit::{Frame, Here, Posted, Visit, go_to, if_prompt, local};
 
 /// In which of the visitor's lists an event is.
-#[derive(Default)]
 pub(super) struct Listing {
     pub(super) is_watched: bool,
     /// The names of their other lists, and whether it is in each.
@@ -42,6 +41,13 @@ pub(super) struct Chosen {
     list: String,
 }
 
+/// The secret stands in the query, which is not logged.
+#[derive(Deserialize)]
+pub(super) struct Link {
+    #[serde(default)]
+    key: String,
+}
+
 #[derive(Deserialize)]
 pub(super) struct ListForm {
     list: String,
@@ -63,15 +69,17 @@ enum Verb {
 }
 
 impl Listing {
-    /// In none for a guest, or when the account's home does not answer.
-    pub(super) async fn of(visit: &Visit, event: EventId) -> Self {
-        let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else {
-            return Self::default();
-        };
-        let lists = replica.context().lists(replica.id(), signed.account).await.unwrap_or_default();
+    /// None for a guest, or when it is not known.
+    pub(super) async fn of(visit: &Visit, event: EventId) -> Option<Self> {
+        let replica = &visit.app.replica;
+        let signed = visit.caller.signed().filter(|signed| are_reachable(&visit.app, signed.account))?;
+        let lists = if_prompt(replica.context().lists(replica.id(), signed.account)).await?;
         let is_watched = lists.iter().any(|list| list.name == WATCHLIST && list.events.contains(&event));
         let others = lists.into_iter().filter(|list| list.name != WATCHLIST);
-        Self { is_watched, others: others.map(|list| (list.name, list.events.contains(&event))).collect() }
+        Some(Self {
+            is_watched,
+            others: others.map(|list| (list.name, list.events.contains(&event))).collect(),
+        })
     }
 }
 
@@ -92,10 +100,16 @@ pub(super) async fn own(visit: Visit, Query(chosen): Query<Chosen>) -> Result<Re
 /// Shows a list to whoever has its link.
 pub(super) async fn shared(
     visit: Visit,
-    Path((account, link)): Path<(String, String)>,
+    Path(account): Path<String>,
+    Query(Link { key }): Query<Link>,
 ) -> Result<Response, Problem> {
     let unknown = || Problem::not_found("list");
-    let (account, link) = account.parse().ok().zip(tokens::secret(&link)).ok_or_else(unknown)?;
+    let (account, link) = account
+        .parse()
+        .ok()
+        .filter(|account| are_reachable(&visit.app, *account))
+        .zip(tokens::secret(&key))
+        .ok_or_else(unknown)?;
     let replica = &visit.app.replica;
     let lists = replica.context().lists(replica.id(), account).await?;
     let list = lists.iter().find(|list| list.link == Some(link)).ok_or_else(unknown)?;

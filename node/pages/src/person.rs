@@ -1,5 +1,7 @@
 //! `/people/{name}`: somebody who performs, and where. A person is a name that events share.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
@@ -7,6 +9,7 @@ use marquee_http::Problem;
 use marquee_http::search::person_path;
 use marquee_search::fold::fold;
 use marquee_state::accounts::Followed;
+use marquee_state::catalog::entity::Event;
 
 use super::card::Card;
 use super::figure::Figure;
@@ -23,7 +26,6 @@ struct PersonPage {
     frame: Frame,
     person: Person,
     backdrop: Figure,
-    /// None for a name without letters, which cannot be followed.
     follow: Option<Followable>,
     cards: Vec<Card>,
 }
@@ -45,6 +47,12 @@ impl Person {
     }
 }
 
+/// Somebody's picture among their events, the youngest first. Only the organizer who listed them first can give them one.
+pub(super) fn portrait(events: &[&Arc<Event>], name: &str) -> Option<Figure> {
+    let first = events.last()?.stamp.owner;
+    events.iter().filter(|event| event.stamp.owner == first).find_map(|event| Figure::portrait(event, name))
+}
+
 /// Shows somebody's events: by their next date, then those without one.
 pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Response, Problem> {
     let (now_ms, texts, frame) = (visit.app.now_ms(), visit.texts(), visit.frame(Here::Elsewhere));
@@ -52,11 +60,11 @@ pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Re
     let page = {
         let catalog = visit.app.replica.catalog_copy().read();
         let mut events: Vec<_> = catalog.featuring(&asked).take(LOOKED_AT_MAX).collect();
-        // Whoever lists the same name later does not change how it is spelt, or its picture.
+        // Whoever lists the same name later does not change how it is spelt.
         let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
         let name =
             names.find(|name| fold(name) == fold(&asked)).ok_or_else(|| Problem::not_found("performer"))?;
-        let person = Person::new(name, events.iter().rev().find_map(|event| Figure::portrait(event, name)));
+        let person = Person::new(name, portrait(&events, name));
         events.sort_by_cached_key(|event| {
             catalog.next_of(event.id, now_ms).map_or(u64::MAX, |next| next.schedule.starts_at_ms)
         });
@@ -64,7 +72,9 @@ pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Re
         PersonPage {
             frame,
             backdrop: Figure::backdrop(events[0]),
-            follow: what.map(|what| Followable::new(&what, &person.name, &followed)),
+            follow: what
+                .zip(followed)
+                .map(|(what, followed)| Followable::new(&what, &person.name, &followed)),
             cards: events.iter().take(EVENTS).map(|event| Card::of(&catalog, texts, event, now_ms)).collect(),
             person,
         }

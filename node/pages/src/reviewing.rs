@@ -16,7 +16,7 @@ use serde::Deserialize;
 
 use super::event::{Excerpt, event_page};
 use super::problems::ProblemView;
-use super::visit::{Posted, Visit, go_to};
+use super::visit::{Posted, Visit, go_to, if_prompt};
 
 /// The form as it is shown.
 #[derive(Default)]
@@ -88,8 +88,8 @@ impl Reviewing {
 pub(super) async fn own(visit: &Visit, event: EventId) -> Option<Review> {
     let replica = &visit.app.replica;
     let account = visit.caller.signed()?.account;
-    let found = replica.context().reviews_by(replica.id(), account, vec![event]).await;
-    found.ok()?.into_iter().next()
+    let found = replica.context().reviews_by(replica.id(), account, vec![event]);
+    if_prompt(found).await?.into_iter().next()
 }
 
 /// Writes a review, and shows the event's page with it; or with what is wrong.

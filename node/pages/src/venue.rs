@@ -25,7 +25,7 @@ struct VenuePage {
     kind: String,
     house: House,
     gallery: Vec<Figure>,
-    follow: Followable,
+    follow: Option<Followable>,
     cards: Vec<Card>,
     next: Option<String>,
 }
@@ -77,10 +77,7 @@ pub(super) async fn venue(visit: Visit, Id(id): Id<VenueId>, page: Page) -> Resu
         let catalog = visit.app.replica.catalog_copy().read();
         let venue = catalog.venue(id).ok_or_else(|| Problem::not_found("venue"))?;
         let found = catalog.events(&filter, cursor, now_ms, EVENTS);
-        let card = |listed| {
-            let card = Card::new(&catalog, texts, listed, now_ms);
-            Card { href: format!("{}?at={id}", card.href), place: String::new(), ..card }
-        };
+        let card = |listed| Card { place: String::new(), ..Card::new(&catalog, texts, listed, now_ms) };
         let next = found.next.map(|next| (next.from_ms, Position::from(next.after)));
         let next = next.and_then(cursor_of);
         VenuePage {
@@ -88,7 +85,8 @@ pub(super) async fn venue(visit: Visit, Id(id): Id<VenueId>, page: Page) -> Resu
             kind: texts.word("venue", venue.facts.kind.word()),
             house: House::new(venue),
             gallery: Figure::gallery(&venue.pictures),
-            follow: Followable::new(&Followed::Venue(id), &venue.facts.name, &followed),
+            follow: followed
+                .map(|followed| Followable::new(&Followed::Venue(id), &venue.facts.name, &followed)),
             cards: found.items.iter().map(card).collect(),
             next: next.map(|cursor| format!("/venues/{id}?cursor={cursor}")),
         }

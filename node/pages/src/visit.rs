@@ -378,6 +378,12 @@ const PAID_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
 const ORDER_SECONDS: u64 = 365 * 24 * 60 * 60;
 
+/// What another home has for a page that can go without it, if it comes in time.
+pub(super) async fn if_prompt<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<T> {
+    const PATIENCE: Duration = Duration::from_millis(1_500);
+    tokio::time::timeout(PATIENCE, read).await.ok()?.ok()
+}
+
 /// Text that nobody guesses and no two pages share.
 pub(super) fn random_text() -> String {
     BASE64URL_NOPAD.encode(&marquee_state::keys::random::<16>())

@@ -55,6 +55,8 @@ async fn a_run_has_a_tab_for_each_day_and_every_date_once() {
     let later = all(text(&first), "href=\"?cursor=")[0].replace("&#38;", "&").replace("#performances", "");
     let second = browser.get(&format!("{path}?cursor={later}")).await;
     assert_eq!([&first, &second].map(|page| all(text(page), "href=\"/performances/")).concat(), dates);
+    let third_day = browser.get(&format!("{path}?at={venue}&date={}", dates[4])).await;
+    assert_eq!(text(&third_day).split(" checked>").next().unwrap().matches("name=\"day\"").count(), 3);
     assert!(text(&browser.get(&path).await).contains(&format!("href=\"/performances/{}", show.performance)));
     show.close().await;
 }

@@ -89,15 +89,18 @@ test("who follows a performer sees them first, and who was not there cannot say 
   await page.getByTestId("account-link").waitFor();
 
   await page.goto(`/events/${stage.event}`);
-  await page.getByRole("button", { name: "Follow The House Company" }).click();
-  await page.getByRole("button", { name: "Following The House Company" }).waitFor();
+  await page.getByRole("link", { name: "The House Company" }).click();
+  const [follow, following] = [/^Follow\b.*House Company/, /^Following.*House Company/].map((name) => page.getByRole("button", { name }));
+  await follow.click();
+  await following.waitFor();
   await page.goto("/");
   await page.getByRole("heading", { name: "For you" }).waitFor();
   await page.getByText("You follow The House Company").waitFor();
-  await page.goto(`/events/${stage.event}`);
-  await page.getByRole("button", { name: "Following The House Company" }).click();
-  await page.getByRole("button", { name: "Follow The House Company" }).waitFor();
+  await page.goto("/people/The House Company");
+  await following.click();
+  await follow.waitFor();
 
+  await page.goto(`/events/${stage.event}`);
   await page.getByTestId("review-form").locator("summary").click();
   await page.getByRole("radio", { name: "5" }).check();
   await page.getByLabel("In a few words").fill("A triumph!");

@@ -249,7 +249,8 @@ async fn pick(
         })?;
         let availability = Availability::new(app);
         let catalog = app.replica.catalog_copy().read();
-        let candidates = taste.with_followed(&catalog, &candidates, near, app.now_ms());
+        let candidates =
+            taste.with_followed(&catalog, &candidates, near, |id| availability.has_free(id), app.now_ms());
         let picked = taste.pick(&catalog, &candidates, from, |id| availability.has_free(id), limit);
         let is_near = |one: &Picked| one.distance_km.is_none_or(|km| km <= radius_km);
         if picked.iter().any(is_near) || radius_km == 0.0 {

@@ -62,8 +62,8 @@ pub(super) struct EventPage {
     rating: Option<Rating>,
     reviews: Vec<ReviewView>,
     reviewing: Reviewing,
-    follow: Followable,
-    listing: Listing,
+    follow: Option<Followable>,
+    listing: Option<Listing>,
 }
 
 /// Which of an event's dates a page shows.
@@ -71,6 +71,8 @@ pub(super) struct EventPage {
 pub(super) struct Excerpt {
     pub(super) after: Option<(u64, PerformanceId)>,
     pub(super) venue: Option<VenueId>,
+    /// The one whose day is open.
+    pub(super) date: Option<PerformanceId>,
 }
 
 #[derive(Deserialize)]
@@ -78,6 +80,9 @@ pub(super) struct At {
     /// A venue's id.
     #[serde(default)]
     at: String,
+    /// A performance's id.
+    #[serde(default)]
+    date: String,
 }
 
 /// What reviews say of an event.
@@ -103,11 +108,11 @@ pub(super) async fn event(
     visit: Visit,
     front: Storefront,
     Id(id): Id<EventId>,
-    Query(At { at }): Query<At>,
+    Query(At { at, date }): Query<At>,
     page: Page,
 ) -> Result<Response, Problem> {
     let own = reviewing::own(&visit, id).await;
-    let excerpt = Excerpt { after: page.position()?, venue: at.parse().ok() };
+    let excerpt = Excerpt { after: page.position()?, venue: at.parse().ok(), date: date.parse().ok() };
     visit.show(&event_page(&visit, &front, id, excerpt, Reviewing::of(own)).await?)
 }
 
@@ -136,7 +141,7 @@ pub(super) async fn event_page(
     let event = catalog.event(id).ok_or_else(|| Problem::not_found("event"))?;
     let (poster, backdrop) = (Figure::poster(event), Figure::backdrop(event));
     let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
-    let houses = dates.venues.iter().filter(|venue| excerpt.venue.is_none_or(|only| only == **venue));
+    let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
     Ok(EventPage {
         frame,
         id,
@@ -164,7 +169,7 @@ pub(super) async fn event_page(
         rating: rating(&catalog, texts, id),
         reviews,
         reviewing,
-        follow: Followable::new(&Followed::Event(id), &event.facts.title, &followed),
+        follow: followed.map(|followed| Followable::new(&Followed::Event(id), &event.facts.title, &followed)),
         listing,
     })
 }

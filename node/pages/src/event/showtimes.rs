@@ -10,7 +10,7 @@ use jiff::civil::Date;
 use marquee_cluster::spread::Free;
 use marquee_http::extract::cursor_of;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, VenueId};
+use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_services::finding::shelves::has_few;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
@@ -34,13 +34,16 @@ pub(super) struct Dates {
     pub(super) shown: Vec<Arc<Performance>>,
     /// Where the event is to be shown, by the first date there.
     pub(super) venues: Vec<VenueId>,
-    only: Option<VenueId>,
+    pub(super) only: Option<VenueId>,
     has_more: bool,
+    wanted: Option<PerformanceId>,
 }
 
 pub(super) struct Showtimes {
     pub(super) days: Vec<Day>,
     pub(super) has_tabs: bool,
+    /// Which tab is chosen at first.
+    pub(super) open_day: usize,
     /// Empty where there is no choice.
     pub(super) venues: Vec<VenueChoice>,
     /// The query of the page with later dates.
@@ -85,6 +88,8 @@ pub(super) struct Showing {
 
 impl Dates {
     pub(super) fn of(catalog: &CatalogIndex, event: EventId, excerpt: Excerpt, now_ms: u64) -> Self {
+        let plays_at = |venue: &VenueId| catalog.ahead_at(*venue, now_ms).any(|shown| shown.event == event);
+        let excerpt = Excerpt { venue: excerpt.venue.filter(plays_at), ..excerpt };
         let mut seen = BTreeSet::new();
         let venues = catalog.ahead_of(event, now_ms).take(LOOKED_AT_MAX).map(|shown| shown.venue);
         let venues = excerpt
@@ -105,8 +110,15 @@ impl Dates {
             days.insert(day_of(catalog, shown));
             days.len() <= DAYS_MAX
         };
-        let shown = std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(DATES_MAX).cloned().collect();
-        Self { shown, venues, only: excerpt.venue, has_more: ahead.peek().is_some() }
+        let mut shown: Vec<_> =
+            std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(DATES_MAX).cloned().collect();
+        // A day that does not fit whole begins the next page, unless it is the only one.
+        if let Some(cut) = ahead.peek().map(|next| day_of(catalog, next))
+            && let Some(begin @ 1..) = shown.iter().position(|shown| day_of(catalog, shown) == cut)
+        {
+            shown.truncate(begin);
+        }
+        Self { shown, venues, wanted: excerpt.date, only: excerpt.venue, has_more: ahead.peek().is_some() }
     }
 }
 
@@ -147,9 +159,15 @@ impl Showtimes {
         let cursor = last.and_then(|last| cursor_of((last.schedule.starts_at_ms, last.id)));
         let at = dates.only.map(|venue| format!("&at={venue}")).unwrap_or_default();
         let mut venues: Vec<_> = choices.collect();
+        let wanted = dates
+            .shown
+            .iter()
+            .find(|shown| Some(shown.id) == dates.wanted)
+            .map(|shown| day_of(catalog, shown));
         venues.sort_by(|one, other| one.name.cmp(&other.name));
         Self {
             has_tabs: days.len() > 1 && dates.shown.len() > LISTED_EACH_MAX * shown_at.len().min(days.len()),
+            open_day: days.keys().position(|day| Some(*day) == wanted).unwrap_or(0),
             days: days.into_values().collect(),
             venues,
             next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),

@@ -49,8 +49,10 @@ use self::shelves::Shelves;
 const WRITER_HEAP_BYTES: usize = 24 << 20;
 /// For how long it is known which time zone a place has: venues come and go.
 const ZONE_FOR: Duration = Duration::from_secs(600);
-/// For how long shelves are kept while the catalog stays the same: seats are sold, and shows begin.
+/// For how long shelves are kept: seats are sold, and shows begin.
 const SHELVES_FOR: Duration = Duration::from_secs(10);
+/// Up to so many events, shelves follow every change at once. A larger catalog changes all the time.
+const SMALL_CATALOG: usize = 200;
 
 /// The node's index, and where it stands.
 pub struct Finder {
@@ -132,13 +134,23 @@ impl Finder {
     }
 
     /// What is on around a place.
-    #[must_use]
-    pub fn shelves(&self, near: Option<Point>, now_ms: u64) -> Arc<Shelves> {
+    pub async fn shelves(self: &Arc<Self>, near: Option<Point>, now_ms: u64) -> Arc<Shelves> {
         let cell = near.map(|near| [near.lat_deg(), near.lon_deg()].map(|degrees| (degrees * 10.0) as i32));
-        let generation = self.copy.read().generation();
-        self.shelves.get_with((generation, cell), || {
-            Arc::new(Shelves::around(&self.copy.read(), near, now_ms, |id| self.spread.free(id)))
-        })
+        let key = {
+            let catalog = self.copy.read();
+            (if catalog.event_count() <= SMALL_CATALOG { catalog.generation() } else { 0 }, cell)
+        };
+        if let Some(kept) = self.shelves.get(&key) {
+            return kept;
+        }
+        let finder = Arc::clone(self);
+        let filled = self.run(move |_index| {
+            let free = |id| finder.spread.free(id);
+            finder
+                .shelves
+                .get_with(key, || Arc::new(Shelves::around(&finder.copy.read(), near, now_ms, free)))
+        });
+        filled.await.unwrap_or_default()
     }
 
     /// The index.

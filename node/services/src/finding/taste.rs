@@ -127,16 +127,22 @@ impl Taste {
         catalog: &CatalogIndex,
         candidates: &[Candidate],
         near: Option<Point>,
+        is_free: impl Fn(PerformanceId) -> bool,
         now_ms: u64,
     ) -> Vec<Candidate> {
-        let takes_place = |shown: &&Arc<Performance>| shown.status == PerformanceStatus::Scheduled;
+        let takes_place = |shown: &&Arc<Performance>| {
+            shown.status == PerformanceStatus::Scheduled
+                && is_free(shown.id)
+                && !self.booked.contains(&shown.id)
+        };
         let km = |shown: &Performance| Some(near?.distance_km(point_of(catalog.venue(shown.venue)?)?));
         let nearest = |event: EventId| {
             let ahead = catalog.ahead_of(event, now_ms).take(LOOKED_AT_MAX).filter(takes_place);
             ahead.min_by_key(|shown| km(shown).map_or(u64::MAX, |km| km as u64))
         };
-        let mut known: BTreeSet<u128> = candidates.iter().map(|candidate| candidate.key.id).collect();
-        let mut is_new = |shown: &&Arc<Performance>| known.insert(shown.event.0);
+        let mut known: BTreeSet<_> =
+            candidates.iter().map(|candidate| (candidate.key.id, candidate.key.at)).collect();
+        let mut is_new = |shown: &&Arc<Performance>| known.insert((shown.event.0, shown.venue.0));
         let mut followed: Vec<_> =
             self.events.iter().copied().filter_map(nearest).filter(&mut is_new).collect();
         for name in self.people.values() {
@@ -175,11 +181,15 @@ impl Taste {
         let mut left: Vec<(f32, Picked)> = weighed.collect();
         let mut picked: Vec<Picked> = Vec::new();
         while picked.len() < limit {
-            let is_followed = |nth: &usize| matches!(left[*nth].1.because, Because::Followed(_));
+            // Half of the feed is left for finding something else.
+            let is_due = |nth: &usize| {
+                matches!(left[*nth].1.because, Because::Followed(_)) == (picked.len() < limit.div_ceil(2))
+            };
             let best = (0..left.len())
-                .max_by(|a, b| is_followed(a).cmp(&is_followed(b)).then(left[*a].0.total_cmp(&left[*b].0)));
+                .max_by(|a, b| is_due(a).cmp(&is_due(b)).then(left[*a].0.total_cmp(&left[*b].0)));
             let Some(best) = best else { break };
             let (_worth, best) = left.swap_remove(best);
+            left.retain(|(_worth, one)| one.event.id != best.event.id);
             for (worth, one) in &mut left {
                 *worth *= sameness(&best, one);
             }
