@@ -279,6 +279,8 @@ impl GroupManager {
         let wallets = Arc::clone(&resources.shared.wallets);
         let updating = updating::update_all(replica.clone(), wallets, Arc::new(composer.0.clone()));
         life.spawn(stopping.clone().run_until_cancelled_owned(updating));
+        let publishing = marquee_services::publishing::publish_all(replica.clone());
+        life.spawn(stopping.clone().run_until_cancelled_owned(publishing));
         if let Some(relay) = resources.relay.clone() {
             let relaying =
                 relaying::relay_all(replica.clone(), relay, Arc::clone(&composer) as _, bells.relayed);

@@ -400,8 +400,8 @@ impl NodeContext {
             made.iter().all(|created| match created {
                 Created::Venue(id) => index.venue(*id).is_some(),
                 Created::Hall(id) => index.hall(*id).is_some(),
-                Created::Event(id) => index.event(*id).is_some(),
-                Created::Performance(id) => index.performance(*id).is_some(),
+                Created::Event(id) => index.event_or_draft(*id).is_some(),
+                Created::Performance(id) => index.performance_or_draft(*id).is_some(),
             })
         };
         let waited = tokio::time::timeout(COPY_MAX, async {

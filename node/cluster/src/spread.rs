@@ -96,6 +96,12 @@ pub struct Opening {
     pub index: u64,
 }
 
+/// A draft in the feed. Versions that know no drafts skip unknown fields, and would show it; in this wrapping they cannot read it.
+#[derive(Serialize, serde::Deserialize)]
+struct Unpublished {
+    draft: Arc<catalog::Event>,
+}
+
 #[derive(Clone, Copy)]
 struct Taken {
     version: FeedVersion,
@@ -476,6 +482,7 @@ fn body_of(change: &Public) -> Option<Bytes> {
             Of::Venue(venue) => Some(encode(&**venue)),
             Of::Hall(hall) => Some(encode(&**hall)),
             Of::SeatMap(_, _, map) => Some(encode(&**map)),
+            Of::Event(event) if event.is_draft() => Some(encode(&Unpublished { draft: Arc::clone(event) })),
             Of::Event(event) => Some(encode(&**event)),
             Of::Performance(performance) => Some(encode(&**performance)),
             Of::Rating(_, summary) => Some(encode(summary)),
@@ -512,7 +519,10 @@ fn read(key: &FeedKey, body: Option<&Bytes>) -> Option<Public> {
             let hall = HallId(u128::from_be_bytes(hall.try_into().ok()?));
             catalog(Of::SeatMapGone(hall, u32::from_be_bytes(version.try_into().ok()?)))
         }
-        (kind::EVENT, Some(body)) => catalog(Of::Event(Arc::new(decode(body)?))),
+        (kind::EVENT, Some(body)) => {
+            let draft = || decode(body).map(|Unpublished { draft }| draft);
+            catalog(Of::Event(decode(body).or_else(draft)?))
+        }
         (kind::EVENT, None) => catalog(Of::EventGone(EventId(id(key)?))),
         (kind::PERFORMANCE, Some(body)) => catalog(Of::Performance(Arc::new(decode(body)?))),
         (kind::PERFORMANCE, None) => catalog(Of::PerformanceGone(PerformanceId(id(key)?))),

@@ -15,6 +15,7 @@
 //! | `ticket_limit` | the most tickets of one customer; 0 for no limit | |
 //! | `refund_until_hours`, `refund_percent` | until how long before the start how much comes back | |
 //! | `accessibility` | what there is for those who need it: `captions; sign_language` | |
+//! | `formats` | in which version it is shown: `3D; original; subtitled` | |
 //! | `shares_hall` | `yes` if it is meant to have its hall at the same time as others: else that is refused | |
 //! | `on_sale_from` | when the sale begins, by the clock of the venue; counts more than `on_sale_days` | |
 //!
@@ -43,7 +44,7 @@ use crate::moments::{self, Hand};
 use crate::reading::Given;
 
 /// The names of the columns, in the order in which they are written.
-pub const COLUMNS: [&str; 15] = [
+pub const COLUMNS: [&str; 16] = [
     "id",
     "key",
     "event",
@@ -59,6 +60,7 @@ pub const COLUMNS: [&str; 15] = [
     "accessibility",
     "shares_hall",
     "on_sale_from",
+    "formats",
 ];
 /// What is read instead of the start.
 const DATE: &str = "date";
@@ -461,6 +463,9 @@ impl Table<'_> {
                 .or(terms.refund_policy),
             ticket_limit: small(limit).or(terms.ticket_limit),
             accessibility: words(self.field(record, "accessibility")),
+            formats: self
+                .has("formats")
+                .then(|| words(&self.field(record, "formats").replace([',', ' '], ";"))),
             shares_hall: self.yes(record, "shares_hall", wrong),
             ..terms
         })
@@ -484,6 +489,7 @@ fn column_of(fault: &Fault) -> &'static str {
         "refund_policy" => "refund_until_hours",
         "key" => "key",
         "accessibility" => "accessibility",
+        "formats" => "formats",
         "id" => "id",
         // The whole line.
         "" => "",
@@ -560,7 +566,7 @@ pub fn written<const COLUMNS: usize>(records: impl IntoIterator<Item = [String; 
 
 fn record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; COLUMNS.len()]> {
     let hall = catalog.hall(performance.hall)?;
-    let event = catalog.event(performance.event)?;
+    let event = catalog.event_or_draft(performance.event)?;
     let terms = TermsForm::of_performance(performance, hall.map(performance.seat_map_version)?);
     let schedule = &performance.schedule;
     let currency = performance.sale.currency;
@@ -592,6 +598,7 @@ fn record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; 
         Some(schedule.on_sale_from_ms)
             .filter(|from_ms| from_ms % 60_000 == 0 && *from_ms > performance.stamp.created_ms)
             .map_or_else(String::new, |from_ms| local(from_ms, &catalog.zone(performance.venue))),
+        terms.formats.unwrap_or_default().join("; "),
     ])
 }
 

@@ -159,7 +159,7 @@ impl Whose {
     pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
         let is_theirs = |owner| self == Self::All || self == Self::Of(owner);
         if let Some(event) = event {
-            let known = catalog.event(event).is_some_and(|event| is_theirs(event.stamp.owner));
+            let known = catalog.event_or_draft(event).is_some_and(|event| is_theirs(event.stamp.owner));
             return if known { catalog.performances_of(event).cloned().collect() } else { Vec::new() };
         }
         let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
@@ -204,7 +204,7 @@ async fn read(
     let performances = {
         let catalog = app.replica.catalog_copy().read();
         if let Some(event) = event {
-            let known = catalog.event(event).ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
+            let known = catalog.event_or_draft(event).ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
             if whose != Whose::All && whose != Whose::Of(known.stamp.owner) {
                 return Err(Problem::forbidden("this event belongs to another organizer"));
             }
@@ -240,7 +240,8 @@ impl CurrencyBody {
         let mut total = DaySales::default();
         add_days(&mut total, days.into_iter().flatten().map(|(_day, sold)| sold));
         let catalog = app.replica.catalog_copy().read();
-        let title = |event| catalog.event(event).map(|event| event.facts.title.clone()).unwrap_or_default();
+        let title =
+            |event| catalog.event_or_draft(event).map(|event| event.facts.title.clone()).unwrap_or_default();
         let events = analysis.events.get(&currency).into_iter().flatten().take(EVENTS_MAX);
         let types = analysis.types.get(&currency).into_iter().flatten();
         Self {

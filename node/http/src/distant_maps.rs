@@ -18,6 +18,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::dispatch::{STALE, WARNING};
+use super::extract::OwnDraft;
 
 /// Of the maps that are kept.
 const BYTES_MAX: u64 = 64 << 20;
@@ -83,7 +84,9 @@ impl DistantMaps {
         {
             return kept.stale(client);
         }
-        if answer.status() != StatusCode::OK {
+        let is_draft =
+            answer.headers().get(header::CACHE_CONTROL).is_some_and(|kept| kept == OwnDraft::CACHE_CONTROL);
+        if answer.status() != StatusCode::OK || is_draft {
             return answer;
         }
         let (head, body) = answer.into_parts();

@@ -18,11 +18,12 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json, List, Page, Query};
+use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json, List, OwnDraft, Page, Query};
 use super::instant::instant;
 use super::organizing::{changed, key_stays, made, sound, version, writer};
 use super::performances::PerformanceBody;
 use super::problem::Problem;
+use super::programme::DraftBody;
 use super::references::{HallReference, MoneyBody, VenueReference, local_time};
 use super::reviews::RatingBody;
 use super::routing::Routes;
@@ -60,7 +61,12 @@ pub(crate) struct EventBody {
     #[serde(flatten)]
     told: EventForm,
     /// Counts its changes.
-    version: u64,
+    pub(crate) version: u64,
+    /// Whether its organizer promotes it. Say so where you list it.
+    is_promoted: bool,
+    /// Until it is published; only its owner is answered then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    draft: Option<DraftBody>,
     /// The next performance; in a list, the next of those that fit.
     next_performance: Option<NextPerformance>,
     /// What reviews say of it; none without a review.
@@ -139,19 +145,27 @@ impl EventBody {
             id: event.id.to_string(),
             told: EventForm::of(event),
             version: event.stamp.version,
+            is_promoted: event.showcase.is_promoted,
+            draft: DraftBody::of(event),
             next_performance: next.and_then(|next| NextPerformance::new(index, next)),
             rating: Some(RatingBody::of(index, event.id)).filter(|rating| rating.count > 0),
         }
     }
 
-    /// An event with its next performance; none if it is of another kind than asked for.
-    fn of(app: &App, id: EventId, kind: Option<EventKind>) -> Result<Self, Problem> {
+    /// An event for a reader: a draft only if it is theirs.
+    fn seen(app: &App, id: EventId, kind: Option<EventKind>, own: OwnDraft) -> Result<Self, Problem> {
+        let body = Self::of(app, id, kind)?;
+        if body.draft.is_none() || own.0 { Ok(body) } else { Err(Problem::new(kinds::UNKNOWN_EVENT)) }
+    }
+
+    /// An event, published or not, with its next performance; none if it is of another kind than asked for.
+    pub(crate) fn of(app: &App, id: EventId, kind: Option<EventKind>) -> Result<Self, Problem> {
         let copy = app.replica.catalog_copy();
         if !copy.may_have(id.0) {
             return Err(Problem::new(kinds::UNKNOWN_EVENT));
         }
         let index = copy.read();
-        let event = index.event(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
+        let event = index.event_or_draft(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
         let event = event.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
         Ok(Self::new(&index, event, index.next_of(id, app.now_ms()).map(|next| &**next)))
     }
@@ -277,9 +291,14 @@ async fn list_movies(
     get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
-async fn read(State(app): State<App>, Id(id): Id<EventId>, has: IfNoneMatch) -> Result<Response, Problem> {
-    let body = EventBody::of(&app, id, None)?;
-    entity(&has, body.version, &body)
+async fn read(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    own: OwnDraft,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let body = EventBody::seen(&app, id, None, own)?;
+    entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
 /// Read an event
@@ -289,8 +308,13 @@ async fn read(State(app): State<App>, Id(id): Id<EventId>, has: IfNoneMatch) -> 
     get, path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
-async fn details(app: State<App>, id: Id<EventId>, has: IfNoneMatch) -> Result<Response, Problem> {
-    read(app, id, has).await
+async fn details(
+    app: State<App>,
+    id: Id<EventId>,
+    own: OwnDraft,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    read(app, id, own, has).await
 }
 
 /// Read a movie
@@ -301,10 +325,11 @@ async fn details(app: State<App>, id: Id<EventId>, has: IfNoneMatch) -> Result<R
 async fn read_movie(
     State(app): State<App>,
     Id(id): Id<EventId>,
+    own: OwnDraft,
     has: IfNoneMatch,
 ) -> Result<Response, Problem> {
-    let body = EventBody::of(&app, id, Some(EventKind::Movie))?;
-    entity(&has, body.version, &body)
+    let body = EventBody::seen(&app, id, Some(EventKind::Movie), own)?;
+    entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
 /// Read a movie
@@ -314,8 +339,13 @@ async fn read_movie(
     get, path = routes::MOVIE_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The movie", body = EventBody)),
 )]
-async fn movie_details(app: State<App>, id: Id<EventId>, has: IfNoneMatch) -> Result<Response, Problem> {
-    read_movie(app, id, has).await
+async fn movie_details(
+    app: State<App>,
+    id: Id<EventId>,
+    own: OwnDraft,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    read_movie(app, id, own, has).await
 }
 
 /// List the performances of an event
@@ -329,16 +359,17 @@ async fn movie_details(app: State<App>, id: Id<EventId>, has: IfNoneMatch) -> Re
 async fn performances(
     State(app): State<App>,
     Id(id): Id<EventId>,
+    own: OwnDraft,
     has: IfNoneMatch,
     Query(query): Query<TimeQuery>,
     page: Page,
 ) -> Result<Response, Problem> {
-    EventBody::of(&app, id, None)?;
+    EventBody::seen(&app, id, None, own)?;
     let after = page.position::<(u64, PerformanceId)>()?;
     let (from, to) = (moment("from", &query.from)?, moment("to", &query.to)?);
     let found = app.replica.catalog_copy().read().performances(id, from, to, after, page.limit);
     let items = PerformanceBody::all(&app, &found.items)?;
-    plain(&has, &List::new(items, found.next))
+    plain(&has, &List::new(items, found.next)).map(|answer| own.guard(answer))
 }
 
 /// List the performances of a movie
@@ -350,12 +381,13 @@ async fn performances(
 async fn movie_performances(
     State(app): State<App>,
     Id(id): Id<EventId>,
+    own: OwnDraft,
     has: IfNoneMatch,
     query: Query<TimeQuery>,
     page: Page,
 ) -> Result<Response, Problem> {
-    EventBody::of(&app, id, Some(EventKind::Movie))?;
-    performances(State(app), Id(id), has, query, page).await
+    EventBody::seen(&app, id, Some(EventKind::Movie), own)?;
+    performances(State(app), Id(id), own, has, query, page).await
 }
 
 /// Make an event
@@ -456,11 +488,12 @@ async fn put(
     caller: Caller,
     if_match: IfMatch,
     key: Idempotency,
-    Json(form): Json<EventForm>,
+    Json(mut form): Json<EventForm>,
 ) -> Result<Response, Problem> {
     let writer = writer(&app, &caller)?;
-    let kind = app.replica.catalog_copy().read().event(id).map(|event| event.facts.kind);
+    let kind = app.replica.catalog_copy().read().event_or_draft(id).map(|event| event.facts.kind);
     let known = EventBody::of(&app, id, None)?;
+    form.trailer = form.trailer.or(known.told.trailer);
     let facts = sound(|faults| {
         key_stays(form.key.as_deref(), known.told.key.as_deref(), faults);
         form.facts(kind, faults)

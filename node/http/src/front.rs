@@ -167,9 +167,12 @@ fn finish(app: &App, headers: &mut HeaderMap, is_kept: bool, id: HeaderValue) {
     let content = headers.get(header::CONTENT_TYPE).map_or(&b""[..], HeaderValue::as_bytes);
     if content.starts_with(b"text/html") {
         let policy = app.siblings.page_policy(&app.geo).unwrap_or(DATA_POLICY);
-        headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(policy);
+        let policy = headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(policy);
+        let is_embedded = policy.as_bytes().ends_with(b"frame-ancestors *");
         headers.entry(header::REFERRER_POLICY).or_insert(HeaderValue::from_static("same-origin"));
-        headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
+        if !is_embedded {
+            headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
+        }
         headers.entry(OPENER_POLICY).or_insert(HeaderValue::from_static("same-origin"));
         headers
             .entry("permissions-policy")

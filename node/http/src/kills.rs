@@ -132,7 +132,7 @@ fn own(app: &App, caller: &Caller, id: PerformanceId) -> Result<Tag, Problem> {
     let by = writer(app, caller)?.by();
     let index = app.replica.catalog_copy().read();
     let performance: &Performance =
-        index.performance(id).ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
+        index.performance_or_draft(id).ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))?;
     if performance.stamp.owner != by.account && !by.operator {
         return Err(marquee_state::catalog::Refusal::NotYours.into());
     }

@@ -110,6 +110,8 @@ kinds! {
         "Read what is there and change that.";
     HAS_PERFORMANCES = 409 "has-performances", "It has performances",
         "Remove or cancel its performances first.";
+    TOO_MANY_PROMOTED = 409 "too-many-promoted", "Too many events are promoted",
+        "End the promotion of another event first.";
     SEATS_IN_USE = 409 "seats-in-use", "Seats that are in use would be lost",
         "Keep these seats as they are, or cancel what uses them first.";
     HAS_ORDERS = 409 "has-orders", "The performance has orders",

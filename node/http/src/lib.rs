@@ -52,6 +52,7 @@ mod plans;
 pub mod preferences;
 pub mod printing;
 pub mod problem;
+pub mod programme;
 mod references;
 mod refusals;
 pub mod returns;

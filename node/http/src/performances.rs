@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json};
+use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json, OwnDraft};
 use super::instant::instant;
 use super::organizing::{changed, key_stays, made, sound, version, writer};
 use super::problem::Problem;
@@ -92,6 +92,8 @@ pub(crate) struct PerformanceBody {
     payment_minutes: u64,
     /// What there is for those who need it: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
     accessibility: Vec<&'static str>,
+    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`.
+    formats: Vec<&'static str>,
     /// Which version of the hall's seat map is sold.
     seat_map_version: u32,
     /// Its owner's name for it.
@@ -176,6 +178,9 @@ pub(crate) struct PerformanceForm {
     #[serde(default)]
     #[schema(example = json!(["captions"]))]
     accessibility: Vec<String>,
+    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Left out of a change, it stays.
+    #[serde(default)]
+    formats: Option<Vec<String>>,
     /// Whether it is meant to have its hall at the same time as others. Unless it is said, that is refused: each seat would be
     /// sold twice.
     #[serde(default)]
@@ -212,7 +217,7 @@ impl PerformanceBody {
 
     /// None when something that it refers to is gone: then it is going, too.
     fn new(index: &CatalogIndex, performance: &Performance, availability: Availability) -> Option<Self> {
-        let event = index.event(performance.event)?;
+        let event = index.event_or_draft(performance.event)?;
         let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
         let categories = &hall.map(performance.seat_map_version)?.categories;
         let (schedule, sale) = (performance.schedule, &performance.sale);
@@ -265,6 +270,7 @@ impl PerformanceBody {
             extension_minutes: sale.pace.extension_ms / MINUTE_MS,
             payment_minutes: sale.pace.payment_ms / MINUTE_MS,
             accessibility: performance.accessibility.iter().map(|aid| aid.word()).collect(),
+            formats: performance.formats.iter().map(|format| format.word()).collect(),
             seat_map_version: performance.seat_map_version,
             key: performance.stamp.key.clone(),
             version: performance.stamp.version,
@@ -307,6 +313,7 @@ impl PerformanceForm {
             extension_minutes: self.extension_minutes,
             payment_minutes: self.payment_minutes,
             accessibility: self.accessibility.clone(),
+            formats: self.formats.clone(),
             shares_hall: self.shares_hall,
         }
     }
@@ -327,14 +334,14 @@ impl PerformanceForm {
     }
 }
 
-/// A performance of the catalog.
+/// A performance of the catalog, published or not.
 fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
     let copy = app.replica.catalog_copy();
     if !copy.may_have(id.0) {
         return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
     }
     let index = copy.read();
-    index.performance(id).cloned().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
+    index.performance_or_draft(id).cloned().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
 }
 
 /// Read a performance
@@ -345,10 +352,14 @@ fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
 async fn read(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
+    own: OwnDraft,
     has: IfNoneMatch,
 ) -> Result<Response, Problem> {
     let body = PerformanceBody::of(&app, id)?;
-    entity(&has, body.version, &body)
+    if !own.sees(&app, id) {
+        return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));
+    }
+    entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
 /// Make a performance and put it on sale

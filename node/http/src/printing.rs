@@ -140,7 +140,7 @@ pub(crate) fn sheet(
     Ok(Sheet {
         title: texts.with("printed-title", "title", title),
         language: texts.language().tag().to_owned(),
-        event: title.clone(),
+        event: crate::wording::title_words(texts, &showing),
         when: format!("{}, {} {}", start.date, start.time, start.zone),
         when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },

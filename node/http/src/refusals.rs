@@ -49,6 +49,7 @@ impl From<catalog::Refusal> for Problem {
             Of::Stale { version } => {
                 Self::new(kinds::PRECONDITION_FAILED).detail(detail).with("version", version)
             }
+            Of::TooManyPromoted => Self::new(kinds::TOO_MANY_PROMOTED).detail(detail),
             Of::HasPerformances => Self::new(kinds::HAS_PERFORMANCES),
             Of::KeyTaken { by, .. } => {
                 Self::new(kinds::ALREADY_EXISTS).error("/key", detail).with("id", id_of(by))

@@ -47,6 +47,7 @@ fn api(app: &App) -> Routes {
         .merge(sessions::router(app))
         .merge(webhooks::router(app))
         .merge(events::router(app))
+        .merge(super::programme::router(app))
         .merge(search::router(app))
         .merge(reviews::router(app))
         .merge(follows::router(app))

@@ -161,6 +161,13 @@ routes! {
     GET    "/v1/events"                                      Copy          Anyone    Usual Small => EVENTS;
     POST   "/v1/events"                                      Events        Organizer Usual Small => EVENTS_POST;
     POST   "/v1/events/batch"                                Events        Organizer Usual Large => EVENTS_BATCH;
+    GET    "/v1/drafts"                                      Events        Organizer Usual Small => DRAFTS;
+    POST   "/v1/drafts"                                      Events        Organizer Usual Small => DRAFTS_POST;
+    POST   "/v1/drafts/publication"                          Events        Organizer Usual Small => DRAFTS_PUBLICATION;
+    DELETE "/v1/events/{id}/publication"                     Events        Organizer Usual Small => EVENT_PUBLICATION_DELETE;
+    POST   "/v1/events/{id}/preview"                         Events        Organizer Usual Small => EVENT_PREVIEW;
+    PUT    "/v1/events/{id}/promotion"                       Events        Organizer Usual Small => EVENT_PROMOTION_PUT;
+    DELETE "/v1/events/{id}/promotion"                       Events        Organizer Usual Small => EVENT_PROMOTION_DELETE;
     GET    "/v1/events/{id}"                                 Copy          Anyone    Usual Small => EVENT;
     PUT    "/v1/events/{id}"                                 Events        Organizer Usual Small => EVENT_PUT;
     DELETE "/v1/events/{id}"                                 Events        Organizer Usual Small => EVENT_DELETE;
@@ -297,6 +304,9 @@ routes! {
     GET    "/organizer/venues/{id}/office"                   Id            Organizer Usual Small => ORGANIZER_OFFICE;
     GET    "/organizer/events/new"                           Anywhere      Organizer Usual Small => ORGANIZER_EVENT_NEW;
     POST   "/organizer/events/new"                           Events        Organizer Usual Small => ORGANIZER_EVENT_NEW_POST;
+    POST   "/organizer/drafts"                               Events        Organizer Usual Small => ORGANIZER_DRAFTS_POST;
+    GET    "/organizer/programme"                            Events        Organizer Usual Small => ORGANIZER_PROGRAMME;
+    POST   "/organizer/programme"                            Events        Organizer Usual Small => ORGANIZER_PROGRAMME_POST;
     GET    "/organizer/events/{id}"                          Events        Organizer Usual Small => ORGANIZER_EVENT;
     GET    "/organizer/events/{id}/edit"                     Events        Organizer Usual Small => ORGANIZER_EVENT_EDIT;
     POST   "/organizer/events/{id}/edit"                     Events        Organizer Usual Small => ORGANIZER_EVENT_EDIT_POST;
@@ -410,6 +420,9 @@ routes! {
     POST   "/performances/{id}/returns"                      FullNode      Anyone    Usual Small => PAGE_RETURNS;
     POST   "/language"                                       Anywhere      Anyone    Usual Small => PAGE_LANGUAGE;
     GET    "/till"                                           Anywhere      Anyone    Usual Small => PAGE_TILL;
+    GET    "/preview/{id}"                                   Anywhere      Anyone    Usual Small => PAGE_PREVIEW;
+    GET    "/embed.js"                                       Anywhere      Anyone    Usual Small => EMBED_SCRIPT;
+    GET    "/embed/venues/{id}"                              Anywhere      Anyone    Usual Small => EMBED_VENUE;
     GET    "/help"                                           Anywhere      Anyone    Usual Small => PAGE_HELP;
     GET    "/terms"                                          Anywhere      Anyone    Usual Small => PAGE_TERMS;
     GET    "/privacy"                                        Anywhere      Anyone    Usual Small => PAGE_PRIVACY;
@@ -427,7 +440,7 @@ routes! {
 }
 
 /// What the addresses of pages begin with that are somebody's own: no cache keeps them, no search engine shows them.
-pub const PAGES_PERSONAL: [&str; 9] = [
+pub const PAGES_PERSONAL: [&str; 10] = [
     "/account",
     "/bookings",
     "/checkout",
@@ -435,6 +448,7 @@ pub const PAGES_PERSONAL: [&str; 9] = [
     "/letters",
     "/operator",
     "/organizer",
+    "/preview",
     "/support",
     "/tickets",
 ];

@@ -175,7 +175,7 @@ pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) ->
     let performance = performance.map_err(|error| Problem::invalid("/performance_id", &error.to_string()))?;
     let catalog = app.replica.catalog_copy().read();
     check(&catalog, by, event)?;
-    let is_ours = |id| catalog.performance(id).is_some_and(|performance| performance.event == event);
+    let is_ours = |id| catalog.performance_or_draft(id).is_some_and(|performance| performance.event == event);
     if !performance.is_none_or(is_ours) {
         return Err(Problem::not_found("performance"));
     }
@@ -193,7 +193,7 @@ pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) ->
 }
 
 fn check(catalog: &CatalogIndex, by: &Signed, event: EventId) -> Result<(), Problem> {
-    let event = catalog.event(event).ok_or_else(|| Problem::not_found("event"))?;
+    let event = catalog.event_or_draft(event).ok_or_else(|| Problem::not_found("event"))?;
     if event.stamp.owner == by.account || by.roles.contains(Role::Operator) {
         return Ok(());
     }

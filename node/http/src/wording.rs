@@ -4,7 +4,7 @@ use marquee_ledger::Order;
 use marquee_ledger::command::{Place, PricedPlace};
 use marquee_services::selling::Showing;
 use marquee_services::selling::hall::HallMap;
-use marquee_state::catalog::entity::Sale;
+use marquee_state::catalog::entity::{Performance, Sale};
 use marquee_texts::{Texts, When};
 
 /// A place and what it costs.
@@ -79,6 +79,22 @@ pub fn refund_words_of(texts: Texts, order: &Order, when: impl Fn(u64) -> When, 
 pub fn doors_words(texts: Texts, showing: &Showing) -> Option<String> {
     let doors_at_ms = showing.performance.schedule.doors_at_ms?;
     Some(texts.with("doors-open-at", "time", texts.when(doors_at_ms, &showing.zone, 0).time))
+}
+
+/// `3D, Original version`; empty for most performances.
+pub fn format_words(texts: Texts, performance: &Performance) -> String {
+    performance
+        .formats
+        .iter()
+        .map(|format| texts.word("format", format.word()))
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+/// The title with the version that is shown: `Metropolis (3D)`.
+pub fn title_words(texts: Texts, showing: &Showing) -> String {
+    let (title, formats) = (&showing.event.facts.title, format_words(texts, &showing.performance));
+    if formats.is_empty() { title.clone() } else { format!("{title} ({formats})") }
 }
 
 /// `Music Hall, Cleveland`

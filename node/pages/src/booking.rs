@@ -10,7 +10,7 @@ use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_http::tokens;
-use marquee_http::wording::{doors_words, hall_words, venue_words};
+use marquee_http::wording::{doors_words, hall_words, title_words, venue_words};
 use marquee_http::wording::{line, refund_words_of};
 use marquee_ledger::command::Place;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
@@ -235,7 +235,7 @@ fn page(
         number: BookingNumber::from(order.id).to_string(),
         headline: texts.t(headline(order)),
         status: status_of(texts, order.status),
-        title: showing.event.facts.title.clone(),
+        title: title_words(texts, &showing),
         when: when(showing.performance.schedule.starts_at_ms),
         moved: moved_from_ms.map(|from_ms| moved(visit, order, standing, when(from_ms).text)).transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },

@@ -9,7 +9,7 @@ use marquee_http::Problem;
 use marquee_http::bookings::METHOD_BYTES_MAX;
 use marquee_http::extract::{Id, Storefront};
 use marquee_http::kinds;
-use marquee_http::wording::{Line, hall_words, line, refund_words, venue_words};
+use marquee_http::wording::{Line, hall_words, line, refund_words, title_words, venue_words};
 use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice};
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::{Hold, HoldId, Money, OrderId};
@@ -140,7 +140,7 @@ async fn page(
     Ok(CheckoutPage {
         frame: visit.frame(Here::Events),
         hold: id.to_string(),
-        title: showing.event.facts.title.clone(),
+        title: title_words(texts, &showing),
         when: texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         lines: hold.places.iter().map(|place| line(texts, &hall, sale, place)).collect(),

@@ -369,7 +369,8 @@ pub(super) async fn event_page(
     let dates = copy.read().performances(id, Some(Moment::Instant(now_ms)), None, after, DATES);
     let full = visit.app.selling.full(dates.items.iter().map(|shown| shown.id))?;
     let catalog = copy.read();
-    let event = catalog.event(id).ok_or_else(|| Problem::not_found("event"))?;
+    let event =
+        catalog.event_or_preview(id, visit.preview_key()).ok_or_else(|| Problem::not_found("event"))?;
     let next = dates.next.and_then(cursor_of);
     Ok(EventPage {
         frame: visit.frame(Here::Events),
@@ -380,7 +381,7 @@ pub(super) async fn event_page(
         summary: summary(texts, event),
         facts: facts(texts, event),
         days: days(&catalog, texts, &dates.items, now_ms),
-        next: next.map(|cursor| format!("/events/{id}?cursor={cursor}")),
+        next: next.map(|cursor| visit.later_dates(id, &cursor)),
         address: format!("{}/events/{id}", front.0),
         structured: structured::event(&catalog, event, &dates.items, &full, now_ms, &front.0),
         rating: rating(&catalog, texts, id),

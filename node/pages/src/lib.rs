@@ -52,6 +52,7 @@ mod cluster;
 mod conversations;
 mod dispute_letters;
 mod door;
+mod embedding;
 mod events;
 mod help;
 mod helpers;
@@ -65,6 +66,7 @@ mod outlets;
 mod passing;
 mod performance;
 mod preferences;
+mod preview;
 mod printed;
 mod problems;
 mod question_letters;
@@ -176,6 +178,7 @@ fn pages(app: &App) -> Router<App> {
         .on(&routes::PAGE_PHONE_REMOVAL, preferences::remove)
         .on(&routes::PAGE_LETTERS, unsubscribing::ask)
         .on(&routes::PAGE_LETTERS_POST, unsubscribing::choose)
+        .on(&routes::PAGE_PREVIEW, preview::preview)
         .on(&routes::PAGE_DOOR, door::door)
         .on(&routes::PAGE_HELP, help::help)
         .on(&routes::PAGE_TERMS, seller::terms)
@@ -195,6 +198,8 @@ fn pages(app: &App) -> Router<App> {
         .merge(organizer::router(app));
     let others = Routes::new(app)
         .on(&routes::PAGE_TILL, till::till)
+        .on(&routes::EMBED_SCRIPT, embedding::script)
+        .on(&routes::EMBED_VENUE, embedding::venue)
         .on(&routes::ASSET, assets::asset)
         .on(&routes::SWITCH_WORKER, assets::switch_worker)
         .on(&routes::DOOR_WORKER, door::worker)

@@ -9,7 +9,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Client, Id, Query};
-use marquee_http::wording::{hall_words, venue_words};
+use marquee_http::wording::{hall_words, title_words, venue_words};
 use marquee_http::{kinds, returns, sessions};
 use marquee_ledger::command::{AreaWish, BestAvailable, HoldRequest, Selection};
 use marquee_ledger::terms::PerformanceStatus;
@@ -149,7 +149,7 @@ fn page(visit: &Visit, id: PerformanceId, problem: Option<&Problem>) -> Result<P
     Ok(PerformancePage {
         frame,
         id: id.to_string(),
-        title: showing.event.facts.title.clone(),
+        title: title_words(texts, &showing),
         event_href: format!("/events/{}", showing.event.id),
         when: texts.when(schedule.starts_at_ms, &showing.zone, now_ms),
         venue: venue_words(&showing),

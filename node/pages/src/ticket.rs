@@ -10,7 +10,7 @@ use axum::response::Response;
 use marquee_http::extract::{Id, Query, Storefront};
 use marquee_http::printing::{self, PaperQuery};
 use marquee_http::wording::line;
-use marquee_http::wording::{doors_words, hall_words, venue_words};
+use marquee_http::wording::{doors_words, hall_words, title_words, venue_words};
 use marquee_http::{Problem, bookings, kinds, tickets, tokens};
 use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
 use marquee_ledger::{Order, TicketId};
@@ -132,7 +132,7 @@ impl Looked {
         let when = |at_ms| texts.when(at_ms, &showing.zone, visit.app.now_ms());
         let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
         Shown {
-            title: showing.event.facts.title.clone(),
+            title: title_words(texts, showing),
             when: when(showing.performance.schedule.starts_at_ms),
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },

@@ -26,6 +26,7 @@ use marquee_texts::{Countable, Cut, Language, Texts};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use super::preview::Preview;
 use super::{assets, sheets};
 
 /// Who looks at a page.
@@ -48,6 +49,8 @@ pub(super) struct Visit {
     path: String,
     front: String,
     has: IfNoneMatch,
+    /// The draft that the link of this visit shows.
+    pub(super) preview: Option<Preview>,
 }
 
 /// What is around every page.
@@ -76,6 +79,8 @@ pub(super) struct Frame {
     pub(super) seller: String,
     /// For how long this node has known nothing newer, if that is worth saying.
     pub(super) stale: Option<String>,
+    /// What the banner of a draft's preview says.
+    pub(super) preview: Option<String>,
     /// Whether it links to the conversations of others with support.
     pub(super) support: bool,
     /// Which link of the main navigation is the current one.
@@ -200,6 +205,7 @@ impl Visit {
                 .signed()
                 .is_some_and(|signed| Reach::of(signed.account, signed.roles).is_some()),
             stale: staleness::behind(&self.app).map(|age| age_words(self.texts, age)),
+            preview: self.preview.as_ref().map(|preview| preview.banner.clone()),
             here: match here {
                 Here::Events => "events",
                 Here::Bookings => "bookings",
@@ -428,6 +434,7 @@ impl FromRequestParts<App> for Visit {
             path,
             front,
             has,
+            preview: None,
         })
     }
 }

@@ -576,7 +576,7 @@ impl<'a> Service<'a> {
             shown.status == PerformanceStatus::Scheduled
                 && schedule.starts_at_ms.max(schedule.on_sale_until_ms) > now_ms
         };
-        let mut own = index.events_all().filter(|event| event.stamp.owner == id);
+        let mut own = index.events_and_drafts().filter(|event| event.stamp.owner == id);
         match own.find(|event| index.performances_of(event.id).any(is_ahead)) {
             Some(event) => Err(Error::Sells { event: event.id, title: event.facts.title.clone() }),
             None => Ok(()),

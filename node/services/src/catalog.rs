@@ -10,6 +10,7 @@ use marquee_ledger::{AccountId, EventId, Key, PerformanceId};
 use marquee_state::catalog::checks::{self, Fault, Faults};
 use marquee_state::catalog::command::{Action, By, Command, Created, Offer, Outcome, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueFacts};
+use marquee_state::catalog::programme::Act;
 use marquee_state::partition::Partition;
 use marquee_state::visible::clear;
 use marquee_state::{directory, levels};
@@ -79,6 +80,7 @@ impl Writer {
             self.check_prices(offer, &mut faults);
         }
         faults.finish().map_err(WriteError::Invalid)?;
+        self.drop_idle_formats(&mut action);
         let action = self.addressed(key, action).await?;
         match self.replica.catalog(key, Command { by: self.by, action }).await? {
             Err(Refusal::Sale(marquee_ledger::Refusal::HallTaken { by })) => {
@@ -96,12 +98,40 @@ impl Writer {
         }
     }
 
+    /// "No versions" changes nothing where there are none. Unsaid, it needs no level that a cluster may still lack.
+    fn drop_idle_formats(&self, action: &mut Action) {
+        if let Action::CreatePerformance { offer, .. } = action {
+            offer.formats.take_if(|formats| formats.is_empty());
+        } else if let Action::UpdatePerformance { performance, offer, .. } = action {
+            let index = self.replica.catalog_copy().read();
+            let has_none =
+                index.performance_or_draft(*performance).is_some_and(|known| known.formats.is_empty());
+            offer.formats.take_if(|formats| has_none && formats.is_empty());
+        }
+    }
+
+    /// Refuses a date of a draft in a group whose home may know no drafts, and would sell it.
+    async fn check_keeps_draft(&self, event: EventId, venue: u32) -> Result<(), Failure> {
+        if self.replica.catalog_copy().read().draft(event).is_none() {
+            return Ok(());
+        }
+        let group = self.replica.context().group(Partition::Venue(venue), self.replica.id());
+        let level = match self.replica.replica_for(Partition::Venue(venue)) {
+            Some(replica) => replica.group().level(),
+            None => self.replica.status_of(group).await?.level,
+        };
+        if level >= levels::SHOWCASE { Ok(()) } else { Err(Failure::TooNew { group, level }) }
+    }
+
     /// Says who has a hall, and when.
     fn who_has_the_hall(&self, by: PerformanceId) -> String {
         let index = self.replica.catalog_copy().read();
-        let Some(shown) = index.performance(by) else { return format!("{by} has the hall at that time") };
-        let title =
-            index.event(shown.event).map_or_else(|| by.to_string(), |event| event.facts.title.clone());
+        let Some(shown) = index.performance_or_draft(by) else {
+            return format!("{by} has the hall at that time");
+        };
+        let title = index
+            .event_or_draft(shown.event)
+            .map_or_else(|| by.to_string(), |event| event.facts.title.clone());
         let zone = index.zone(shown.venue);
         let at = |ms: u64, form: &str| {
             let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
@@ -125,13 +155,15 @@ impl Writer {
         let home = self.replica.replica_for(Partition::Venue(venue));
         let level = home.as_ref().unwrap_or(&self.replica).group().level();
         let index = self.replica.catalog_copy().read();
-        let event = event.and_then(|event| index.event(event));
+        let event = event.and_then(|event| index.event_or_draft(event));
         let length_ms = event.map_or(LENGTH_USUAL_MS, |event| event.facts.length_ms());
         schedule.occupancy = (level >= levels::HALLS).then(|| Occupancy {
             until_ms: schedule.starts_at_ms.saturating_add(length_ms),
             is_shared: schedule.shares_hall(),
             ends_sale: event.is_some_and(|event| event.facts.duration_min.is_some()),
-            moved: before.and_then(|before| moved(before, schedule.starts_at_ms, self.replica.now_ms())),
+            moved: before
+                .filter(|before| index.draft(before.event).is_none())
+                .and_then(|before| moved(before, schedule.starts_at_ms, self.replica.now_ms())),
         });
     }
 
@@ -143,20 +175,21 @@ impl Writer {
                 *number = Some(self.place(key, facts).await?);
             }
             Action::CreatePerformance { event, event_owner, hall, offer, .. } => {
+                self.check_keeps_draft(*event, hall.partition()).await?;
                 self.occupy(Some(*event), hall.partition(), None, &mut offer.schedule);
                 let index = self.replica.catalog_copy().read();
-                *event_owner = index.event(*event).map(|event| event.stamp.owner);
+                *event_owner = index.event_or_draft(*event).map(|event| event.stamp.owner);
             }
             Action::UpdatePerformance { performance, offer: Offer { schedule, .. }, .. }
             | Action::Reschedule { performance, schedule, .. } => {
-                let before = self.replica.catalog_copy().read().performance(*performance).cloned();
+                let before = self.replica.catalog_copy().read().performance_or_draft(*performance).cloned();
                 let event = before.as_ref().map(|before| before.event);
                 self.occupy(event, performance.partition(), before.as_deref(), schedule);
             }
             // Its performances may be in other groups, where the catalog does not see them.
             Action::DeleteEvent { event, version } => {
                 let index = self.replica.catalog_copy().read();
-                let known = index.event(*event).map(|event| event.stamp.version);
+                let known = index.event_or_draft(*event).map(|event| event.stamp.version);
                 // Whoever deletes another version than there is hears that first.
                 let is_current = version.is_none() || *version == known;
                 if is_current && index.performances_of(*event).next().is_some() {
@@ -171,6 +204,7 @@ impl Writer {
             | Action::PutSeatMap { .. }
             | Action::DeleteHall { .. }
             | Action::CreateEvents { .. }
+            | Action::Programme(_)
             | Action::UpdateEvent { .. }
             | Action::CancelPerformance { .. }
             | Action::DeletePerformance { .. }
@@ -253,7 +287,7 @@ fn check(action: &mut Action, faults: &mut Faults) {
             clear(name);
             faults.line("/name", name);
         }
-        Action::CreateEvents { events } => {
+        Action::CreateEvents { events } | Action::Programme(Act::Draft { events, .. }) => {
             for (nth, (key, facts)) in events.iter_mut().enumerate() {
                 faults.within(&format!("/events/{nth}"), |faults| {
                     faults.key(key.as_deref());
@@ -280,6 +314,7 @@ fn check(action: &mut Action, faults: &mut Faults) {
         | Action::DeleteVenue { .. }
         | Action::DeleteHall { .. }
         | Action::DeleteEvent { .. }
+        | Action::Programme(_)
         | Action::DeletePerformance { .. }
         | Action::Transfer(_) => {}
     }

@@ -131,7 +131,7 @@ async fn count_some(replica: &Replica, performances: Vec<PerformanceId>) -> Resu
         let mut wanted = Vec::new();
         for id in performances {
             // What the catalog does not know yet is named again when it is all looked at.
-            let Some(performance) = catalog.performance(id) else { continue };
+            let Some(performance) = catalog.performance_or_draft(id) else { continue };
             // What a venue puts on within a year has one clock.
             let (venue, year) = (performance.venue, id.millis() / YEAR_MS);
             let clock =

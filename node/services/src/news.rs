@@ -1,6 +1,6 @@
 //! News: who follows something hears when dates of it are announced, once a day at the most, by the home of their account.
 //!
-//! What is new follows from when performances were made, as their ids say, and from what the account was told last. So nothing is kept
+//! What is new follows from when performances were made, as their ids say, or published with their event, and from what the account was told last. So nothing is kept
 //! for it: whoever begins again after a crash, or at another home, comes to the same.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -94,6 +94,7 @@ pub async fn tell_news(replica: &Replica) -> Result<(), Failure> {
 #[derive(Clone)]
 struct Date {
     performance: Arc<Performance>,
+    announced_ms: u64,
     at: Option<Point>,
     is_day: bool,
 }
@@ -125,8 +126,7 @@ struct Fresh {
 impl Fresh {
     fn of(catalog: &CatalogIndex, now_ms: u64) -> Self {
         let mut fresh = Self::default();
-        for performance in catalog.made_since(now_ms.saturating_sub(NEW_MS)) {
-            let is_known = performance.id.millis().saturating_add(HEARD_MS) <= now_ms;
+        for performance in catalog.announced_since(now_ms.saturating_sub(NEW_MS)) {
             let is_sold = performance.status == PerformanceStatus::Scheduled
                 && performance.schedule.sold_until_ms() > now_ms;
             let (Some(event), Some(venue)) =
@@ -134,13 +134,16 @@ impl Fresh {
             else {
                 continue;
             };
+            let announced_ms = performance.id.millis().max(event.showcase.published_ms.unwrap_or(0));
+            let is_known = announced_ms.saturating_add(HEARD_MS) <= now_ms;
             if !is_known || !is_sold {
                 continue;
             }
             let now = i64::try_from(now_ms).ok().and_then(|now_ms| Timestamp::from_millisecond(now_ms).ok());
             let hour = now.map(|now| now.to_zoned_datetime(catalog.zone(venue.id)).hour());
             let is_day = hour.is_some_and(|hour| HOURS.contains(&hour));
-            let date = Date { performance: Arc::clone(performance), at: point_of(venue), is_day };
+            let date =
+                Date { performance: Arc::clone(performance), announced_ms, at: point_of(venue), is_day };
             fresh.by_event.entry(event.id).or_default().push(date);
             fresh.by_venue.entry(venue.id).or_default().insert(event.id);
             for name in &event.facts.performers {
@@ -200,7 +203,7 @@ impl Fresh {
                         home.zip(date.at).is_none_or(|(home, at)| home.distance_km(at) <= NEAR_KM)
                     }
                 };
-                is_there && date.performance.id.millis() >= follow.since_ms.max(told_ms)
+                is_there && date.announced_ms >= follow.since_ms.max(told_ms)
             };
             for event in self.events_of(&follow.what) {
                 let Some(dates) = self.by_event.get(event) else { continue };

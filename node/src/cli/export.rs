@@ -116,7 +116,7 @@ async fn written(node: &Node, command: &Command) -> Result<String, Failed> {
             let now_ms = replica.now_ms();
             let catalog = replica.catalog_copy().read();
             let mut shown: Vec<(Arc<Event>, Arc<Performance>)> = Vec::new();
-            for event in catalog.events_all().filter(|event| event.stamp.owner == owner) {
+            for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == owner) {
                 let performances = catalog.performances_of(event.id);
                 let wanted = performances.filter(|known| *all || known.schedule.starts_at_ms > now_ms);
                 shown.extend(wanted.map(|performance| (Arc::clone(event), Arc::clone(performance))));

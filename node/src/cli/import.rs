@@ -29,6 +29,7 @@ pub(super) struct Wanted {
     pub(super) given: Given,
     pub(super) owner: String,
     pub(super) update: bool,
+    pub(super) draft: bool,
     pub(super) dry_run: bool,
     pub(super) json: bool,
 }
@@ -153,6 +154,8 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
     let replica = &node.app().replica;
     let selling = &node.app().settings.cluster.selling;
     let plan = Plan::new(checked, replica, by, replica.now_ms(), selling, wanted.update)?;
+    let plan = if wanted.draft { plan.drafted(replica) } else { Ok(plan) };
+    let plan = plan.map_err(|words| Failed::usage(format!("--draft: {words}; nothing was imported")))?;
     if wanted.dry_run {
         let report = plan.preview();
         if !wanted.json {

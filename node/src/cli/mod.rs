@@ -100,6 +100,9 @@ enum Command {
         /// Writes anew what is there and differs, instead of leaving it as it is.
         #[arg(long)]
         update: bool,
+        /// Makes the events as drafts, to be published on the organizer's pages.
+        #[arg(long)]
+        draft: bool,
         /// Checks everything and says what would be done.
         #[arg(long)]
         dry_run: bool,
@@ -387,9 +390,9 @@ fn execute(command: Command) -> Result<ExitCode, Failed> {
     match command {
         Command::Demo(arguments) => demo::run(&arguments),
         Command::Serve { config, check, stop_with_input } => serve::run(&config, check, stop_with_input),
-        Command::Import { file, format, given, folder, owner, update, dry_run, json } => {
+        Command::Import { file, format, given, folder, owner, update, draft, dry_run, json } => {
             let given = given.read()?;
-            let wanted = import::Wanted { file, format, given, owner, update, dry_run, json };
+            let wanted = import::Wanted { file, format, given, owner, update, draft, dry_run, json };
             import::run(folder.settings()?, &wanted)
         }
         Command::Backup { to, key, folder, json } => backup::back_up(folder.settings()?, &to, key, json),

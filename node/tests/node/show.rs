@@ -372,5 +372,6 @@ pub(crate) fn offer(terms: &Terms, now_ms: u64) -> Offer {
         ticket_limit: terms.ticket_limit,
         pace: Pace { hold_ms: terms.hold_ms, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: BTreeSet::new(),
+        formats: None,
     }
 }

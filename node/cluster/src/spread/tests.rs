@@ -62,3 +62,20 @@ fn a_venue_that_left_is_not_gone_however_far_the_log_that_it_left_has_come() {
     spread.opened(after, Opened { index: 95, stamp: 95, ..Opened::default() });
     assert!(copy.read().venue(id).is_none());
 }
+
+#[test]
+fn a_draft_in_the_feed_is_no_event_to_earlier_versions() {
+    use catalog::entity::EventFacts;
+    use catalog::programme::{Draft, PreviewKey};
+    use catalog::showcase::Showcase;
+
+    for draft in [None, Some(Draft { preview: PreviewKey::random(), publish_at_ms: None })] {
+        let stamp = Stamp { version: 1, created_ms: 0, updated_ms: 0, owner: AccountId(1), key: None };
+        let showcase = Showcase { draft, ..Showcase::default() };
+        let event = catalog::Event { id: EventId(7), stamp, facts: EventFacts::default(), showcase };
+        let change = Public::Catalog(catalog::Change::Event(Arc::new(event)));
+        let body = body_of(&change).unwrap();
+        assert_eq!(decode::<catalog::Event>(&body).is_some(), draft.is_none());
+        assert_eq!(read(&key(kind::EVENT, 7), Some(&body)), Some(change));
+    }
+}

@@ -18,6 +18,9 @@ form! {
         #[serde(default)]
         #[schema(example = "theatre")]
         pub kind: Option<String>,
+        /// The web address of its trailer, `https` or `http`. Left out of a change, it stays; an empty one removes it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub trailer: Option<String>,
     } with fields of EventFacts {
         /// Its title.
         #[schema(example = "Twelfth Night")]
@@ -53,9 +56,6 @@ form! {
         #[serde(default)]
         #[schema(example = 72)]
         pub reminder_hours: Option<u16>,
-        /// The web address of its trailer.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
-        pub trailer: String,
     }
 }
 
@@ -66,6 +66,7 @@ impl EventForm {
         let others = Self {
             key: event.stamp.key.clone(),
             kind: Some(event.facts.kind.word().to_owned()),
+            trailer: Some(event.facts.trailer.clone()).filter(|trailer| !trailer.is_empty()),
             ..Self::default()
         };
         others.with_facts(&event.facts)
@@ -83,6 +84,7 @@ impl EventForm {
             }
         };
         let mut facts = self.add_to(EventFacts { kind: kind.unwrap_or_default(), ..EventFacts::default() });
+        facts.trailer = self.trailer.clone().unwrap_or_default();
         checks::event(&mut facts, faults);
         kind.map(|_known| facts)
     }

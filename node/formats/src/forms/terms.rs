@@ -9,7 +9,7 @@ use marquee_ledger::Currency;
 use marquee_ledger::terms::{Occupancy, RefundPolicy};
 use marquee_state::catalog::checks::{self, Faults};
 use marquee_state::catalog::command::{Offer, OfferedPrice};
-use marquee_state::catalog::entity::{Aid, MapSummary, Pace, Performance, Sale, Schedule};
+use marquee_state::catalog::entity::{Aid, Format, MapSummary, Pace, Performance, Sale, Schedule};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -57,6 +57,9 @@ pub struct TermsForm {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["captions"]))]
     pub accessibility: Vec<String>,
+    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Left out of a change, it stays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub formats: Option<Vec<String>>,
     /// Whether it is meant to have its hall at the same time as others. Unless it is said, that is refused: each seat would be
     /// sold twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -180,6 +183,7 @@ impl TermsForm {
             extension_minutes: Some(minutes(sale.pace.extension_ms)),
             payment_minutes: Some(minutes(sale.pace.payment_ms)),
             accessibility: Vec::new(),
+            formats: None,
             shares_hall: false,
         }
     }
@@ -190,6 +194,7 @@ impl TermsForm {
         let accessibility = performance.accessibility.iter().map(|aid| aid.word().to_owned());
         Self {
             accessibility: accessibility.collect(),
+            formats: Some(performance.formats.iter().map(Format::to_string).collect()),
             shares_hall: performance.schedule.shares_hall(),
             ..Self::of(&performance.sale, summary)
         }
@@ -234,6 +239,7 @@ impl TermsForm {
             amount: price.amount,
         };
         let accessibility = self.accessibility(faults);
+        let formats = self.formats(faults);
         // Until when it lasts is said by who writes it to the catalog.
         let occupancy = Occupancy {
             until_ms: schedule.starts_at_ms,
@@ -255,6 +261,7 @@ impl TermsForm {
             ticket_limit: self.ticket_limit.unwrap_or(selling.ticket_limit),
             pace,
             accessibility,
+            formats,
         };
         checks::terms(&offer, faults);
         Some(offer)
@@ -263,6 +270,11 @@ impl TermsForm {
     fn accessibility(&self, faults: &mut Faults) -> BTreeSet<Aid> {
         let named = self.accessibility.iter().enumerate();
         named.filter_map(|(nth, word)| faults.take(&format!("/accessibility/{nth}"), word.parse())).collect()
+    }
+
+    pub(crate) fn formats(&self, faults: &mut Faults) -> Option<BTreeSet<Format>> {
+        let named = self.formats.as_ref()?.iter().map(|word| word.trim().to_lowercase().parse()).enumerate();
+        Some(named.filter_map(|(nth, format)| faults.take(&format!("/formats/{nth}"), format)).collect())
     }
 
     fn currency(&self) -> Result<Currency, String> {

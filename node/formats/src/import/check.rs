@@ -281,7 +281,11 @@ impl Desk<'_> {
             }
         };
         let (Some(event), Some(hall), Some(offer)) = (event, hall, offer) else { return };
-        let terms = Arc::clone(&self.offers[offer]);
+        let mut terms = Arc::clone(&self.offers[offer]);
+        if entry.formats.is_some() {
+            Arc::make_mut(&mut terms).formats.clone_from(&entry.formats);
+            self.faultless(at, |faults| terms.formats(faults));
+        }
         self.check_prices(at, &entry, hall, &terms);
         if self.checked.performances.len() + starts.len() > PERFORMANCES_MAX {
             // Told once, however many more there are.

@@ -34,6 +34,8 @@ pub(super) struct PerformanceEntry {
     daily: Option<Daily>,
     /// Every week on the same days at the same times.
     weekly: Option<Weekly>,
+    /// In which version they are shown; as the offer says, unless it is said.
+    pub(super) formats: Option<Vec<String>>,
     /// The doors open so many minutes before the start.
     pub(super) doors_minutes: Option<u32>,
     /// The sale begins so many days before the start; at once if it is not said.

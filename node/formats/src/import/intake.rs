@@ -266,7 +266,7 @@ impl<'k> Intake<'k> {
         };
         let titled: Vec<EventId> = {
             let catalog = self.reader.replica.catalog_copy().read();
-            let own = catalog.events_all().filter(|event| event.stamp.owner == self.reader.owner);
+            let own = catalog.events_and_drafts().filter(|event| event.stamp.owner == self.reader.owner);
             own.filter(|event| is_called(&event.facts.title, word)).map(|event| event.id).collect()
         };
         match titled.as_slice() {
@@ -289,7 +289,7 @@ impl<'k> Intake<'k> {
         }
         let catalog = self.reader.replica.catalog_copy().read();
         let keyed = catalog.keyed(self.reader.owner, EntityKind::Event, word).map(EventId);
-        let event = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.event(id)).cloned();
+        let event = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.event_or_draft(id)).cloned();
         drop(catalog);
         let event = event.ok_or_else(|| no_such("event", word))?;
         let key = event.stamp.key.clone().unwrap_or_else(|| event.id.to_string());
@@ -334,7 +334,7 @@ impl<'k> Intake<'k> {
     pub fn on_sale(&self, word: &str) -> Option<PerformanceId> {
         let catalog = self.reader.replica.catalog_copy().read();
         let keyed = catalog.keyed(self.reader.owner, EntityKind::Performance, word).map(PerformanceId);
-        let known = catalog.performance(keyed.or_else(|| word.parse().ok())?)?;
+        let known = catalog.performance_or_draft(keyed.or_else(|| word.parse().ok())?)?;
         (known.status == PerformanceStatus::Scheduled).then_some(known.id)
     }
 
@@ -429,7 +429,7 @@ impl<'k> Intake<'k> {
             }
         }
         if let Some(id) = wanted.id
-            && let Some(known) = self.reader.replica.catalog_copy().read().performance(id)
+            && let Some(known) = self.reader.replica.catalog_copy().read().performance_or_draft(id)
             && (self.checked.events[wanted.event].known != Some(known.event)
                 || hall.known != Some(known.hall))
         {
@@ -492,7 +492,7 @@ impl<'k> Intake<'k> {
                 let keyed =
                     keys.find_map(|key| catalog.keyed(self.reader.owner, EntityKind::Performance, key));
                 let known = wanted.id.or(keyed.map(PerformanceId));
-                let known = known.and_then(|id| catalog.performance(id));
+                let known = known.and_then(|id| catalog.performance_or_draft(id));
                 if known.is_some_and(|known| known.schedule.starts_at_ms == at_ms) {
                     return None;
                 }

@@ -10,7 +10,7 @@ use marquee_config::Selling;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_services::catalog::{WriteError, Writer};
 use marquee_state::catalog::command::{Action, EVENTS_MAX, Offer, OfferedPrice};
-use marquee_state::catalog::entity::{Event, Hall, MapSummary, Performance, Schedule, Venue};
+use marquee_state::catalog::entity::{Event, EventFacts, Hall, MapSummary, Performance, Schedule, Venue};
 use marquee_state::catalog::{Created, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::Quoted;
 
@@ -29,6 +29,7 @@ const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 pub struct Plan<'c> {
     checked: &'c Checked,
     update: bool,
+    as_drafts: bool,
     venues: Vec<Standing<VenueId>>,
     halls: Vec<Standing<HallId>>,
     events: Vec<Standing<EventId>>,
@@ -126,6 +127,7 @@ impl<'c> Plan<'c> {
         let mut plan = Self {
             checked,
             update,
+            as_drafts: false,
             venues: Vec::with_capacity(checked.venues.len()),
             halls: Vec::with_capacity(checked.halls.len()),
             events: Vec::with_capacity(checked.events.len()),
@@ -146,13 +148,35 @@ impl<'c> Plan<'c> {
         }
         for event in &checked.events {
             let found = event.known.map_or_else(|| known.event(&event.key), |id| known.event_by_id(id));
-            let compared = found.map(|found| (found.id, !event.is_told || found.facts == event.facts));
+            let compared = found
+                .map(|found| (found.id, !event.is_told || found.facts == completed(&event.facts, &found)));
             plan.events.push(standing(compared));
         }
         for performance in &checked.performances {
             plan.performances.push(known.performance(checked, performance)?);
         }
         Ok(plan)
+    }
+
+    /// The same plan, but that the events that it makes are drafts.
+    ///
+    /// # Errors
+    /// In words, when it would write to a public event or its dates: everybody would see that at once.
+    pub fn drafted(self, replica: &Replica) -> Result<Self, String> {
+        let catalog = replica.catalog_copy().read();
+        let events = self.events.iter().map(|standing| self.step(*standing)).enumerate();
+        let dates = self.checked.performances.iter().zip(&self.performances);
+        let dates = dates.map(|(checked, planned)| (checked.event, self.step(planned.standing)));
+        for (event, step) in events.chain(dates) {
+            if let Step::Create | Step::Update = step
+                && let Standing::Same(id) | Standing::Differs(id) = self.events[event]
+                && let Some(public) = catalog.event(id)
+            {
+                let title = Quoted(&public.facts.title);
+                return Err(format!("{title} is public already, and so would be what the file says of it"));
+            }
+        }
+        Ok(Self { as_drafts: true, ..self })
     }
 
     /// What becomes of each thing: its kind and its key.
@@ -299,7 +323,10 @@ impl<'c> Plan<'c> {
                     None
                 }
                 Standing::Differs(id) if self.update => {
-                    let action = Action::UpdateEvent { event: id, version: None, facts: event.facts.clone() };
+                    let known = writer.home().catalog_copy().read().event_or_draft(id).cloned();
+                    let facts =
+                        known.map_or_else(|| event.facts.clone(), |known| completed(&event.facts, &known));
+                    let action = Action::UpdateEvent { event: id, version: None, facts };
                     What("event", &event.key).update(writer, action).await?;
                     Some(id)
                 }
@@ -313,7 +340,7 @@ impl<'c> Plan<'c> {
                 (Some(event.key.clone()), event.facts.clone())
             };
             let what = What("event", &self.checked.events[batch[0]].key);
-            let action = Action::CreateEvents { events: batch.iter().map(event).collect() };
+            let action = Action::create_events(batch.iter().map(event).collect(), self.as_drafts);
             let Outcome::Created(made) =
                 writer.write(None, action).await.map_err(|error| what.failed(error))?
             else {
@@ -379,20 +406,22 @@ impl Known<'_> {
 
     fn event(&self, key: &str) -> Option<Arc<Event>> {
         let index = self.replica.catalog_copy().read();
-        index.event(EventId(index.keyed(self.owner, EntityKind::Event, key)?)).cloned()
+        index.event_or_draft(EventId(index.keyed(self.owner, EntityKind::Event, key)?)).cloned()
     }
 
     fn event_by_id(&self, id: EventId) -> Option<Arc<Event>> {
-        self.replica.catalog_copy().read().event(id).cloned()
+        self.replica.catalog_copy().read().event_or_draft(id).cloned()
     }
 
     fn by_id(&self, id: PerformanceId) -> Option<Arc<Performance>> {
-        self.replica.catalog_copy().read().performance(id).cloned()
+        self.replica.catalog_copy().read().performance_or_draft(id).cloned()
     }
 
     fn found(&self, key: &str) -> Option<Arc<Performance>> {
         let index = self.replica.catalog_copy().read();
-        index.performance(PerformanceId(index.keyed(self.owner, EntityKind::Performance, key)?)).cloned()
+        index
+            .performance_or_draft(PerformanceId(index.keyed(self.owner, EntityKind::Performance, key)?))
+            .cloned()
     }
 
     fn performance(
@@ -464,6 +493,7 @@ impl Known<'_> {
             && sale.ticket_limit == offer.ticket_limit
             && prices == offer.prices
             && found.accessibility == offer.accessibility
+            && offer.formats.as_ref().is_none_or(|formats| *formats == found.formats)
     }
 }
 
@@ -507,6 +537,12 @@ fn offer(
     let offer = terms.offer(schedule, None, selling, &mut faults);
     // The terms were checked: only a currency that is none has no offer.
     offer.unwrap_or_else(|| unreachable!("checked terms have an offer"))
+}
+
+/// The facts of a file, with the trailer that the event has if the file names none.
+fn completed(told: &EventFacts, known: &Event) -> EventFacts {
+    let trailer = if told.trailer.is_empty() { &known.facts.trailer } else { &told.trailer };
+    EventFacts { trailer: trailer.clone(), ..told.clone() }
 }
 
 /// What the catalog is known to have is there as it is.

@@ -21,7 +21,7 @@ pub(super) fn property(fact: &str) -> Option<&'static str> {
         "language" => "inLanguage",
         "subtitle_languages" => "subtitleLanguage",
         "duration_min" => "duration",
-        "age_rating" => "workPresented",
+        "age_rating" | "trailer" => "workPresented",
         _other => return None,
     })
 }
@@ -64,7 +64,7 @@ pub(super) fn read(
         duration_min: duration(node, faults).or(before.duration_min),
         age_rating: rating.unwrap_or_else(|| before.age_rating.clone()),
         reminder_hours: before.reminder_hours,
-        trailer: before.trailer.clone(),
+        trailer: super::screening::trailer(node).unwrap_or_else(|| before.trailer.clone()),
     }
 }
 

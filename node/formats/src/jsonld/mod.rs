@@ -15,6 +15,7 @@
 mod facts;
 mod page;
 mod read;
+mod screening;
 mod write;
 
 #[cfg(test)]

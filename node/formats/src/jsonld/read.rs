@@ -223,6 +223,7 @@ fn read_event(
     let Some(starts_at) = starts.text(faults) else { return };
     let Some(hall) = hall_of(node, given, intake, faults) else { return };
     let Some(mut terms) = terms_of(text, node, (event, hall), given, intake, faults) else { return };
+    terms.formats = super::screening::formats(node);
     if let Some(named) = accessibility(node) {
         terms.accessibility = named;
     }

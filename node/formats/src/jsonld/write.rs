@@ -82,6 +82,7 @@ impl Shown<'_> {
             work["accessibilityFeature"] = json!(features);
         }
         if is_movie {
+            super::screening::write(facts, self.performance, &mut written, &mut work);
             written["workPresented"] = work;
         } else if !features.is_empty() {
             written["workPerformed"] = work;

@@ -7,10 +7,10 @@ use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_
 use marquee_state::accounts::person::{NAME_CHARS_MAX, ZIP_CHARS_MAX};
 use marquee_state::catalog::checks::{
     CONCESSIONS_MAX, DESCRIPTION_CHARS_MAX, DURATION_MIN, KEY_CHARS_MAX, NAMES_MAX, PRICE_MAX, PRICES_MAX,
-    REMINDER_HOURS, SHARE_PERCENT_MAX, TEXT_CHARS_MAX,
+    REMINDER_HOURS, SHARE_PERCENT_MAX, TEXT_CHARS_MAX, TRAILER_CHARS_MAX,
 };
 use marquee_state::catalog::command::EVENTS_MAX;
-use marquee_state::catalog::entity::Aid;
+use marquee_state::catalog::entity::{Aid, Format};
 use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_state::messages::announcements::TEXT_CHARS_MAX as ANNOUNCEMENT_CHARS_MAX;
 use marquee_state::messages::preferences::{self, Lead};
@@ -34,6 +34,9 @@ const MOMENT: &str = concat!(
     "(19[7-9][0-9]|2[01][0-9]{2}|2200)-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])",
     "T([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])?",
 );
+
+/// Or nothing.
+const WEB_ADDRESS: &str = " *(https?://[A-Za-z0-9.:-]+([/?#][!-~]*)?)?";
 
 /// All of them. Under the empty name stands what is said of the whole.
 pub(super) fn all() -> Vec<(&'static str, Value)> {
@@ -100,6 +103,14 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
                 "performers": names(), "genres": names(), "language": fact(), "subtitle_languages": names(),
                 "duration_min": number(DURATION_MIN), "age_rating": fact(),
                 "reminder_hours": number(0..=*REMINDER_HOURS.end()),
+                "trailer": with(chars(0..=TRAILER_CHARS_MAX), like(WEB_ADDRESS, "https://example.com/trailer")),
+            }),
+        ),
+        (
+            "PublicationForm",
+            json!({
+                "events": list(1..=EVENTS_MAX, id(EventId::PREFIX)),
+                "at": {"format": "date-time", "examples": ["2099-12-01T10:00:00-05:00"]},
             }),
         ),
         ("EventBatch", json!({"events": {"minItems": 1, "maxItems": EVENTS_MAX}})),
@@ -112,7 +123,7 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
                 "concessions": with(list(0..=CONCESSIONS_MAX, line(TEXT_CHARS_MAX)), json!({"uniqueItems": true})),
                 "prices": {"minItems": 1, "maxItems": PRICES_MAX}, "ticket_limit": at_most(u16::MAX),
                 "hold_minutes": minutes(1), "extension_minutes": minutes(0), "payment_minutes": minutes(1),
-                "accessibility": aids(),
+                "accessibility": aids(), "formats": {"items": one_of(Format::ALL.iter().map(|format| format.word()))},
             }),
         ),
         ("PriceForm", json!({"amount": number(0..=PRICE_MAX)})),

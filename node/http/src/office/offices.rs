@@ -220,7 +220,7 @@ async fn office_performances(
         });
         items.push(OfficePerformance {
             id: performance.id,
-            title: showing.event.facts.title.clone(),
+            title: crate::wording::title_words(texts, &showing),
             hall: showing.hall.name.clone(),
             starts_at: instant(performance.schedule.starts_at_ms),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,

@@ -72,6 +72,8 @@ pub struct FoundBody {
     pub prices: Option<PricesBody>,
     /// What reviews say of it.
     pub rating: Option<RatingBody>,
+    /// Whether its organizer promotes it. Say so where you list it.
+    pub is_promoted: bool,
 }
 
 /// Text, and the parts of it that were looked for.
@@ -270,6 +272,7 @@ impl FoundBody {
         let mut venue = None;
         let mut performance = None;
         let mut rating = None;
+        let mut is_promoted = false;
         let (class, id, path) = match hit.key.class {
             Class::Event => {
                 let event = catalog.event(EventId(id))?;
@@ -277,6 +280,7 @@ impl FoundBody {
                 let shown = hit.next_start.and_then(|start| performance_at(catalog, hit.key, start));
                 performance = shown.map(|shown| FoundPerformance::new(catalog, shown, spread.free(shown.id)));
                 rating = Some(RatingBody::of(catalog, event.id)).filter(|rating| rating.count > 0);
+                is_promoted = event.showcase.is_promoted;
                 ("event", event.id.to_string(), format!("/events/{}", event.id))
             }
             Class::Venue => {
@@ -304,6 +308,7 @@ impl FoundBody {
             distance_km: hit.distance_km.map(|km| (km * 10.0).round() / 10.0),
             prices: hit.prices.map(PricesBody::from),
             rating,
+            is_promoted,
         })
     }
 }

@@ -110,7 +110,7 @@ impl SeatMaps {
 }
 
 fn version(selling: &Selling, id: PerformanceId) -> Option<u64> {
-    selling.performance(id).map(|performance| performance.stamp.version)
+    selling.performance_or_draft(id).map(|performance| performance.stamp.version)
 }
 
 fn template(templates: &Cache<(HallId, u32), Arc<Template>>, map: &HallMap) -> Arc<Template> {

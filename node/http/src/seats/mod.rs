@@ -15,7 +15,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::extract::{Id, IfNoneMatch, List, Page};
+use super::extract::{Id, IfNoneMatch, List, OwnDraft, Page};
 use super::instant::instant;
 use super::problem::Problem;
 use super::references::{HallReference, MoneyBody, VenueReference, local_time};
@@ -203,12 +203,16 @@ struct SummaryBody {
 async fn read(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
+    own: OwnDraft,
     has: IfNoneMatch,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let map = app.seat_maps.get(&app.selling, id).await?;
+    let map = if own.sees(&app, id) { app.seat_maps.get(&app.selling, id).await? } else { None };
     let map = map.ok_or_else(|| Problem::not_found("performance"))?;
-    map.written.answer(&has, &headers, HeaderValue::from_static("no-cache")).await
+    map.written
+        .answer(&has, &headers, HeaderValue::from_static("no-cache"))
+        .await
+        .map(|answer| own.guard(answer))
 }
 
 /// See what is free of an event

@@ -18,7 +18,7 @@ use tokio::time::{Interval, MissedTickBehavior};
 use tokio_util::sync::CancellationToken;
 
 use super::json;
-use crate::extract::{Client, Id, Query};
+use crate::extract::{Client, Id, OwnDraft, Query};
 use crate::problem::Problem;
 use crate::shares::Share;
 use crate::{App, kinds, routes};
@@ -52,13 +52,14 @@ pub(crate) struct StreamQuery {
 pub(crate) async fn stream(
     State(app): State<App>,
     Id(id): Id<PerformanceId>,
+    own: OwnDraft,
     Client(address): Client,
     Query(query): Query<StreamQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let share = app.limits.stream(address)?;
     let last = headers.get(LAST_EVENT_ID).and_then(|last| last.to_str().ok()?.trim().parse().ok());
-    let (watch, base) = begin(&app, id, last.or(query.after)).await?;
+    let (watch, base) = begin(&app, id, own, last.or(query.after)).await?;
     let mut first = VecDeque::from([Bytes::from_static(RETRY)]);
     first.extend(base.map(|base| base.encoded(json::snapshot)));
     let mut keep_alive = tokio::time::interval(KEEP_ALIVE);
@@ -83,6 +84,7 @@ pub(crate) async fn stream(
 async fn begin(
     app: &App,
     id: PerformanceId,
+    own: OwnDraft,
     after: Option<u64>,
 ) -> Result<(SeatWatch, Option<Arc<Base>>), Problem> {
     let unknown = || Problem::not_found("performance");
@@ -92,7 +94,9 @@ async fn begin(
             .retry_after(Duration::from_secs(5))
     };
     let (selling, mirror, max) = (&app.selling, &app.mirror, app.settings.limits.streams as usize);
-    selling.performance(id).ok_or_else(unknown)?;
+    if !own.sees(app, id) {
+        return Err(unknown());
+    }
     let is_ours =
         app.replica.context().group(Partition::Venue(id.partition()), app.replica.id()) == app.replica.id();
     // The catalog may have heard of a performance before this replica's ledger has come so far: its home knows it.

@@ -14,7 +14,7 @@ use marquee_texts::{Language, Texts};
 use marquee_wallets::{Field, Occasion, Pass};
 
 use crate::App;
-use crate::wording::{doors_words, hall_words, line, venue_words};
+use crate::wording::{doors_words, format_words, hall_words, line, venue_words};
 
 impl Composer for App {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
@@ -52,6 +52,9 @@ impl Composer for App {
             field("printed-kind", &line(texts, &hall, &performance.sale, &ticket.place).kind),
             field("ticket-number", &id.ticket.to_string()),
         ];
+        if !performance.formats.is_empty() {
+            notes.push(field("org-formats", &format_words(texts, performance)));
+        }
         if code.is_some() {
             notes.extend(doors_words(texts, &showing).map(|doors| field("wallet-start", &doors)));
             notes.push(field("printed-terms", &texts.t("printed-admits")));

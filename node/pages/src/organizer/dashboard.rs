@@ -50,6 +50,8 @@ struct Card {
     href: String,
     title: String,
     kind: String,
+    is_draft: bool,
+    is_promoted: bool,
     dates: Vec<DateLine>,
     dates_count: String,
     /// None while it is counted.
@@ -91,6 +93,8 @@ pub(super) async fn dashboard(visit: Visit, page: Page) -> Result<Response, Prob
             href: format!("/organizer/events/{}", own.event.id),
             title: own.event.facts.title.clone(),
             kind: say.kind(own.event.facts.kind),
+            is_draft: own.event.is_draft(),
+            is_promoted: own.event.showcase.is_promoted,
             dates: dates.collect(),
             dates_count: say.count("org-dates", own.count as u64),
             revenue: takings.as_ref().map(|takings| amounts(&say, takings, currency, |sums| sums.net)),
@@ -112,7 +116,7 @@ pub(super) async fn dashboard(visit: Visit, page: Page) -> Result<Response, Prob
 fn own_events(desk: &Desk, skip: usize) -> (Vec<Own>, bool) {
     let now_ms = desk.say.now_ms();
     let catalog = desk.visit.app.replica.catalog_copy().read();
-    let own = catalog.events_all().filter(|event| desk.is_shown(event.stamp.owner));
+    let own = catalog.events_and_drafts().filter(|event| desk.is_shown(event.stamp.owner));
     let mut own: Vec<_> = own
         .map(|event| {
             let next = catalog.next_of(event.id, now_ms);
@@ -125,7 +129,7 @@ fn own_events(desk: &Desk, skip: usize) -> (Vec<Own>, bool) {
         let scheduled = marquee_ledger::terms::PerformanceStatus::Scheduled;
         let next = catalog.ahead_of(id, now_ms).filter(|next| next.status == scheduled);
         Some(Own {
-            event: Arc::clone(catalog.event(id)?),
+            event: Arc::clone(catalog.event_or_draft(id)?),
             next: next.take(DATES).cloned().collect(),
             count: catalog.ahead_of(id, now_ms).count(),
         })
@@ -155,7 +159,7 @@ fn steps(desk: &Desk, is_on_sale: bool) -> Option<Steps> {
     let catalog = desk.visit.app.replica.catalog_copy().read();
     let venue = catalog.venues_all().find(|venue| desk.is_shown(venue.stamp.owner));
     let hall = venue.and_then(|venue| catalog.halls_of(venue.id).next());
-    let event = catalog.events_all().find(|event| desk.is_shown(event.stamp.owner));
+    let event = catalog.events_and_drafts().find(|event| desk.is_shown(event.stamp.owner));
     Some(Steps {
         has_venue: venue.is_some(),
         has_hall: hall.is_some(),

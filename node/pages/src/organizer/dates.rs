@@ -181,7 +181,7 @@ impl Row {
             id: performance.id.to_string(),
             when: say.when(performance.schedule.starts_at_ms, &catalog.zone(performance.venue)),
             place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
-            status: status_of(say, performance, counts),
+            status: status_of(say, performance, counts, catalog.draft(performance.event).is_some()),
             bar: Bar::new(say, counts),
             prices: say.range(amounts, performance.sale.currency),
             orders_href: format!("{here}/orders"),

@@ -7,6 +7,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Page, Query, cursor_of};
+use marquee_http::programme::preview_path;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::selling::books::counted::Of;
@@ -15,6 +16,7 @@ use serde::Deserialize;
 
 use super::super::visit::{Frame, Here, Visit};
 use super::dates::{self, DATES, Row, Shown, Wanted};
+use super::programme::EventPanel;
 use super::rights::Desk;
 use super::shown::{Crumb, amounts};
 
@@ -37,6 +39,7 @@ struct EventPage {
     kind: String,
     /// None while it is counted.
     takings: Option<TakingsView>,
+    panel: EventPanel,
     dates_count: String,
     filter: FilterView,
     rows: Vec<Row>,
@@ -88,7 +91,8 @@ fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
         let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.hall_until_ms());
         let other = catalog.in_hall(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
         // One of the two says it for both.
-        let title = &catalog.event(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
+        let title =
+            &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
         Some(format!("{}: {title}", say.when(from_ms, &catalog.zone(shown.venue)).text))
     };
     let mut dates: Vec<String> = ahead.filter_map(other).collect();
@@ -140,7 +144,7 @@ pub(super) async fn event(
     let page = EventPage {
         frame: frame.clone(),
         trail: vec![Crumb::desk(&say)],
-        public_href: format!("/events/{id}"),
+        public_href: preview_path(&event).unwrap_or_else(|| format!("/events/{id}")),
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
         kind: say.kind(event.facts.kind),
@@ -150,6 +154,7 @@ pub(super) async fn event(
             tickets: say.number(takings.tickets),
             orders: say.number(takings.booked),
         }),
+        panel: EventPanel::new(&desk, &event),
         dates_count: say.count("org-dates-all", dates_count as u64),
         filter: FilterView {
             shown: Shown::ALL.map(|each| (each.word(), each.name(&say), each == shown)).into(),

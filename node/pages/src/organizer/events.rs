@@ -4,10 +4,10 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::EventForm;
 use marquee_http::extract::Id;
-use marquee_http::{Problem, kinds};
+use marquee_http::{Problem, kinds, routes};
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_state::catalog::EventKind;
-use marquee_state::catalog::checks::{DESCRIPTION_CHARS_MAX, Faults};
+use marquee_state::catalog::checks::{DESCRIPTION_CHARS_MAX, Faults, TRAILER_CHARS_MAX};
 use marquee_state::catalog::command::{Action, Created};
 use marquee_state::catalog::entity::{Event, EventFacts};
 
@@ -32,6 +32,8 @@ struct EventFormPage {
     heading: String,
     problem: Option<ProblemView>,
     form: FormView,
+    /// Whether it was sent as a draft, and refused: Enter must not publish it then.
+    is_draft: bool,
     /// Where the form goes that removes it, and what that removes; none for an event that is being made.
     deletion: Option<(String, String)>,
 }
@@ -43,13 +45,14 @@ pub(super) async fn blank(visit: Visit) -> Result<Response, Problem> {
     desk.visit.show(&new_page(&desk, &filled))
 }
 
-/// Makes an event.
+/// Makes an event; a draft, if the form was sent to the address of drafts.
 pub(super) async fn create(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let mut filled = Filled::sent(&posted);
     let key = filled.fields.some("key");
+    let as_draft = desk.visit.is_below(routes::ORGANIZER_DRAFTS_POST.path);
     let action =
-        read(&desk.say, &mut filled).map(|facts| Action::CreateEvents { events: vec![(key, facts)] });
+        read(&desk.say, &mut filled).map(|facts| Action::create_events(vec![(key, facts)], as_draft));
     match desk.create(&posted, &mut filled, action, field_of, Created::event).await? {
         Some(id) => Ok(go_to(&format!("/organizer/events/{id}"))),
         None => desk.refuse(&filled, &new_page(&desk, &filled)),
@@ -65,6 +68,7 @@ fn new_page(desk: &Desk, filled: &Filled) -> EventFormPage {
         heading: say.t("org-event-new"),
         problem: filled.told(),
         form: form.submit(say.t("org-event-make")).back("/organizer"),
+        is_draft: desk.visit.is_below(routes::ORGANIZER_DRAFTS_POST.path),
         deletion: None,
     }
 }
@@ -153,6 +157,7 @@ fn edit_page(desk: &Desk, event: &Event, filled: &Filled) -> EventFormPage {
         heading: say.t("org-event-edit"),
         problem: filled.told(),
         form: form.hide("version", filled.fields.get("version")).back(here.clone()),
+        is_draft: false,
         deletion: Some((format!("{here}/deletion"), say.count("org-event-delete-words", dates as u64))),
     }
 }
@@ -170,6 +175,10 @@ fn groups(say: &Say, is_new: bool) -> Vec<Group> {
         Field::select("kind", say.t("org-kind"), kinds.collect()).required(),
         Field::text("genres", say.t("org-genres")).hint(say.t("org-genres-hint")).holds(Holds::List),
         Field::of("textarea", "description", say.t("org-description")).chars(DESCRIPTION_CHARS_MAX).wide(),
+        Field { inputmode: "url", ..Field::text("trailer", say.t("org-trailer")) }
+            .hint(say.t("org-trailer-hint"))
+            .chars(TRAILER_CHARS_MAX)
+            .wide(),
     ];
     let people = vec![
         Field::of("textarea", "performers", say.t("org-performers"))

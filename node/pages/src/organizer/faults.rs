@@ -79,6 +79,8 @@ const KNOWN: &[(&str, &str, &[&str])] = &[
     ("lies in the past", "org-fault-past", &[]),
     ("from * until * the hall has *", "org-fault-hall", &["from", "until", "title"]),
     ("the first performance would begin in the past", "org-fault-past", &[]),
+    ("choose at least one event", "draft-fault-none", &[]),
+    ("must be a web address that begins with https:// or http://", "org-fault-trailer", &[]),
     ("choose at least one ticket", "org-fault-no-ticket", &[]),
     ("there is no valid ticket left to cancel", "org-fault-no-ticket-left", &[]),
     ("other prices are needed: fill in the table and save again", "org-fault-table", &[]),

@@ -8,6 +8,7 @@ use marquee_cluster::books::takings::Takings;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
+use marquee_http::programme::preview_path;
 use marquee_http::wording::{hall_words, venue_words};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::SeatStatus;
@@ -142,11 +143,11 @@ fn page(
         ],
         here: format!("/organizer/performances/{}", performance.id),
         event_href: format!("/organizer/events/{}", event.id),
-        public_href: format!("/performances/{}", performance.id),
+        public_href: preview_path(event).unwrap_or_else(|| format!("/performances/{}", performance.id)),
         analytics_href: format!("/organizer/analytics?performance={}", performance.id),
         title: event.facts.title.clone(),
         place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
-        status: status_of(say, performance, Some(counts)),
+        status: status_of(say, performance, Some(counts), event.is_draft()),
         on_sale: say.with2("org-on-sale-span", "from", &from.text, "until", &until.text),
         when,
         cancelled: (!is_scheduled)

@@ -12,6 +12,7 @@
 //! | [`office`] | a venue's clerks, scanners, branches and allotments |
 //! | [`halls`] | the editor of seat maps, and of kills |
 //! | [`events`], [`event`], [`dates`] | events, and one event with its dates |
+//! | [`programme`] | drafts and their publication; promoted events |
 //! | [`offers`], [`series`] | a performance, or many at once: when, where, on which terms |
 //! | [`live`] | what a performance sells just now |
 //! | [`orders`], [`order`], [`refunding`] | who bought, and money that goes back; an order also for support, under `/support` |
@@ -44,6 +45,7 @@ mod offers;
 mod office;
 mod order;
 mod orders;
+mod programme;
 mod refunding;
 mod rescheduling;
 mod rights;
@@ -73,6 +75,9 @@ pub(super) fn router(app: &App) -> Routes {
         .on(&routes::ORGANIZER_OFFICE, office::office)
         .on(&routes::ORGANIZER_EVENT_NEW, events::blank)
         .on(&routes::ORGANIZER_EVENT_NEW_POST, events::create)
+        .on(&routes::ORGANIZER_DRAFTS_POST, events::create)
+        .on(&routes::ORGANIZER_PROGRAMME, programme::show)
+        .on(&routes::ORGANIZER_PROGRAMME_POST, programme::change)
         .on(&routes::ORGANIZER_EVENT, event::event)
         .on(&routes::ORGANIZER_EVENT_EDIT, events::edit)
         .on(&routes::ORGANIZER_EVENT_EDIT_POST, events::save)

@@ -101,7 +101,7 @@ impl Desk {
 
     /// An event of one's own.
     pub(super) fn event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
-        let event = self.visit.app.replica.catalog_copy().read().event(id).cloned();
+        let event = self.visit.app.replica.catalog_copy().read().event_or_draft(id).cloned();
         let event = event.ok_or_else(|| Problem::not_found("event"))?;
         self.check(event.stamp.owner)?;
         Ok(event)
@@ -109,7 +109,8 @@ impl Desk {
 
     /// A performance of one's own event.
     pub(super) fn showing(&self, id: PerformanceId) -> Result<Showing, Problem> {
-        let showing = self.visit.app.selling.showing(id).ok_or_else(|| Problem::not_found("performance"))?;
+        let showing =
+            self.visit.app.selling.showing_or_draft(id).ok_or_else(|| Problem::not_found("performance"))?;
         self.check(showing.event.stamp.owner)?;
         Ok(showing)
     }

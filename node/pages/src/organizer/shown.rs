@@ -71,13 +71,19 @@ pub(super) struct Mark {
 }
 
 /// Where a performance stands, for its seller.
-pub(super) fn status_of(say: &Say, performance: &Performance, counts: Option<PlaceCounts>) -> Mark {
+pub(super) fn status_of(
+    say: &Say,
+    performance: &Performance,
+    counts: Option<PlaceCounts>,
+    is_draft: bool,
+) -> Mark {
     let now_ms = say.now_ms();
     let schedule = performance.schedule;
     let is_full = counts.is_some_and(|counts| counts.free == 0 && counts.held == 0 && counts.capacity > 0);
     let (key, kind) = match performance.status {
         PerformanceStatus::Cancelled => ("cancelled", "bad"),
         PerformanceStatus::Scheduled if schedule.starts_at_ms <= now_ms => ("over", ""),
+        PerformanceStatus::Scheduled if is_draft => ("draft", "warn"),
         PerformanceStatus::Scheduled if schedule.on_sale_from_ms > now_ms => ("not-yet", "warn"),
         PerformanceStatus::Scheduled if schedule.sold_until_ms() <= now_ms => ("sale-over", ""),
         PerformanceStatus::Scheduled if is_full => ("sold-out", "good"),
@@ -86,6 +92,7 @@ pub(super) fn status_of(say: &Say, performance: &Performance, counts: Option<Pla
     let name = match key {
         "cancelled" => say.t("org-status-cancelled"),
         "over" => say.t("org-status-over"),
+        "draft" => say.t("draft-label"),
         "not-yet" => say.t("org-status-not-yet"),
         "sale-over" => say.t("org-status-sale-over"),
         "sold-out" => say.t("org-status-sold-out"),

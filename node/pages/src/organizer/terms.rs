@@ -8,7 +8,7 @@ use marquee_formats::forms::TermsForm;
 use marquee_formats::forms::amount::{minor_units, written as amount_written};
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
 use marquee_ledger::Currency;
-use marquee_state::catalog::entity::{Aid, Performance};
+use marquee_state::catalog::entity::{Aid, Format, Performance};
 
 use super::filled::Filled;
 use super::form::{Cell, Choice, Faulty, Field, Fields, Grid, GridRow, Group, first_part};
@@ -130,11 +130,14 @@ pub(super) fn groups(say: &Say, stage: &Stage, fields: &Fields) -> Vec<Group> {
     let mut accessibility = Field::of("checks", "accessibility", say.t("org-accessibility"))
         .hint(say.t("org-accessibility-hint"));
     accessibility.options = aids.collect();
+    let versions = Format::ALL.iter().map(|format| format.word());
+    let mut formats = Field::of("checks", "formats", say.t("org-formats")).hint(say.t("org-formats-hint"));
+    formats.options = versions.map(|word| Choice::new(word, say.texts().word("format", word))).collect();
     let mut shares_hall =
         Field::of("checks", "shares_hall", say.t("org-shares-hall")).hint(say.t("org-shares-hall-hint"));
     shares_hall.options = vec![Choice::new("yes", say.t("org-shares-hall-yes"))];
     vec![
-        Group::new(String::new(), vec![accessibility, shares_hall]),
+        Group::new(String::new(), vec![formats, accessibility, shares_hall]),
         Group::new(say.t("org-prices"), prices),
         Group::new(say.t("org-refund-policy"), refund).hint(say.t("org-refund-policy-hint")),
         Group::new(say.t("org-limits"), limits),
@@ -203,6 +206,7 @@ fn read(fields: &Fields, stage: &Stage, faulty: &mut Faulty) -> Typed {
         extension_minutes: fields.number("extension_minutes", faulty),
         payment_minutes: fields.number("payment_minutes", faulty),
         accessibility: fields.all("accessibility"),
+        formats: Some(fields.all("formats")),
         shares_hall: !fields.all("shares_hall").is_empty(),
     };
     Typed { form, cells }
@@ -229,6 +233,9 @@ pub(super) fn written(performance: &Performance, stage: &Stage) -> Fields {
     }
     if performance.schedule.shares_hall() {
         fields.push("shares_hall", "yes");
+    }
+    for format in &performance.formats {
+        fields.push("formats", format.word());
     }
     for aid in &performance.accessibility {
         fields.push("accessibility", aid.word());

@@ -177,7 +177,8 @@ async fn page(desk: &Desk, event: &Event, fields: &Fields) -> Result<TimedPage, 
         (category.key, category.name, is_meant)
     });
     let performance = fields.get("performance").parse::<PerformanceId>().ok();
-    let date = performance.and_then(|id| catalog.performance(id)).filter(|date| date.event == event.id);
+    let date =
+        performance.and_then(|id| catalog.performance_or_draft(id)).filter(|date| date.event == event.id);
     let date = date.map(|date| {
         let when = say.when(date.schedule.starts_at_ms, &catalog.zone(date.venue)).text;
         (date.id.to_string(), when, !fields.get("date").is_empty())
@@ -217,7 +218,7 @@ async fn written(desk: &Desk, event: &Event, messages: &[TimedMessage]) -> Vec<W
         for (nth, message) in messages.iter().enumerate() {
             let timed = &message.timed;
             let next = timing::next(&catalog, message, say.now_ms());
-            let zone_of = |id| catalog.performance(id).map(|date| catalog.zone(date.venue));
+            let zone_of = |id| catalog.performance_or_draft(id).map(|date| catalog.zone(date.venue));
             let next_when = next.and_then(|(date, at_ms)| Some(say.when(at_ms, &zone_of(date)?)));
             let days = u64::from(timed.days.unsigned_abs());
             let day = match timed.days {
@@ -236,7 +237,7 @@ async fn written(desk: &Desk, event: &Event, messages: &[TimedMessage]) -> Vec<W
                     .map_or_else(|| key.clone(), |known| known.name.clone())
             };
             let categories = timed.categories.iter().map(name).collect::<Vec<_>>().join(", ");
-            let only = timed.performance.and_then(|id| catalog.performance(id));
+            let only = timed.performance.and_then(|id| catalog.performance_or_draft(id));
             let only = only.map(|date| say.when(date.schedule.starts_at_ms, &catalog.zone(date.venue)).text);
             let facts =
                 [Some(format!("{day}, {}", clock(timed.minute))), only, Some(readers), Some(categories)];

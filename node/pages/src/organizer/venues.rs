@@ -62,6 +62,7 @@ struct Known {
     office_href: String,
     deletion: String,
     has_performances: bool,
+    embed_line: String,
     halls: Vec<HallLine>,
 }
 
@@ -212,7 +213,8 @@ fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
         hall_new_href: format!("{here}/halls/new"),
         office_href: format!("{here}/office"),
         deletion: format!("{here}/deletion"),
-        has_performances: catalog.count_ahead(venue.id, 0) > 0,
+        has_performances: catalog.has_performances(venue.id),
+        embed_line: crate::embedding::line(&desk.visit, venue.id),
         halls: halls.collect(),
     };
     let form = FormView::new(say, here, groups(say, false), filled);

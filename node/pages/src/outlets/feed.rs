@@ -27,7 +27,7 @@ pub(crate) async fn feed(
     let now_ms = app.now_ms();
     let catalog = app.replica.catalog_copy().read();
     let mut found = catalog.events(&wanted, None, now_ms, LOOKED).items;
-    found.sort_by_key(|listed| std::cmp::Reverse((listed.event.stamp.created_ms, listed.event.id)));
+    found.sort_by_key(|listed| std::cmp::Reverse((listed.event.announced_ms(), listed.event.id)));
     found.truncate(ENTRIES);
     let updated_ms = found.iter().map(|listed| listed.event.stamp.updated_ms).max().unwrap_or(0);
     let address = filter.address("/feed.atom", None);
@@ -62,7 +62,7 @@ fn entry(catalog: &CatalogIndex, listed: &ListedEvent, now_ms: u64, front: &str)
         title: Text::plain(event.facts.title.clone()),
         id: url.clone(),
         updated: date(event.stamp.updated_ms),
-        published: Some(date(event.stamp.created_ms)),
+        published: Some(date(event.announced_ms())),
         links: vec![link("alternate", url)],
         summary: Some(Text::plain(format!("{}{}", next.unwrap_or_default(), event.facts.description))),
         authors: people.chain(host).map(|name| person(name)).collect(),

@@ -120,9 +120,9 @@ fn told(
     };
     let performance = happening.performance?;
     let catalog = copy.read();
-    let shown = catalog.performance(performance);
+    let shown = catalog.performance_or_draft(performance);
     let event = happening.event.or_else(|| shown.map(|shown| shown.event));
-    let seller = match event.and_then(|event| catalog.event(event)) {
+    let seller = match event.and_then(|event| catalog.event_or_draft(event)) {
         Some(event) => Seller::Account(event.stamp.owner),
         // An event stays as long as it has performances: it has not come here yet.
         None if shown.is_some() => Seller::Unknown,

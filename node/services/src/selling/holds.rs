@@ -18,6 +18,7 @@ impl Selling {
         key: Option<Key>,
         request: HoldRequest,
     ) -> Result<Held, NotDone> {
+        self.check_published(&request)?;
         let asked = self.count(from, key, &request)?;
         let outcome = self.ask_for(asked.as_ref(), key, Command::Hold(request)).await?;
         let Outcome::Held(held) = outcome else { return Err(misplaced(&outcome)) };
@@ -25,6 +26,14 @@ impl Selling {
             self.0.unpaid.granted(asked, held.hold.0, held.expires_at_ms, self.0.replica.now_ms());
         }
         Ok(held)
+    }
+
+    /// Refuses the places of a draft, and of an event that this node has not heard of yet, which may be one.
+    pub(super) fn check_published(&self, request: &HoldRequest) -> Result<(), Refusal> {
+        let catalog = self.0.replica.catalog_copy().read();
+        let known = catalog.performance_or_draft(request.performance);
+        let is_hidden = known.is_some_and(|known| catalog.event(known.event).is_none());
+        if is_hidden { Err(Refusal::UnknownPerformance) } else { Ok(()) }
     }
 
     /// Counts what a network asks for; none if it is exempt.

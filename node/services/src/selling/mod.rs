@@ -183,13 +183,25 @@ impl Selling {
         self.0.replica.catalog_copy().read().performance(id).cloned()
     }
 
-    /// A performance with what is around it.
+    /// The same, published or not: for its owner's eyes.
+    #[must_use]
+    pub fn performance_or_draft(&self, id: PerformanceId) -> Option<Arc<Performance>> {
+        self.0.replica.catalog_copy().read().performance_or_draft(id).cloned()
+    }
+
+    /// A public performance with what is around it.
     #[must_use]
     pub fn showing(&self, id: PerformanceId) -> Option<Showing> {
+        self.showing_or_draft(id).filter(|showing| !showing.event.is_draft())
+    }
+
+    /// The same, published or not: for its owner's eyes.
+    #[must_use]
+    pub fn showing_or_draft(&self, id: PerformanceId) -> Option<Showing> {
         let catalog = self.0.replica.catalog_copy().read();
-        let performance = Arc::clone(catalog.performance(id)?);
+        let performance = Arc::clone(catalog.performance_or_draft(id)?);
         Some(Showing {
-            event: Arc::clone(catalog.event(performance.event)?),
+            event: Arc::clone(catalog.event_or_draft(performance.event)?),
             venue: Arc::clone(catalog.venue(performance.venue)?),
             hall: Arc::clone(catalog.hall(performance.hall)?),
             zone: catalog.zone(performance.venue),

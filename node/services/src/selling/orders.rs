@@ -61,6 +61,7 @@ impl Selling {
         buyer: Buyer,
         payment: PaymentChoice,
     ) -> Result<OrderId, NotDone> {
+        self.check_published(&hold)?;
         let (asked, performance) = (self.count(from, key, &hold)?, hold.performance);
         let outcome = self.ask_for(asked.as_ref(), key, Command::Buy { hold, buyer, payment }).await?;
         let Outcome::Ordered { order, .. } = outcome else { return Err(misplaced(&outcome)) };

@@ -16,6 +16,8 @@ use crate::visible::clear;
 pub const DESCRIPTION_CHARS_MAX: usize = 10_000;
 /// The longest of the other texts, in characters.
 pub const TEXT_CHARS_MAX: usize = 300;
+/// The longest address of a trailer, in characters.
+pub const TRAILER_CHARS_MAX: usize = 500;
 /// The longest key, in characters.
 pub const KEY_CHARS_MAX: usize = 200;
 /// The most performers or genres.
@@ -148,6 +150,7 @@ pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
         &mut facts.host,
         &mut facts.language,
         &mut facts.age_rating,
+        &mut facts.trailer,
     ];
     let lists = [&mut facts.performers, &mut facts.genres, &mut facts.subtitle_languages];
     texts.into_iter().chain(lists.into_iter().flatten()).for_each(clear);
@@ -156,6 +159,7 @@ pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
     faults.optional_line("/host", &facts.host);
     faults.optional_line("/language", &facts.language);
     faults.optional_line("/age_rating", &facts.age_rating);
+    trailer(&mut facts.trailer, faults);
     for (pointer, names) in [
         ("/performers", &facts.performers),
         ("/genres", &facts.genres),
@@ -178,6 +182,25 @@ pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
             "/reminder_hours",
             format!("must be between {least} and {most} hours, or 0 for no reminder"),
         );
+    }
+}
+
+/// Pages link to it, so it has no other scheme, and no name before its host that passes for another host.
+fn trailer(address: &mut String, faults: &mut Faults) {
+    *address = address.trim().to_owned();
+    if address.is_empty() {
+        return;
+    }
+    faults.text("/trailer", address, TRAILER_CHARS_MAX);
+    let (scheme, rest) = address.split_once("://").unwrap_or_default();
+    // Phones begin with a capital.
+    let scheme = scheme.to_ascii_lowercase();
+    let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    let is_host = !host.is_empty() && !host.contains(['@', '\\']);
+    if matches!(scheme.as_str(), "http" | "https") && is_host && !rest.contains(char::is_whitespace) {
+        *address = format!("{scheme}://{rest}");
+    } else {
+        faults.add("/trailer", "must be a web address that begins with https:// or http://");
     }
 }
 

@@ -8,9 +8,11 @@ use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueI
 use marquee_replication::Level;
 use serde::{Deserialize, Serialize};
 
-use super::entity::{Aid, Event, EventFacts, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
+use super::entity::{Aid, Event, EventFacts, Format, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
 use super::migration::Step;
+use super::programme::{Act, PROMOTED_MAX};
 use super::seat_map::SeatMap;
+use crate::levels;
 use crate::quoted::Quoted;
 use crate::reviews::Summary;
 
@@ -102,6 +104,8 @@ pub enum Action {
         /// At most [`EVENTS_MAX`], each with its owner's name for it.
         events: Vec<(Option<String>, EventFacts)>,
     },
+    /// Makes or publishes drafts, or promotes an event.
+    Programme(Act),
     /// Writes an event anew.
     UpdateEvent {
         /// Which.
@@ -194,6 +198,9 @@ pub struct Offer {
     /// What there is for those who need it.
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
+    /// In which version it is shown; as before, unless it is said. Of level 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub formats: Option<BTreeSet<Format>>,
 }
 
 /// What a ticket costs, by the keys of its category and concession.
@@ -277,6 +284,9 @@ pub enum Refusal {
         /// Which one has it.
         by: Created,
     },
+    /// The event's owner promotes as many as one may. A retry is useful after one promotion has ended.
+    #[error("an organizer promotes at most {} events at a time", PROMOTED_MAX)]
+    TooManyPromoted,
     /// A price for a category that the seat map does not have.
     #[error("the seat map has no price category {}", Quoted(.category))]
     UnknownCategory {
@@ -315,6 +325,7 @@ impl Refusal {
             Self::Stale { .. } => 11,
             Self::HasPerformances => 12,
             Self::KeyTaken { .. } => 13,
+            Self::TooManyPromoted => 14,
             Self::UnknownCategory { .. } => 20,
             Self::UnknownConcession { .. } => 21,
             Self::Invalid(_) => 22,
@@ -337,7 +348,10 @@ impl Action {
             | Self::DeleteHall { hall, .. }
             | Self::CreatePerformance { hall, .. } => hall.partition(),
             // Events belong to no venue.
-            Self::CreateEvents { .. } | Self::UpdateEvent { .. } | Self::DeleteEvent { .. } => 0,
+            Self::CreateEvents { .. }
+            | Self::Programme(_)
+            | Self::UpdateEvent { .. }
+            | Self::DeleteEvent { .. } => 0,
             Self::UpdatePerformance { performance, .. }
             | Self::Reschedule { performance, .. }
             | Self::CancelPerformance { performance, .. }
@@ -354,9 +368,10 @@ impl Action {
             Self::CreateEvents { events } => {
                 events.iter().map(|(_key, facts)| facts.level()).max().unwrap_or(Level::FIRST)
             }
+            Self::Programme(_) => levels::SHOWCASE,
             Self::UpdateEvent { facts, .. } => facts.level(),
             Self::CreatePerformance { offer, .. } | Self::UpdatePerformance { offer, .. } => {
-                offer.schedule.level()
+                if offer.formats.is_some() { levels::SHOWCASE } else { offer.schedule.level() }
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
             Self::CreateVenue { .. }

@@ -6,6 +6,11 @@
 //!
 //! A write costs a few look-ups in ordered trees, however large the catalog is. Performances of one event share their
 //! terms in memory when those are equal, as they mostly are.
+//!
+//! **Architecture invariant**: no look-up and no list has a draft or its performances unless its name says so. The exceptions take
+//! what only an owner has: the dates of an event that was looked up before, an owner's keys, and who has a hall.
+
+mod drafts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -110,6 +115,7 @@ pub struct CatalogIndex {
     pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
     pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
+    drafts: drafts::Drafts,
     halls: BTreeMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
     /// What owners call their things.
@@ -207,16 +213,16 @@ impl CatalogIndex {
         halls.filter_map(|(_, hall)| self.halls.get(hall))
     }
 
-    /// An event.
+    /// A public event.
     #[must_use]
     pub fn event(&self, id: EventId) -> Option<&Arc<Event>> {
         self.events.get(&id).map(|known| &known.event)
     }
 
-    /// A performance.
+    /// A performance, unless it is a draft's.
     #[must_use]
     pub fn performance(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
-        self.performances.get(&id)
+        self.performances.get(&id).filter(|performance| self.draft(performance.event).is_none())
     }
 
     /// All performances of an event, by their start.
@@ -235,7 +241,7 @@ impl CatalogIndex {
     /// All performances that start within a time, its end excluded, in their order.
     pub fn starting(&self, from_ms: u64, until_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let within = (from_ms, PerformanceId(0))..(until_ms, PerformanceId(0));
-        self.by_start.range(within).filter_map(|(_, performance)| self.performances.get(performance))
+        self.by_start.range(within).filter_map(|(_, performance)| self.performance(*performance))
     }
 
     /// All performances that were made from then on, in their order.
@@ -243,13 +249,14 @@ impl CatalogIndex {
         self.performances
             .range(PerformanceId::from_parts(from_ms, 0, 0)..)
             .map(|(_id, performance)| performance)
+            .filter(|performance| self.draft(performance.event).is_none())
     }
 
     /// How many performances a venue has from then on; a thousand are as good as more.
     #[must_use]
     pub fn count_ahead(&self, venue: VenueId, from_ms: u64) -> usize {
         let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
-        self.by_venue.range(ahead).take(1_000).count()
+        self.by_venue.range(ahead).filter_map(|(_, _, id)| self.performance(*id)).take(1_000).count()
     }
 
     /// A performance but this one that has the hall at some time between. One that has been there for more than a day is left to
@@ -336,6 +343,9 @@ impl CatalogIndex {
                 if let Some(known) = self.events.remove(&id) {
                     self.forget_key(EntityKind::Event, &known.event.stamp);
                 }
+                if let Some(draft) = self.drafts.remove(id) {
+                    self.forget_key(EntityKind::Event, &draft.stamp);
+                }
                 self.take_rating(id, Summary::default());
             }
             Change::Performance(performance) => {
@@ -404,10 +414,18 @@ impl CatalogIndex {
     }
 
     fn take_event(&mut self, event: Arc<Event>) {
+        self.know_key(EntityKind::Event, &event.stamp, event.id.0);
+        if event.is_draft() {
+            self.events.remove(&event.id);
+            return self.drafts.insert(event);
+        }
+        if self.drafts.remove(event.id).is_some() {
+            let venues: Vec<_> = self.performances_of(event.id).map(|shown| shown.venue).collect();
+            self.dirty.venues.extend(venues);
+        }
         let facts = &event.facts;
         let people = facts.performers.iter().chain(&facts.genres).map(String::as_str);
         let words = Document::new([facts.title.as_str(), &facts.host].into_iter().chain(people));
-        self.know_key(EntityKind::Event, &event.stamp, event.id.0);
         self.events.insert(event.id, KnownEvent { event, words });
     }
 

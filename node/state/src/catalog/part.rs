@@ -10,12 +10,14 @@ use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
 mod migration;
+mod programme;
 
 use super::command::{Action, By, Change, Command, Created, EVENTS_MAX, Offer, Outcome, Refusal};
 use super::entity::{
     Event, EventFacts, Hall, MapSummary, Performance, Sale, Schedule, Stamp, Venue, VenueFacts,
 };
 use super::migration::{Migration, MigrationStage};
+use super::programme::{Draft, PreviewKey};
 use super::seat_map::{SeatMap, layout_of};
 use super::showcase::Showcase;
 use super::tables::{EntityKind, Names, Snapshot, Tables};
@@ -134,6 +136,7 @@ impl Part for Catalog {
             migrations,
             news_lead,
             announces,
+            has_drafts: entry.level >= levels::SHOWCASE,
             keeps_kinds,
         };
         match step.apply(&command.action) {
@@ -200,6 +203,8 @@ struct Step<'t, 's> {
     news_lead: &'s mut u64,
     /// Whether the group goes by rules by which ticket holders are told that a performance was moved.
     announces: bool,
+    /// Whether it goes by rules by which a performance may be a draft.
+    has_drafts: bool,
     /// Whether it goes by rules by which kinds of tickets that were sold keep their numbers.
     keeps_kinds: bool,
 }
@@ -216,7 +221,8 @@ impl Step<'_, '_> {
             Action::RenameHall { hall, version, name } => self.rename_hall(*hall, *version, name),
             Action::PutSeatMap { hall, version, seat_map } => self.put_seat_map(*hall, *version, seat_map),
             Action::DeleteHall { hall, version } => self.delete_hall(*hall, *version),
-            Action::CreateEvents { events } => self.create_events(events),
+            Action::CreateEvents { events } => self.create_events(events, None),
+            Action::Programme(act) => self.programme(act),
             Action::UpdateEvent { event, version, facts } => self.update_event(*event, *version, facts),
             Action::DeleteEvent { event, version } => self.delete_event(*event, *version),
             Action::CreatePerformance { key, event, event_owner, hall, offer } => {
@@ -383,7 +389,12 @@ impl Step<'_, '_> {
 
     // Events.
 
-    fn create_events(&mut self, events: &[(Option<String>, EventFacts)]) -> Result<Outcome, Stop> {
+    /// With a seed for their previews, they are drafts.
+    fn create_events(
+        &mut self,
+        events: &[(Option<String>, EventFacts)],
+        seed: Option<&[u8; 32]>,
+    ) -> Result<Outcome, Stop> {
         if events.len() > EVENTS_MAX {
             return Err(Refusal::Invalid(format!("at most {EVENTS_MAX} events at once")).into());
         }
@@ -399,11 +410,13 @@ impl Step<'_, '_> {
         for (key, facts) in events {
             // Events belong to no venue: their ids name the owner 0.
             let id = EventId::from_parts(self.now_ms, 0, self.tables.next_counter()?);
+            let draft =
+                seed.map(|seed| Draft { preview: PreviewKey::derived(seed, id), publish_at_ms: None });
             let event = Event {
                 id,
                 stamp: self.first_stamp(key.as_deref()),
                 facts: facts.clone(),
-                showcase: Showcase::default(),
+                showcase: Showcase { draft, ..Showcase::default() },
             };
             self.tables.put_key(self.by.account, EntityKind::Event, key.as_deref(), id.0)?;
             self.tables.events.put(id.0, &event)?;
@@ -435,6 +448,9 @@ impl Step<'_, '_> {
             return Err(Refusal::HasPerformances.into());
         }
         self.forget_key(EntityKind::Event, &event.stamp)?;
+        if event.showcase.is_promoted {
+            self.tables.put_promoted(event.stamp.owner, id, false)?;
+        }
         self.tables.events.remove(id.0)?;
         self.changes.push(Change::EventGone(id));
         Ok(Outcome::Deleted)
@@ -474,7 +490,7 @@ impl Step<'_, '_> {
             cancelled_because: String::new(),
             moved_from_ms: None,
             accessibility: offer.accessibility.clone(),
-            formats: BTreeSet::new(),
+            formats: offer.formats.clone().unwrap_or_default(),
         };
         let terms = performance.terms();
         self.ask(marquee_ledger::Command::OpenPerformance { performance: id, terms })?;
@@ -498,7 +514,10 @@ impl Step<'_, '_> {
         performance.seat_map_version = offer.seat_map_version.unwrap_or(performance.seat_map_version);
         performance.sale = Arc::new(sale_of(offer, map_of(&hall, performance.seat_map_version)?)?);
         performance.accessibility.clone_from(&offer.accessibility);
-        put_schedule(&mut performance, offer.schedule);
+        if let Some(formats) = &offer.formats {
+            performance.formats.clone_from(formats);
+        }
+        put_schedule(&mut performance, offer.schedule, self.has_drafts);
         self.amend(performance)
     }
 
@@ -510,7 +529,7 @@ impl Step<'_, '_> {
     ) -> Result<Outcome, Stop> {
         let mut performance = self.performance(id)?;
         self.may_write(&performance.stamp, version)?;
-        put_schedule(&mut performance, schedule);
+        put_schedule(&mut performance, schedule, self.has_drafts);
         self.amend(performance)
     }
 
@@ -638,9 +657,11 @@ fn map_of(hall: &Hall, version: u32) -> Result<&MapSummary, Refusal> {
 }
 
 /// Gives a performance another schedule; when its start moves, it is kept from when.
-fn put_schedule(performance: &mut Performance, schedule: Schedule) {
+fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: bool) {
     let starts_at_ms = performance.schedule.starts_at_ms;
-    if schedule.starts_at_ms != starts_at_ms {
+    // Its writer notes no move for a draft, whose former start the public never knew.
+    let is_unnoticed = has_drafts && schedule.occupancy.is_some_and(|occupancy| occupancy.moved.is_none());
+    if schedule.starts_at_ms != starts_at_ms && !is_unnoticed {
         performance.moved_from_ms = Some(starts_at_ms);
     }
     performance.schedule = schedule;

@@ -8,6 +8,8 @@ use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
+use super::programme::Draft;
+
 /// The widths in which pictures are served, in pixels.
 pub const WIDTHS: [u32; 7] = [160, 320, 480, 640, 960, 1280, 1920];
 
@@ -18,6 +20,10 @@ pub struct Showcase {
     pub pictures: Vec<Picture>,
     /// Whether its organizer features it. Lists say so.
     pub is_promoted: bool,
+    /// Until it is published.
+    pub draft: Option<Draft>,
+    /// When it was published, if it was a draft before.
+    pub published_ms: Option<u64>,
 }
 
 /// What the log knows of a picture. Its pixels are a file, named by the hash.

@@ -9,6 +9,7 @@
 //! | `catalog_performances` | performance id | [`Performance`](super::Performance) |
 //! | `catalog_children` | id, id | – : a venue's halls; a hall's and an event's performances |
 //! | `catalog_keys` | owner's account id, kind of entity, key | id |
+//! | | owner's account id, 100, event id as text | id of an event that is promoted |
 //! | `catalog_meta` | `last_counter`, `last_venue` | the last one given |
 //! | | `news_lead` | by how much stamps of news are ahead of the log |
 //! | `catalog_passages` | venue's number | [`Migration`]: where a venue stands that moves or has moved |
@@ -20,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, Broken, HallId, TableVisitor};
+use marquee_ledger::{AccountId, Broken, EventId, HallId, TableVisitor};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -37,6 +38,8 @@ type Keys = (u128, u8, &'static str);
 const LAST_COUNTER: &str = "last_counter";
 const LAST_VENUE: &str = "last_venue";
 const NEWS_LEAD: &str = "news_lead";
+/// In the place of an [`EntityKind`], for the events that an owner promotes.
+const PROMOTED: u8 = 100;
 
 /// A kind of entity that an owner can give a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -148,6 +151,27 @@ impl<'t> Tables<'t> {
     pub(super) fn raise_counter(&mut self, reached: u64) -> Result<(), Broken> {
         let last = self.meta.get(LAST_COUNTER)?.map_or(0, |last| last.value());
         self.meta.insert(LAST_COUNTER, last.max(reached))?;
+        Ok(())
+    }
+
+    pub(super) fn promoted_count(&self, owner: AccountId) -> Result<usize, Broken> {
+        let mut rows = self.keys.range((owner.0, PROMOTED, "")..(owner.0, PROMOTED + 1, ""))?;
+        Ok(rows.try_fold(0, |count, row| row.map(|_row| count + 1))?)
+    }
+
+    pub(super) fn put_promoted(
+        &mut self,
+        owner: AccountId,
+        event: EventId,
+        is_promoted: bool,
+    ) -> Result<(), Broken> {
+        let name = event.to_string();
+        let key = (owner.0, PROMOTED, name.as_str());
+        if is_promoted {
+            self.keys.insert(key, event.0)?;
+        } else {
+            self.keys.remove(key)?;
+        }
         Ok(())
     }
 

@@ -163,6 +163,7 @@ fn offer(in_hours: u64) -> Offer {
         ticket_limit: 8,
         pace: Pace { hold_ms: 600_000, extension_ms: 300_000, payment_ms: 600_000 },
         accessibility: BTreeSet::from([Aid::Captions]),
+        formats: None,
     }
 }
 

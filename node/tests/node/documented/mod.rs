@@ -51,6 +51,7 @@ const RULES: &[(&str, &str)] = &[
     ("PerformanceForm/doors_at", "a month has its days, and doors open before the start"),
     ("PerformanceForm/on_sale_from", "a month has its days, and a sale ends after it begins"),
     ("PerformanceForm/on_sale_until", "a month has its days, and a sale ends after it begins"),
+    ("PublicationForm/at", "it is still to come"),
     ("TimesForm", "a month has its days, and everything has its order"),
     ("BestWish/concessions", "there is one for each place"),
     ("Drawing/size", "everything stands on the page"),

@@ -372,7 +372,7 @@ fn event_lines(desk: &Desk, analysis: &Analysis, currency: Currency) -> Vec<Line
     let catalog = desk.visit.app.replica.catalog_copy().read();
     let lines = events.iter().take(EVENTS_MAX).map(|(event, sold)| Line {
         href: format!("/organizer/analytics?event={event}"),
-        name: catalog.event(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),
+        name: catalog.event_or_draft(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),
         tickets: say.number(sold.tickets.unsigned_abs()),
         amount: say.money(sold.sold, currency),
         permille: sold.sold * 1_000 / most,

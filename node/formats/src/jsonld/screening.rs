@@ -1,0 +1,31 @@
+//! What schema.org says of films only: the `trailer` of a `Movie`, and the `videoFormat` of a `ScreeningEvent`.
+
+use marquee_state::catalog::entity::{EventFacts, Format, Performance};
+use serde_json::{Value, json};
+
+use crate::node::Node;
+
+/// The address of the trailer, if a whole one is named.
+pub(super) fn trailer(screening: &Node<'_>) -> Option<String> {
+    let trailer = screening.get("workPresented")?.get("trailer")?.each().first()?.value;
+    let named = [trailer, &trailer["url"], &trailer["embedUrl"], &trailer["contentUrl"]];
+    named.into_iter().filter_map(Value::as_str).find(|address| address.starts_with("http")).map(str::to_owned)
+}
+
+/// The words of the versions in a free text, such as `IMAX 3D`; none if nothing is said.
+pub(super) fn formats(screening: &Node<'_>) -> Option<Vec<String>> {
+    let named = screening.get("videoFormat")?.each();
+    let texts = named.iter().filter_map(|node| node.value.as_str());
+    let words = texts.flat_map(|text| text.split(|letter: char| !letter.is_alphanumeric()));
+    Some(words.map(str::to_lowercase).filter(|word| word.parse::<Format>().is_ok()).collect())
+}
+
+pub(super) fn write(facts: &EventFacts, performance: &Performance, screening: &mut Value, movie: &mut Value) {
+    if !facts.trailer.is_empty() {
+        movie["trailer"] = json!({"@type": "VideoObject", "name": facts.title, "url": facts.trailer});
+    }
+    if !performance.formats.is_empty() {
+        screening["videoFormat"] =
+            performance.formats.iter().map(|format| format.word().to_uppercase()).collect();
+    }
+}

@@ -1,0 +1,55 @@
+//! Public addresses answer for a draft to its owner, and to nobody else.
+
+use std::convert::Infallible;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, header};
+use axum::response::Response;
+use marquee_ledger::{AccountId, EventId, PerformanceId};
+
+use super::Caller;
+use crate::organizing::writer;
+use crate::{App, routing};
+
+/// Whether the path's `{id}` is a draft, or a date of one, that the caller may write. Credentials are looked at for drafts only.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct OwnDraft(pub(crate) bool);
+
+impl OwnDraft {
+    pub(crate) const CACHE_CONTROL: &str = "private, no-store";
+
+    /// Keeps an answer about a draft out of all caches.
+    pub(crate) fn guard(self, mut response: Response) -> Response {
+        if self.0 {
+            response
+                .headers_mut()
+                .insert(header::CACHE_CONTROL, HeaderValue::from_static(Self::CACHE_CONTROL));
+        }
+        response
+    }
+
+    /// Whether a performance is there for the caller.
+    pub(crate) fn sees(self, app: &App, id: PerformanceId) -> bool {
+        self.0 || app.selling.performance(id).is_some()
+    }
+}
+
+impl FromRequestParts<App> for OwnDraft {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
+        let Some(owner) = draft_owner(parts, app) else { return Ok(Self(false)) };
+        let by = Caller::of(parts, app).and_then(|caller| writer(app, &caller)).map(|writer| writer.by());
+        Ok(Self(by.is_ok_and(|by| by.operator || by.account == owner)))
+    }
+}
+
+fn draft_owner(parts: &Parts, app: &App) -> Option<AccountId> {
+    parts.headers.get(header::AUTHORIZATION).or_else(|| parts.headers.get(header::COOKIE))?;
+    let id = routing::find(&parts.method, parts.uri.path())?.id?;
+    let catalog = app.replica.catalog_copy().read();
+    let of_performance = || Some(catalog.performance_or_draft(id.parse().ok()?)?.event);
+    let event = id.parse::<EventId>().ok().or_else(of_performance)?;
+    Some(catalog.draft(event)?.stamp.owner)
+}

@@ -1,0 +1,184 @@
+//! `/embed.js` and `/embed/venues/{id}`: a venue's programme within its own website.
+//!
+//! This is the only page that others may frame. It stands outside the layer of sessions, reads and sets no cookie and has no form, so
+//! a click on it that somebody was tricked into does nothing but open a page of ours.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::extract::State;
+use axum::http::{HeaderMap, header};
+use axum::response::{Html, IntoResponse, Response};
+use marquee_http::extract::{ETag, Id, IfNoneMatch, Query};
+use marquee_http::wording::format_words;
+use marquee_http::{App, Problem};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::query::EventFilter;
+use marquee_state::catalog::showcase::PictureRole;
+use marquee_state::catalog::{Event, Performance};
+use marquee_texts::{Language, Texts, When};
+use serde::Deserialize;
+
+use super::visit::{Visit, rendered};
+use super::{assets, sheets};
+
+/// The most events, and the most days and showtimes of each. Links lead to the rest.
+const EVENTS_MAX: usize = 24;
+const DAYS_MAX: usize = 3;
+const SHOWTIMES_MAX: usize = 24;
+
+#[derive(Template)]
+#[template(path = "embed.html")]
+struct EmbeddedPage {
+    texts: Texts,
+    assets: &'static str,
+    sheet: &'static str,
+    theme: &'static str,
+    venue: VenueId,
+    name: String,
+    bills: Vec<Bill>,
+    sold_out: BTreeSet<PerformanceId>,
+}
+
+/// An event with its next showtimes in the venue.
+struct Bill {
+    event: EventId,
+    title: String,
+    facts: String,
+    poster: String,
+    /// None of them is empty.
+    days: Vec<Vec<Showtime>>,
+    has_more: bool,
+}
+
+struct Showtime {
+    id: PerformanceId,
+    when: When,
+    formats: String,
+    /// Why it cannot be bought at this time; empty if it can.
+    closed: String,
+}
+
+/// How the website around it looks. What is not known here is left to the browser.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Host {
+    theme: String,
+    lang: String,
+}
+
+/// The line of HTML for a venue's website.
+pub(super) fn line(visit: &Visit, venue: VenueId) -> String {
+    format!("<script src=\"{}\" data-venue=\"{venue}\" async></script>", visit.absolute("/embed.js"))
+}
+
+/// Serves the script of that line. Like a worker's, its address never changes.
+pub(super) async fn script(has: IfNoneMatch) -> Result<Response, Problem> {
+    assets::worker("programme/embed.js", "default-src 'none'", &has)
+}
+
+/// Shows the programme.
+pub(super) async fn venue(
+    State(app): State<App>,
+    Id(venue): Id<VenueId>,
+    Query(host): Query<Host>,
+    has: IfNoneMatch,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let language = Language::of_visit(&headers, host.lang.split('-').next());
+    let (texts, now_ms) = (Texts::of(language), app.now_ms());
+    let (name, bills) = {
+        let catalog = app.replica.catalog_copy().read();
+        let name = catalog.venue(venue).ok_or_else(|| Problem::not_found("venue"))?.facts.name.clone();
+        let filter = EventFilter { venue: Some(venue), ..EventFilter::default() };
+        let found = catalog.events(&filter, None, now_ms, EVENTS_MAX).items;
+        let bills = found.iter().map(|listed| Bill::new(&catalog, texts, &listed.event, venue, now_ms));
+        (name, bills.collect::<Vec<_>>())
+    };
+    let showtimes = bills.iter().flat_map(|bill| &bill.days).flatten();
+    let html = rendered(&EmbeddedPage {
+        texts,
+        assets: assets::base(),
+        sheet: sheets::sheet("programme/embedded.css"),
+        theme: ["light", "dark"].into_iter().find(|theme| *theme == host.theme).unwrap_or_default(),
+        venue,
+        name,
+        sold_out: app.selling.full(showtimes.map(|showtime| showtime.id))?,
+        bills,
+    })?;
+    let policy = format!(
+        "default-src 'none'; script-src 'self'; img-src 'self'; style-src {}; base-uri 'none'; \
+         form-action 'none'; frame-ancestors *",
+        sheets::sources()
+    );
+    let headers = [
+        (header::CONTENT_SECURITY_POLICY, policy.as_str()),
+        (header::CONTENT_LANGUAGE, language.tag()),
+        (header::VARY, "accept-language"),
+        (header::CACHE_CONTROL, "public, max-age=30"),
+    ];
+    let tag = ETag::of(&[html.as_bytes()]);
+    Ok((headers, has.answer(&tag, || Html(html))).into_response())
+}
+
+impl EmbeddedPage {
+    fn note(&self, showtime: &Showtime) -> String {
+        if self.sold_out.contains(&showtime.id) {
+            self.texts.t("sold-out").into_owned()
+        } else {
+            showtime.closed.clone()
+        }
+    }
+}
+
+impl Bill {
+    fn new(catalog: &CatalogIndex, texts: Texts, event: &Event, venue: VenueId, now_ms: u64) -> Self {
+        let is_here =
+            |date: &&Arc<Performance>| date.venue == venue && date.status == PerformanceStatus::Scheduled;
+        let dates = || catalog.ahead_of(event.id, now_ms).filter(is_here);
+        let mut days: Vec<Vec<Showtime>> = Vec::new();
+        for date in dates().take(SHOWTIMES_MAX) {
+            let showtime = Showtime::new(catalog, texts, date, now_ms);
+            let is_full = days.len() == DAYS_MAX;
+            match days.last_mut() {
+                Some(day) if day[0].when.date == showtime.when.date => day.push(showtime),
+                _another if is_full => break,
+                _another => days.push(vec![showtime]),
+            }
+        }
+        let facts = [
+            Some(texts.word("kind", event.facts.kind.word())),
+            event.facts.duration_min.map(|minutes| texts.with("only-minutes", "minutes", minutes)),
+            Some(event.facts.age_rating.clone()).filter(|rating| !rating.is_empty()),
+        ];
+        let poster = event.showcase.pictures.iter().find(|picture| picture.role == PictureRole::Poster);
+        Self {
+            event: event.id,
+            title: event.facts.title.clone(),
+            facts: facts.into_iter().flatten().collect::<Vec<_>>().join(" · "),
+            poster: match poster {
+                Some(picture) => format!("/pictures/{}/320.webp", picture.hash),
+                None => format!("/events/{}/poster.svg?v={}", event.id, event.stamp.version),
+            },
+            has_more: dates().nth(days.iter().map(Vec::len).sum()).is_some(),
+            days,
+        }
+    }
+}
+
+impl Showtime {
+    fn new(catalog: &CatalogIndex, texts: Texts, date: &Performance, now_ms: u64) -> Self {
+        let closed = if now_ms < date.schedule.on_sale_from_ms {
+            texts.t("embed-soon").into_owned()
+        } else if now_ms >= date.schedule.sold_until_ms() {
+            texts.t("sale-is-over").into_owned()
+        } else {
+            String::new()
+        };
+        let when = texts.when(date.schedule.starts_at_ms, &catalog.zone(date.venue), now_ms);
+        Self { id: date.id, when, formats: format_words(texts, date), closed }
+    }
+}

@@ -1,0 +1,166 @@
+//! `/organizer/programme`: drafts, published together at once or at a set time, and the events that are promoted.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use jiff::tz::TimeZone;
+use marquee_http::programme::preview_path;
+use marquee_http::{Problem, routes};
+use marquee_ledger::EventId;
+use marquee_state::catalog::command::{Action, EVENTS_MAX};
+use marquee_state::catalog::copy::CatalogIndex;
+use marquee_state::catalog::programme::{Act, PROMOTED_MAX, PreviewKey};
+use marquee_state::catalog::{Event, checks};
+
+use super::super::preview::publication_words;
+use super::super::problems::ProblemView;
+use super::super::visit::{Frame, Here, Posted, Visit, go_to, local};
+use super::filled::Filled;
+use super::form::{Choice, Field, Fields, FormView, Group, first_part};
+use super::rights::Desk;
+use super::shown::Crumb;
+
+#[derive(Template)]
+#[template(path = "organizer/programme.html")]
+struct ProgrammePage {
+    frame: Frame,
+    trail: Vec<Crumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    done: Option<String>,
+    form: FormView,
+    /// As many as one command publishes: the chosen ones first, then those without a time.
+    drafts: Vec<DraftLine>,
+    has_scheduled: bool,
+    promotion_words: String,
+    promoted: Vec<(EventId, String)>,
+}
+
+struct DraftLine {
+    id: EventId,
+    title: String,
+    dates: String,
+    publication: String,
+    preview: String,
+    is_chosen: bool,
+}
+
+/// What the organizer's page of an event says of its publication and promotion.
+pub(super) struct EventPanel {
+    pub(super) id: EventId,
+    /// Its preview link, and when it is published.
+    pub(super) draft: Option<(String, String)>,
+    pub(super) is_promoted: bool,
+    pub(super) promotion_words: String,
+}
+
+impl EventPanel {
+    pub(super) fn new(desk: &Desk, event: &Event) -> Self {
+        let (visit, catalog) = (&desk.visit, desk.visit.app.replica.catalog_copy().read());
+        Self {
+            id: event.id,
+            draft: preview_path(event)
+                .map(|path| (visit.absolute(&path), publication_words(visit, &catalog, event))),
+            is_promoted: event.showcase.is_promoted,
+            promotion_words: desk.say.count("promotion-words", PROMOTED_MAX as u64),
+        }
+    }
+}
+
+/// Shows the programme, with the drafts ticked that the query names.
+pub(super) async fn show(visit: Visit, uri: Uri) -> Result<Response, Problem> {
+    let desk = Desk::open(visit)?;
+    desk.visit.show(&page(&desk, &Filled::with(Fields::asked(&uri))))
+}
+
+/// Carries out what the button `act` says, of this page or of an event's.
+pub(super) async fn change(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
+    let desk = Desk::open(visit)?;
+    let mut filled = Filled::sent(&posted);
+    let act = read(&filled.fields, desk.say.now_ms());
+    let action = act.map_err(|(field, detail)| filled.faulty.add(field, detail)).ok().map(Action::Programme);
+    if desk.write(&posted, &mut filled, action, first_part).await?.is_none() {
+        return desk.refuse(&filled, &page(&desk, &filled));
+    }
+    let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, filled.fields.get("act"));
+    Ok(go_to(local(&filled.fields.some("back").unwrap_or_else(here))))
+}
+
+fn chosen(fields: &Fields) -> BTreeSet<EventId> {
+    fields.all("events").iter().filter_map(|id| id.parse().ok()).collect()
+}
+
+/// What is asked, or a field and what is wrong with it.
+fn read(fields: &Fields, now_ms: u64) -> Result<Act, (&'static str, String)> {
+    let events = chosen(fields);
+    let first = *events.first().ok_or_else(|| ("events", "choose at least one event".to_owned()))?;
+    Ok(match fields.get("act").as_str() {
+        "publish" => Act::Publish(events),
+        "unschedule" => Act::Schedule(events, None),
+        "renew" => Act::RenewPreview(first, PreviewKey::random()),
+        "promote" => Act::Promote(first, true),
+        "demote" => Act::Promote(first, false),
+        _schedule => {
+            let zone =
+                TimeZone::get(&fields.get("time_zone")).map_err(|error| ("time_zone", error.to_string()))?;
+            let at_ms = checks::time_of_day(&fields.get("publish_at"), &zone)
+                .map_err(|detail| ("publish_at", detail))?;
+            if at_ms <= now_ms {
+                return Err(("publish_at", "lies in the past".to_owned()));
+            }
+            Act::Schedule(events, Some(at_ms))
+        }
+    })
+}
+
+fn page(desk: &Desk, filled: &Filled) -> ProgrammePage {
+    let (say, frame) = (&desk.say, desk.visit.frame(Here::Organize));
+    let catalog = desk.visit.app.replica.catalog_copy().read();
+    let (chosen, is_all_chosen) = (chosen(&filled.fields), filled.fields.has("all"));
+    let mut drafts: Vec<_> = catalog.drafts().filter(|draft| desk.is_shown(draft.stamp.owner)).collect();
+    drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));
+    let lines = drafts.iter().take(EVENTS_MAX).map(|draft| DraftLine {
+        id: draft.id,
+        title: draft.facts.title.clone(),
+        dates: say.count("org-dates", catalog.ahead_of(draft.id, say.now_ms()).count() as u64),
+        publication: publication_words(&desk.visit, &catalog, draft),
+        preview: preview_path(draft).unwrap_or_default(),
+        is_chosen: is_all_chosen || chosen.contains(&draft.id),
+    });
+    let zones = zones(desk, &catalog, drafts.iter().map(|draft| draft.id));
+    let fields = vec![
+        Field::of("datetime-local", "publish_at", say.t("drafts-at")).required(),
+        Field::select("time_zone", say.t("org-time-zone"), zones).required(),
+    ];
+    let groups = vec![Group::new(say.t("drafts-when"), fields).hint(say.t("drafts-when-hint"))];
+    let promoted = catalog
+        .events_and_drafts()
+        .filter(|event| event.showcase.is_promoted && desk.is_shown(event.stamp.owner));
+    ProgrammePage {
+        frame,
+        trail: vec![Crumb::desk(say)],
+        heading: say.t("programme-title"),
+        problem: filled.told(),
+        done: match filled.fields.get("done").as_str() {
+            "publish" => Some(say.t("drafts-published")),
+            "schedule" => Some(say.t("drafts-scheduled")),
+            _other => None,
+        },
+        form: FormView::new(say, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
+        drafts: lines.collect(),
+        has_scheduled: drafts.iter().any(|draft| draft.publish_at_ms().is_some()),
+        promotion_words: say.count("promotion-words", PROMOTED_MAX as u64),
+        promoted: promoted.take(EVENTS_MAX).map(|event| (event.id, event.facts.title.clone())).collect(),
+    }
+}
+
+/// The zones of the organizer's venues and UTC; first, and so preselected, the one of the first draft with a date.
+fn zones(desk: &Desk, catalog: &CatalogIndex, mut drafts: impl Iterator<Item = EventId>) -> Vec<Choice> {
+    let first = drafts.find_map(|draft| catalog.venue(catalog.performances_of(draft).next()?.venue));
+    let own = catalog.venues_all().filter(|venue| desk.is_shown(venue.stamp.owner));
+    let zones = first.into_iter().chain(own).map(|venue| venue.facts.time_zone.as_str()).chain(["UTC"]);
+    let mut seen = BTreeSet::new();
+    zones.filter(|zone| seen.insert(*zone)).map(|zone| Choice::new(zone, zone.replace('_', " "))).collect()
+}

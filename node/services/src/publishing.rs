@@ -1,0 +1,55 @@
+//! Publishing: the home of the events publishes drafts when their time has come.
+//!
+//! The times are in the log and nothing is kept here, so a node that restarts, or becomes home, catches up at its first look.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use marquee_cluster::replica::Replica;
+use marquee_ledger::AccountId;
+use marquee_state::catalog::command::{Action, EVENTS_MAX};
+use marquee_state::catalog::programme::Act;
+use marquee_state::partition::Partition;
+
+use crate::catalog::{WriteError, Writer};
+
+/// The longest pause between two looks.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Publishes whenever this node is the home of the events. Ends at once for any other group.
+pub async fn publish_all(replica: Replica) {
+    if replica.context().group(Partition::Venue(0), replica.id()) != replica.id() {
+        return;
+    }
+    loop {
+        let looked_ms = replica.now_ms();
+        if replica.is_home()
+            && let Err(error) = publish_due(&replica).await
+        {
+            tracing::warn!(%error, "drafts are published later");
+        }
+        let next = replica.catalog_copy().read().publications().find(|(at_ms, _event)| *at_ms > looked_ms);
+        let pause = next
+            .map_or(LOOK, |(at_ms, _event)| Duration::from_millis(at_ms.saturating_sub(replica.now_ms())));
+        tokio::time::sleep(pause.min(LOOK)).await;
+    }
+}
+
+/// Publishes the drafts that are due, the earliest [`EVENTS_MAX`] of them, in one commit.
+///
+/// # Errors
+/// When the log gives no answer. It may be tried again.
+pub async fn publish_due(replica: &Replica) -> Result<(), WriteError> {
+    let now_ms = replica.now_ms();
+    let due: BTreeSet<_> = {
+        let catalog = replica.catalog_copy().read();
+        let due = catalog.publications().take_while(|(at_ms, _event)| *at_ms <= now_ms);
+        due.map(|(_at_ms, event)| event).take(EVENTS_MAX).collect()
+    };
+    if !due.is_empty() {
+        // In nobody's name: their owners decided when they set the time.
+        let writer = Writer::new(replica.clone(), AccountId(0), true);
+        writer.write(None, Action::Programme(Act::PublishDue(due))).await?;
+    }
+    Ok(())
+}

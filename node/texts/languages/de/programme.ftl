@@ -1,0 +1,56 @@
+format-3d = 3D
+format-imax = IMAX
+format-original = Originalfassung
+format-dubbed = Synchronfassung
+format-subtitled = Mit Untertiteln
+org-formats = Fassung
+org-formats-hint = Steht neben der Uhrzeit und auf dem Ticket.
+org-trailer = Trailer
+org-trailer-hint = Die Webadresse eines Videos. Die Seite der Veranstaltung verlinkt darauf.
+org-fault-trailer = Geben Sie eine Webadresse ein, die mit https:// oder http:// beginnt.
+
+programme-title = Entwürfe und Werbung
+draft-label = Entwurf
+draft-save = Als Entwurf speichern
+draft-save-hint = Eine Veranstaltung ist sofort öffentlich, außer Sie speichern sie als Entwurf.
+draft-words = Sichtbar nur für Sie und über den Vorschau-Link. Es werden keine Tickets verkauft.
+draft-unscheduled = Noch nicht veröffentlicht.
+draft-scheduled = Wird veröffentlicht am { $when }.
+draft-publication = Veröffentlichen oder planen
+draft-fault-none = Wählen Sie mindestens eine Veranstaltung.
+drafts-title = Entwürfe
+drafts-all = Alle auswählen
+drafts-none = Sie haben keine Entwürfe.
+drafts-when = Veröffentlichung
+drafts-when-hint = Die ausgewählten Veranstaltungen erscheinen gemeinsam, mit allen Terminen. Was veröffentlicht ist, wird nicht wieder zum Entwurf.
+drafts-at = Datum und Uhrzeit
+drafts-schedule = Zu dieser Zeit veröffentlichen
+drafts-publish = Jetzt veröffentlichen
+drafts-unschedule = Geplante Zeit entfernen
+drafts-published = Ihre Auswahl ist veröffentlicht.
+drafts-scheduled = Die Veröffentlichung ist geplant.
+
+preview = Vorschau
+preview-no-sale = Tickets können hier nicht gekauft werden.
+preview-link = Vorschau-Link
+preview-renew = Link ersetzen
+
+promotion-title = Werbung
+promotion-label = Beworben
+promotion-words = Listen heben bis zu { $count } Ihrer Veranstaltungen hervor, als beworben gekennzeichnet.
+promotion-where = Öffnen Sie eine Veranstaltung, um sie zu bewerben.
+promotion-begin = Veranstaltung bewerben
+promotion-end = Nicht mehr bewerben
+problem-too-many-promoted = Sie können keine weitere Veranstaltung bewerben
+problem-too-many-promoted-words = Beenden Sie zuerst die Werbung für eine andere.
+
+embed-title = Auf Ihrer eigenen Website
+embed-words = Fügen Sie diese Zeile dort ein, wo das Programm erscheinen soll. Es zeigt Plakate und Uhrzeiten, bleibt von selbst aktuell und setzt keine Cookies.
+embed-line = HTML-Zeile
+embed-look = So sieht es aus
+embed-programme = Programm: { $venue }
+embed-soon = Noch nicht im Verkauf
+embed-all-dates = Alle Termine
+embed-nothing = Es sind noch keine Termine angekündigt.
+embed-whole = Ganzes Programm
+embed-opens = Der Ticketkauf öffnet sich bei Marquee in einem neuen Tab.

@@ -1,0 +1,56 @@
+format-3d = 3D
+format-imax = IMAX
+format-original = Original version
+format-dubbed = Dubbed
+format-subtitled = Subtitled
+org-formats = Version
+org-formats-hint = Shown beside the time and on the ticket.
+org-trailer = Trailer
+org-trailer-hint = The web address of a video. The event’s page links to it.
+org-fault-trailer = Enter a web address that begins with https:// or http://.
+
+programme-title = Drafts and promotion
+draft-label = Draft
+draft-save = Save as draft
+draft-save-hint = An event is public at once, unless you save it as a draft.
+draft-words = Only you and people with the preview link can see it. No tickets are sold.
+draft-unscheduled = Not published yet.
+draft-scheduled = Goes public on { $when }.
+draft-publication = Publish or schedule
+draft-fault-none = Choose at least one event.
+drafts-title = Drafts
+drafts-all = Select all
+drafts-none = You have no drafts.
+drafts-when = Publication
+drafts-when-hint = The selected events go public together, with all their dates. A published event cannot become a draft again.
+drafts-at = Date and time
+drafts-schedule = Publish at this time
+drafts-publish = Publish now
+drafts-unschedule = Remove the set time
+drafts-published = Your selection is published.
+drafts-scheduled = Publication is scheduled.
+
+preview = Preview
+preview-no-sale = Tickets cannot be bought here.
+preview-link = Preview link
+preview-renew = Replace the link
+
+promotion-title = Promotion
+promotion-label = Promoted
+promotion-words = Lists feature up to { $count } of your events, labelled as promoted.
+promotion-where = Open an event to promote it.
+promotion-begin = Promote this event
+promotion-end = Stop promoting
+problem-too-many-promoted = You cannot promote more events
+problem-too-many-promoted-words = Stop promoting another event first.
+
+embed-title = On your own website
+embed-words = Paste this line where the programme should appear. It shows posters and showtimes, keeps itself up to date and sets no cookies.
+embed-line = Line of HTML
+embed-look = See how it looks
+embed-programme = What’s on at { $venue }
+embed-soon = Not on sale yet
+embed-all-dates = All dates
+embed-nothing = No dates have been announced yet.
+embed-whole = Full programme
+embed-opens = Tickets open on Marquee, in a new tab.

@@ -1,0 +1,56 @@
+format-3d = 3D
+format-imax = IMAX
+format-original = Versión original
+format-dubbed = Doblada
+format-subtitled = Subtitulada
+org-formats = Versión
+org-formats-hint = Aparece junto a la hora y en la entrada.
+org-trailer = Tráiler
+org-trailer-hint = La dirección web de un vídeo. La página del evento enlaza con él.
+org-fault-trailer = Debe ser una dirección web que empiece por https:// o http://.
+
+programme-title = Borradores y promoción
+draft-label = Borrador
+draft-save = Guardar como borrador
+draft-save-hint = El evento es público de inmediato, salvo que se guarde como borrador.
+draft-words = Los demás solo pueden verlo con el enlace de vista previa. No se venden entradas.
+draft-unscheduled = Aún sin publicar.
+draft-scheduled = Se publica el { $when }.
+draft-publication = Publicar o programar
+draft-fault-none = Hay que elegir al menos un evento.
+drafts-title = Borradores
+drafts-all = Seleccionar todos
+drafts-none = No hay borradores.
+drafts-when = Publicación
+drafts-when-hint = Los eventos seleccionados se publican a la vez, con todas sus fechas. Un evento publicado no vuelve a ser borrador.
+drafts-at = Fecha y hora
+drafts-schedule = Publicar a esta hora
+drafts-publish = Publicar ahora
+drafts-unschedule = Quitar la hora programada
+drafts-published = La selección se ha publicado.
+drafts-scheduled = La publicación está programada.
+
+preview = Vista previa
+preview-no-sale = Aquí no se pueden comprar entradas.
+preview-link = Enlace de vista previa
+preview-renew = Sustituir el enlace
+
+promotion-title = Promoción
+promotion-label = Promocionado
+promotion-words = Las listas destacan hasta { $count } eventos por organizador, marcados como promocionados.
+promotion-where = La promoción se activa en la página de cada evento.
+promotion-begin = Promocionar este evento
+promotion-end = Dejar de promocionar
+problem-too-many-promoted = No se pueden promocionar más eventos
+problem-too-many-promoted-words = Antes hay que dejar de promocionar otro.
+
+embed-title = En la web del recinto
+embed-words = Basta con pegar esta línea donde deba aparecer la programación. Muestra carteles y horarios, se actualiza sola y no usa cookies.
+embed-line = Línea de HTML
+embed-look = Ver cómo queda
+embed-programme = Programación de { $venue }
+embed-soon = Aún no está a la venta
+embed-all-dates = Todas las fechas
+embed-nothing = Aún no hay fechas anunciadas.
+embed-whole = Toda la programación
+embed-opens = La compra se abre en Marquee, en una pestaña nueva.
