@@ -22,13 +22,12 @@ pub(crate) struct Figure {
 
 impl Figure {
     pub(crate) fn poster(event: &Event) -> Self {
-        let art = || Self::art(format!("/events/{}/poster.svg?v={}", event.id, event.stamp.version), POSTER);
+        let art = || Self::art(art_path(event, "poster"), POSTER);
         Self::first(&event.showcase.pictures, &[PictureRole::Poster, PictureRole::Hero]).unwrap_or_else(art)
     }
 
     pub(crate) fn backdrop(event: &Event) -> Self {
-        let art =
-            || Self::art(format!("/events/{}/backdrop.svg?v={}", event.id, event.stamp.version), BACKDROP);
+        let art = || Self::art(art_path(event, "backdrop"), BACKDROP);
         Self::wide(&event.showcase.pictures).unwrap_or_else(art)
     }
 
@@ -86,4 +85,10 @@ impl Figure {
         let (srcset, preview, alt) = Default::default();
         Self { src, srcset, preview, focus: "x9".to_owned(), alt, width: width.into(), height: height.into() }
     }
+}
+
+/// A draft's art tells its title, so it takes the key of the preview.
+fn art_path(event: &Event, shape: &str) -> String {
+    let key = event.showcase.draft.map(|draft| format!("&key={}", draft.preview)).unwrap_or_default();
+    format!("/events/{}/{shape}.svg?v={}{key}", event.id, event.stamp.version)
 }

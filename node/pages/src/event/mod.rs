@@ -54,6 +54,8 @@ pub(super) struct EventPage {
     summary: String,
     facts: Vec<Fact>,
     showtimes: Showtimes,
+    /// Keeps links to other dates within a draft's preview; empty elsewhere.
+    preview_key: String,
     houses: Vec<House>,
     address: String,
     /// What stands beside the page's link where it is shared, if a picture was brought.
@@ -138,7 +140,8 @@ pub(super) async fn event_page(
     let frame = visit.frame(Here::Events);
 
     let catalog = copy.read();
-    let event = catalog.event(id).ok_or_else(|| Problem::not_found("event"))?;
+    let event =
+        catalog.event_or_preview(id, visit.preview_key()).ok_or_else(|| Problem::not_found("event"))?;
     let (poster, backdrop) = (Figure::poster(event), Figure::backdrop(event));
     let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
     let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
@@ -164,6 +167,7 @@ pub(super) async fn event_page(
         facts: about::facts(texts, &event.facts),
         houses: houses.filter_map(|venue| Some(House::new(catalog.venue(*venue)?))).take(HOUSES).collect(),
         showtimes: Showtimes::new(&catalog, texts, &dates, &free, now_ms),
+        preview_key: visit.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
         structured: structured::event(&catalog, event, described, &full, now_ms, &front.0),
         rating: rating(&catalog, texts, id),

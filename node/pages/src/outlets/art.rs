@@ -1,41 +1,58 @@
 //! Generated posters and backdrops. Pages ask for them with the version of their subject, so caches may keep them long.
 
-use std::sync::Arc;
-
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use marquee_http::extract::Id;
+use marquee_http::extract::{Id, Query};
 use marquee_http::{App, Problem};
 use marquee_ledger::{EventId, VenueId};
 use marquee_print::art::Subject;
-use marquee_state::catalog::entity::Event;
+use serde::Deserialize;
 
-pub(crate) async fn event_poster(State(app): State<App>, Id(id): Id<EventId>) -> Result<Response, Problem> {
-    Ok(served(subject(&*event(&app, id)?).poster()))
+const KEPT: &str = "public, max-age=86400";
+
+/// The key of a draft's preview.
+#[derive(Deserialize)]
+pub(crate) struct Link {
+    #[serde(default)]
+    key: String,
 }
 
-pub(crate) async fn event_backdrop(State(app): State<App>, Id(id): Id<EventId>) -> Result<Response, Problem> {
-    Ok(served(subject(&*event(&app, id)?).backdrop()))
+pub(crate) async fn event_poster(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    Query(link): Query<Link>,
+) -> Result<Response, Problem> {
+    of_event(&app, id, &link, |subject| subject.poster())
+}
+
+pub(crate) async fn event_backdrop(
+    State(app): State<App>,
+    Id(id): Id<EventId>,
+    Query(link): Query<Link>,
+) -> Result<Response, Problem> {
+    of_event(&app, id, &link, |subject| subject.backdrop())
 }
 
 pub(crate) async fn venue_backdrop(State(app): State<App>, Id(id): Id<VenueId>) -> Result<Response, Problem> {
     let venue = app.replica.catalog_copy().read().venue(id).cloned();
     let facts = &venue.as_ref().ok_or_else(|| Problem::not_found("venue"))?.facts;
     // Houses are named after lakes and streets: only their kind chooses the motif.
-    Ok(served(Subject { kind: facts.kind.word(), title: "", id: id.0 }.backdrop()))
+    Ok(served(Subject { kind: facts.kind.word(), title: "", id: id.0 }.backdrop(), KEPT))
 }
 
-/// What an event's art is made of.
-pub(crate) fn subject(event: &Event) -> Subject<'_> {
-    Subject { kind: event.facts.kind.word(), title: &event.facts.title, id: event.id.0 }
+fn of_event(
+    app: &App,
+    id: EventId,
+    link: &Link,
+    paint: fn(Subject<'_>) -> String,
+) -> Result<Response, Problem> {
+    let event = app.replica.catalog_copy().read().event_or_preview(id, &link.key).cloned();
+    let event = event.ok_or_else(|| Problem::not_found("event"))?;
+    let svg = paint(Subject { kind: event.facts.kind.word(), title: &event.facts.title, id: id.0 });
+    Ok(served(svg, if event.is_draft() { "no-store" } else { KEPT }))
 }
 
-fn event(app: &App, id: EventId) -> Result<Arc<Event>, Problem> {
-    app.replica.catalog_copy().read().event(id).cloned().ok_or_else(|| Problem::not_found("event"))
-}
-
-fn served(svg: String) -> Response {
-    ([(header::CONTENT_TYPE, "image/svg+xml"), (header::CACHE_CONTROL, "public, max-age=86400")], svg)
-        .into_response()
+fn served(svg: String, caching: &'static str) -> Response {
+    ([(header::CONTENT_TYPE, "image/svg+xml"), (header::CACHE_CONTROL, caching)], svg).into_response()
 }

@@ -93,10 +93,10 @@ impl Shelves {
             listed.take(limit).collect()
         };
         let mut all = shelf(usize::MAX, &|_shown, _occasion| true);
-        all.sort_by_key(|listed| (listed.event.stamp.created_ms, listed.event.id));
+        all.sort_by_key(|listed| (listed.event.announced_ms(), listed.event.id));
         let promoted: Vec<_> = all.iter().filter(|listed| listed.event.showcase.is_promoted).collect();
         let turn = (now_ms / HOUR_MS) as usize % promoted.len().max(1);
-        let is_new = |listed: &&ListedEvent| listed.event.stamp.created_ms + ANNOUNCED_MS > now_ms;
+        let is_new = |listed: &&ListedEvent| listed.event.announced_ms() + ANNOUNCED_MS > now_ms;
         Self {
             promoted: promoted[turn..]
                 .iter()
