@@ -1,0 +1,88 @@
+//! From a stranger's bytes to upright pixels. All decoders that see an upload are written in Rust.
+
+use std::io::Cursor;
+
+use image::metadata::Orientation;
+use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
+
+use crate::pixels::Pixels;
+use crate::{MEGAPIXELS_MAX, Unfit};
+
+const PIXELS_MAX: u64 = MEGAPIXELS_MAX * 1_000_000;
+const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
+/// The longest side that JPEG and GIF can have. Buffers for rows stay small by it.
+const SIDE_MAX: u32 = 65_535;
+/// Within so many bytes a drawing has its root element.
+const PROLOGUE_BYTES: usize = 4_096;
+
+/// Decodes a picture, fitted into a width and a height.
+pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Result<Pixels, Unfit> {
+    let mut limits = Limits::default();
+    limits.max_alloc = Some(DECODED_BYTES_MAX);
+    (limits.max_image_width, limits.max_image_height) = (Some(SIDE_MAX), Some(SIDE_MAX));
+    let mut reader = ImageReader::with_format(Cursor::new(upload), format_of(upload)?);
+    reader.limits(limits);
+    let mut decoder = reader.into_decoder()?;
+    let (width, height) = decoder.dimensions();
+    if u64::from(width) * u64::from(height) > PIXELS_MAX || decoder.total_bytes() > DECODED_BYTES_MAX {
+        return Err(Unfit::TooManyPixels);
+    }
+    if width == 0 || height == 0 {
+        return Err(Unfit::Damaged);
+    }
+
+    // Metadata that cannot be read is no reason to refuse the pixels.
+    let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+    let profile = decoder.icc_profile().ok().flatten();
+    let is_on_its_side = matches!(
+        orientation,
+        Orientation::Rotate90
+            | Orientation::Rotate270
+            | Orientation::Rotate90FlipH
+            | Orientation::Rotate270FlipH
+    );
+    // Scaled first, so that only the small picture is copied to be turned.
+    let bounds = if is_on_its_side { (height_max, width_max) } else { (width_max, height_max) };
+    let mut pixels = Pixels::new(DynamicImage::from_decoder(decoder)?).fit(bounds).turned(orientation);
+    if let Some(profile) = profile {
+        pixels.convert_to_srgb(&profile);
+    }
+    Ok(pixels)
+}
+
+fn format_of(upload: &[u8]) -> Result<ImageFormat, Unfit> {
+    match image::guess_format(upload) {
+        Ok(ImageFormat::Jpeg) if is_cut_short(upload) => return Err(Unfit::Damaged),
+        Ok(format @ (ImageFormat::Jpeg | ImageFormat::Png | ImageFormat::WebP | ImageFormat::Gif)) => {
+            return Ok(format);
+        }
+        Ok(_) | Err(_) => {}
+    }
+    if let Some(
+        b"ftypheic" | b"ftypheix" | b"ftyphevc" | b"ftypmif1" | b"ftypmsf1" | b"ftypavif" | b"ftypavis",
+    ) = upload.get(4..12)
+    {
+        return Err(Unfit::Heif);
+    }
+    let prologue = String::from_utf8_lossy(&upload[..upload.len().min(PROLOGUE_BYTES)]).to_lowercase();
+    Err(if prologue.contains("<svg") && !prologue.contains("<html") { Unfit::Svg } else { Unfit::Unknown })
+}
+
+/// Whether a JPEG lacks its end marker: the decoder would paint the rest grey. The segments before the first scan are stepped over,
+/// since a thumbnail in them has an end of its own (ITU-T T.81, B.1.1).
+fn is_cut_short(jpeg: &[u8]) -> bool {
+    const START_OF_SCAN: u8 = 0xda;
+    let mut rest = jpeg.get(2..).unwrap_or_default();
+    while let [0xff, marker, high, low, ..] = *rest
+        && !matches!(marker, START_OF_SCAN | 0xff)
+    {
+        rest = rest.get(2 + usize::from(u16::from_be_bytes([high, low]))..).unwrap_or_default();
+    }
+    !rest.windows(2).rev().any(|pair| pair == [0xff, 0xd9])
+}
+
+impl From<ImageError> for Unfit {
+    fn from(error: ImageError) -> Self {
+        if matches!(error, ImageError::Limits(_)) { Self::TooManyPixels } else { Self::Damaged }
+    }
+}

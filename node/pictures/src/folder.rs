@@ -1,0 +1,155 @@
+//! A folder of files that are read whole and right, or not at all.
+//!
+//! ```text
+//! plain       content | BLAKE3 of name and content (32)
+//! encrypted   content under AES-256-GCM, bound to the name | tag (16) | random nonce (12)
+//! ```
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+use parking_lot::Mutex;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::rand::{SecureRandom, SystemRandom};
+
+/// Files by name. Names are made by the node, never by its clients.
+pub struct Folder {
+    path: PathBuf,
+    key: Option<LessSafeKey>,
+    /// Held while a name is given or taken away, so that a file that was just written again is not removed as an old one.
+    naming: Mutex<()>,
+}
+
+/// A file of a folder, or what a crash left of one.
+#[derive(Debug, Clone)]
+pub struct Listed {
+    /// Without the folder's path.
+    pub name: String,
+    /// Its length on the disk.
+    pub bytes: u64,
+    /// When it was last written or touched.
+    pub touched: SystemTime,
+}
+
+impl Folder {
+    /// The folder is made with its first file. With a key, files are encrypted.
+    #[must_use]
+    pub fn new(path: PathBuf, key: Option<&[u8; 32]>) -> Self {
+        // Only a key of another length is refused.
+        let key = key.map(|key| UnboundKey::new(&AES_256_GCM, key).expect("the key has 256 bits"));
+        Self { path, key: key.map(LessSafeKey::new), naming: Mutex::default() }
+    }
+
+    /// Writes a file that survives a loss of power.
+    pub fn write(&self, name: &str, content: &[u8]) -> io::Result<()> {
+        self.place(name, content, File::sync_all)?;
+        // The folder itself may be as young as the file.
+        let mut folders = self.path.ancestors().take(2).filter(|folder| !folder.as_os_str().is_empty());
+        folders.try_for_each(|folder| File::open(folder)?.sync_all())
+    }
+
+    /// A file's content; none if it is missing. One that has rotted is removed, and is missing from then on.
+    pub fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        let (path, asked) = (self.path.join(name), SystemTime::now());
+        let Some(stored) = unless_missing(fs::read(&path))? else { return Ok(None) };
+        let content = self.open(name, stored);
+        if content.is_none() {
+            tracing::warn!(file = %path.display(), "a picture's file has rotted");
+            self.remove_untouched(name, asked)?;
+        }
+        Ok(content)
+    }
+
+    /// All files, in no order.
+    pub fn list(&self) -> io::Result<Vec<Listed>> {
+        let mut all = Vec::new();
+        for entry in unless_missing(fs::read_dir(&self.path))?.into_iter().flatten() {
+            let entry = entry?;
+            if let Some(about) = unless_missing(entry.metadata())?.filter(fs::Metadata::is_file)
+                && let Ok(name) = entry.file_name().into_string()
+            {
+                all.push(Listed { name, bytes: about.len(), touched: about.modified()? });
+            }
+        }
+        Ok(all)
+    }
+
+    /// Notes that a file, if it is there, was in use at an instant.
+    pub fn touch(&self, name: &str, at: SystemTime) -> io::Result<()> {
+        unless_missing(File::open(self.path.join(name)))?.map_or(Ok(()), |file| file.set_modified(at))
+    }
+
+    /// Removes a file unless it was written or touched after an instant.
+    pub fn remove_untouched(&self, name: &str, since: SystemTime) -> io::Result<()> {
+        let (path, _naming) = (self.path.join(name), self.naming.lock());
+        match unless_missing(fs::metadata(&path))? {
+            Some(about) if about.modified()? <= since => fs::remove_file(path),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// Writes beside the name, has `finish` look after the file, and gives it the name.
+    pub(crate) fn place(
+        &self,
+        name: &str,
+        content: &[u8],
+        finish: fn(&File) -> io::Result<()>,
+    ) -> io::Result<()> {
+        DirBuilder::new().recursive(true).mode(0o700).create(&self.path)?;
+        let draft = self.path.join(format!("{:016x}.part", u64::from_le_bytes(random()?)));
+        let placed = File::create_new(&draft).and_then(|mut file| {
+            file.write_all(&self.seal(name, content)?)?;
+            finish(&file)?;
+            let _naming = self.naming.lock();
+            fs::rename(&draft, self.path.join(name))
+        });
+        // A full disk must not stay full of drafts.
+        placed.inspect_err(|_error| _ = fs::remove_file(&draft))
+    }
+
+    fn seal(&self, name: &str, content: &[u8]) -> io::Result<Vec<u8>> {
+        let Some(key) = &self.key else { return Ok([content, checksum(name, content).as_bytes()].concat()) };
+        let (nonce, mut stored) = (random::<NONCE_LEN>()?, content.to_vec());
+        key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(name), &mut stored)
+            .map_err(|_unspecified| io::Error::other("the file cannot be encrypted"))?;
+        stored.extend(nonce);
+        Ok(stored)
+    }
+
+    fn open(&self, name: &str, mut stored: Vec<u8>) -> Option<Vec<u8>> {
+        let length = match &self.key {
+            Some(key) => {
+                let (sealed, nonce) = stored.split_last_chunk_mut::<NONCE_LEN>()?;
+                key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(name), sealed).ok()?.len()
+            }
+            None => {
+                let (content, written) = stored.split_last_chunk::<32>()?;
+                (checksum(name, content) == *written).then_some(content.len())?
+            }
+        };
+        stored.truncate(length);
+        Some(stored)
+    }
+}
+
+fn checksum(name: &str, content: &[u8]) -> blake3::Hash {
+    blake3::Hasher::new().update(name.as_bytes()).update(b"/").update(content).finalize()
+}
+
+fn random<const BYTES: usize>() -> io::Result<[u8; BYTES]> {
+    let mut bytes = [0; BYTES];
+    SystemRandom::new()
+        .fill(&mut bytes)
+        .map_err(|_unspecified| io::Error::other("there is no randomness"))?;
+    Ok(bytes)
+}
+
+fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        other => other.map(Some),
+    }
+}

@@ -1,0 +1,145 @@
+//! Pixels of eight bits a channel: scaled, turned and encoded.
+
+use image::codecs::jpeg::JpegEncoder;
+use image::imageops::{self, FilterType};
+use image::metadata::Orientation;
+use image::{DynamicImage, ImageBuffer, Pixel, Rgb, RgbImage, RgbaImage};
+use moxcms::{ColorProfile, DataColorSpace, Layout, TransformOptions};
+
+use crate::{MASTER_SIZE_MAX, Unfit};
+
+pub(crate) enum Pixels {
+    Opaque(RgbImage),
+    Translucent(RgbaImage),
+}
+
+impl Pixels {
+    pub(crate) fn new(image: DynamicImage) -> Self {
+        match image.color().has_alpha() {
+            true => Self::Translucent(image.into_rgba8()),
+            false => Self::Opaque(image.into_rgb8()),
+        }
+    }
+
+    /// None if it is no master. Its size is checked first: a confined box office may have made it.
+    pub(crate) fn of_master(master: &[u8]) -> Option<Self> {
+        let header = webp::BitstreamFeatures::new(master)?;
+        let (width, height) = (header.width(), header.height());
+        if width > MASTER_SIZE_MAX.0 || height > MASTER_SIZE_MAX.1 {
+            return None;
+        }
+        let decoded = webp::Decoder::new(master).decode()?;
+        match decoded.is_alpha() {
+            true => RgbaImage::from_raw(width, height, decoded.to_vec()).map(Self::Translucent),
+            false => RgbImage::from_raw(width, height, decoded.to_vec()).map(Self::Opaque),
+        }
+    }
+
+    pub(crate) fn size(&self) -> (u32, u32) {
+        match self {
+            Self::Opaque(image) => image.dimensions(),
+            Self::Translucent(image) => image.dimensions(),
+        }
+    }
+
+    /// Scaled down until it fits.
+    pub(crate) fn fit(self, (width_max, height_max): (u32, u32)) -> Self {
+        let (width, height) = self.size();
+        let scale = (f64::from(width_max) / f64::from(width)).min(f64::from(height_max) / f64::from(height));
+        if scale >= 1.0 {
+            return self;
+        }
+        let [width, height] = [width, height].map(|side| ((f64::from(side) * scale).round() as u32).max(1));
+        match self {
+            Self::Opaque(image) => Self::Opaque(scaled(image, width, height)),
+            Self::Translucent(mut image) => {
+                // Premultiplied, or the colour of invisible pixels would seep into the edges.
+                map_colours(&mut image, |colour, alpha| (colour * alpha + 127) / 255);
+                let mut image = scaled(image, width, height);
+                map_colours(&mut image, |colour, alpha| colour * 255 / alpha.max(1));
+                Self::Translucent(image)
+            }
+        }
+    }
+
+    pub(crate) fn turned(self, orientation: Orientation) -> Self {
+        let mut image = match self {
+            Self::Opaque(image) => DynamicImage::from(image),
+            Self::Translucent(image) => DynamicImage::from(image),
+        };
+        image.apply_orientation(orientation);
+        Self::new(image)
+    }
+
+    /// Phones write Display P3, which looks pale once its ICC profile is dropped. A profile that is not RGB, or cannot be read,
+    /// changes nothing.
+    pub(crate) fn convert_to_srgb(&mut self, profile: &[u8]) {
+        let (samples, layout): (&mut [u8], _) = match self {
+            Self::Opaque(image) => (&mut **image, Layout::Rgb),
+            Self::Translucent(image) => (&mut **image, Layout::Rgba),
+        };
+        let mut converted = vec![0; samples.len()];
+        if let Ok(profile) = ColorProfile::new_from_slice(profile)
+            && profile.color_space == DataColorSpace::Rgb
+            && let Ok(transform) = profile.create_transform_8bit(
+                layout,
+                &ColorProfile::new_srgb(),
+                layout,
+                TransformOptions::default(),
+            )
+            && transform.transform(samples, &mut converted).is_ok()
+        {
+            samples.copy_from_slice(&converted);
+        }
+    }
+
+    pub(crate) fn webp(&self, quality: u8) -> Result<Vec<u8>, Unfit> {
+        let (width, height) = self.size();
+        let encoder = match self {
+            Self::Opaque(image) => webp::Encoder::from_rgb(image, width, height),
+            Self::Translucent(image) => webp::Encoder::from_rgba(image, width, height),
+        };
+        encoder
+            .encode_simple(false, quality.into())
+            .map(|file| file.to_vec())
+            .map_err(|_refused| Unfit::Damaged)
+    }
+
+    pub(crate) fn jpeg(self, quality: u8) -> Result<Vec<u8>, Unfit> {
+        let image = match self {
+            Self::Opaque(image) => image,
+            Self::Translucent(mut image) => {
+                map_colours(&mut image, |colour, alpha| colour * alpha / 255 + (255 - alpha));
+                RgbImage::from_fn(image.width(), image.height(), |x, y| {
+                    let [red, green, blue, _alpha] = image.get_pixel(x, y).0;
+                    Rgb([red, green, blue])
+                })
+            }
+        };
+        let mut file = Vec::new();
+        JpegEncoder::new_with_quality(&mut file, quality).encode_image(&image)?;
+        Ok(file)
+    }
+}
+
+/// The sharp filter takes 16 bytes a pixel, so a large picture is first averaged down to twice the size that is wanted.
+fn scaled<P: Pixel<Subpixel = u8> + 'static>(
+    mut image: ImageBuffer<P, Vec<u8>>,
+    width: u32,
+    height: u32,
+) -> ImageBuffer<P, Vec<u8>> {
+    if image.width() >= 3 * width && image.height() >= 3 * height {
+        image = imageops::thumbnail(&image, 2 * width, 2 * height);
+    }
+    imageops::resize(&image, width, height, FilterType::CatmullRom)
+}
+
+/// Replaces red, green and blue by what `map` makes of each and its pixel's alpha.
+fn map_colours(image: &mut RgbaImage, map: impl Fn(u32, u32) -> u32) {
+    for pixel in image.pixels_mut() {
+        let [colours @ .., alpha] = &mut pixel.0;
+        for colour in colours {
+            *colour = map((*colour).into(), (*alpha).into()).min(255) as u8;
+        }
+    }
+}
