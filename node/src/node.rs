@@ -20,6 +20,7 @@ use marquee_cluster::home_client::HomeClient;
 use marquee_cluster::identity::{Barring, Belonging, BelongingError};
 use marquee_cluster::net::{Net, NetError};
 use marquee_cluster::peers::Peers;
+use marquee_cluster::pictures::PictureStore;
 use marquee_cluster::replica::{Clock, Failure, Replica};
 use marquee_cluster::spread::Spread;
 use marquee_cluster::timekeeper::{self, Timekeeper};
@@ -50,13 +51,14 @@ use marquee_replication::{
 use marquee_search::index::IndexError;
 use marquee_services::finding::{Finder, indexer};
 use marquee_services::outbox::Gateways;
+use marquee_services::pictures::Pictures;
 use marquee_services::selling::mirror::Mirror;
 use marquee_state::accounts::passwords::HashingFailed;
 use marquee_state::accounts::{Passwords, Revocations};
 use marquee_state::catalog::CatalogCopy;
 use marquee_state::directory::{Command, NodeFacts, NodeStatus, Point, Views};
 use marquee_state::keys::{KeyError, KeyFolder};
-use marquee_webhooks::{InvalidRelay, Relay, Sender};
+use marquee_webhooks::{Downloader, InvalidRelay, Relay, Sender};
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -84,6 +86,8 @@ pub struct Node {
     keeper: Arc<Timekeeper>,
     /// Follows the catalog.
     indexing: JoinHandle<()>,
+    /// Fetches and sweeps the files of pictures.
+    upkeep: JoinHandle<Option<()>>,
 }
 
 /// Why a node does not open.
@@ -226,10 +230,11 @@ impl Node {
             settings.cluster.mail.webhook_secret.as_ref().map(SecretSource::read).transpose()?;
         let webhooks = &settings.cluster.webhooks;
         let sender = reach(webhooks.receivers).map(|reach| Arc::new(Sender::new(reach, webhooks.timeout)));
+        let downloader = reach(webhooks.receivers).map(|reach| Downloader::new(reach, webhooks.timeout));
         let key = options.key.clone();
         let has_peers = belonging.as_ref().is_some_and(|belonging| !belonging.peers().is_empty());
         let has_parity = !is_kept_elsewhere(&settings, belonging.as_deref());
-        let store = Store::open(StoreOptions { has_parity, ..options })?;
+        let store = Store::open(StoreOptions { has_parity, ..options.clone() })?;
         if let Some(belonging) = &belonging
             && let Err(error) = check_files(belonging, &store)
         {
@@ -272,11 +277,13 @@ impl Node {
             )),
             None => Arc::new(Alone::new(node, &settings, address)),
         };
+        let pictures = PictureStore::open(&options, Arc::clone(&context), net.clone());
         let stopping = CancellationToken::new();
         let shared = Arc::new(Shared {
             mirror: Mirror::new(Arc::clone(&context), GroupId(node.0), stopping.clone()),
             distant_maps: DistantMaps::default(),
             drawn_halls: DrawnHalls::default(),
+            pictures: Pictures::new(Arc::clone(&pictures), downloader),
             finder: Arc::clone(&finder),
             tokens,
             passwords,
@@ -334,7 +341,8 @@ impl Node {
             }
         }
         let indexing = tokio::spawn(indexer::follow(finder, clock, shared.stopping.clone()));
-        Ok(Self { front, groups, net, keeper, indexing })
+        let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(pictures.keep_up()));
+        Ok(Self { front, groups, net, keeper, indexing, upkeep })
     }
 
     /// What its handlers reach.
@@ -408,6 +416,7 @@ impl Node {
         }
         // Who opens the folder again finds the index free. What a worker that panicked held is healed then.
         let _ = self.indexing.await;
+        let _ = self.upkeep.await;
         self.groups.close().await;
         if let Some(net) = &self.net {
             net.close().await;
@@ -522,6 +531,7 @@ pub fn backup_source(app: &App) -> Result<Source, KeyError> {
         node: app.geo.own(),
         cluster: app.net.as_ref().map(cluster),
         replicas: context.replicas(),
+        pictures: Arc::clone(&app.pictures.store),
         keys: KeyFolder::open(&app.settings.storage.data_dir)?,
         now_ms: app.replica.now_ms(),
     })

@@ -1,7 +1,7 @@
 //! What peers take from a confined box office. Whatever is not named here is refused.
 //!
 //! It is decided before the log, by the directory as this node knows it: a request that comes ahead of the news that allow it
-//! is refused, and the box office's workers ask again.
+//! is refused, and the box office's workers ask again. Files of [pictures](crate::pictures) have a stream and a rule of their own.
 
 use std::net::Ipv6Addr;
 

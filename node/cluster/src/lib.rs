@@ -12,6 +12,7 @@
 //! | [`following`] | waits for a venue that moves |
 //! | [`serving`], [`answering`] | runs the requests that other nodes send; commands and queries at this node's homes |
 //! | [`spread`] | what every node knows: catalog, directory, what is free |
+//! | [`pictures`] | brings the files of pictures to the nodes that need them |
 //! | [`context`] | what the homes of a node share |
 //! | [`identity`], [`newcomer`], [`joining`] | who a node is, and how it becomes one of the cluster |
 //! | [`confinement`], [`admission`] | what a confined box office is given, and what is taken from it |
@@ -48,6 +49,7 @@ pub mod newcomer;
 pub mod pace;
 pub mod parted;
 pub mod peers;
+pub mod pictures;
 pub mod planning;
 pub mod queries;
 pub mod reconciling;

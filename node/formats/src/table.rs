@@ -15,6 +15,7 @@
 //! | `ticket_limit` | the most tickets of one customer; 0 for no limit | |
 //! | `refund_until_hours`, `refund_percent` | until how long before the start how much comes back | |
 //! | `accessibility` | what there is for those who need it: `captions; sign_language` | |
+//! | `image` | the web address of the event's picture | |
 //! | `shares_hall` | `yes` if it is meant to have its hall at the same time as others: else that is refused | |
 //! | `on_sale_from` | when the sale begins, by the clock of the venue; counts more than `on_sale_days` | |
 //!
@@ -172,7 +173,7 @@ fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>) -> Vec<St
         let ours = column(name);
         // What has our own name counts, whatever else may mean the same.
         let is_taken = ours != *name && (written.contains(&ours) || named.contains(&ours));
-        let is_known = COLUMNS.contains(&ours.as_str()) || ours == DATE || ours == TIME;
+        let is_known = COLUMNS.contains(&ours.as_str()) || ours == DATE || ours == TIME || ours == "image";
         if is_known && !is_taken {
             named.push(ours);
             continue;
@@ -271,6 +272,7 @@ impl Table<'_> {
         let doors_minutes = self.number(record, "doors_minutes", &mut wrong);
         let on_sale_days = self.number(record, "on_sale_days", &mut wrong);
         if let (Some(event), Some(hall), Some(terms)) = (event, hall, terms) {
+            intake.image(event, self.field(record, "image"));
             let starts = match self.field(record, "starts_at") {
                 "" => format!("{} {}", self.field(record, DATE), self.field(record, TIME)),
                 starts => starts.to_owned(),

@@ -134,6 +134,10 @@ impl Page {
             if !title.is_empty() {
                 self.html(format_args!("<h4>{title} <small>{}</small></h4>", Escaped(media)));
             }
+            // A file has no shape.
+            if body["schema"].is_null() {
+                continue;
+            }
             let shape = shape(document, &body["schema"], 0);
             self.html(format_args!("<pre tabindex=\"0\"><code>{}</code></pre>", Escaped(&shape)));
         }

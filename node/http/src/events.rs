@@ -22,6 +22,7 @@ use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json, List, 
 use super::instant::instant;
 use super::organizing::{changed, key_stays, made, sound, version, writer};
 use super::performances::PerformanceBody;
+use super::pictures::PictureBody;
 use super::problem::Problem;
 use super::references::{HallReference, MoneyBody, VenueReference, local_time};
 use super::reviews::RatingBody;
@@ -65,6 +66,9 @@ pub(crate) struct EventBody {
     next_performance: Option<NextPerformance>,
     /// What reviews say of it; none without a review.
     rating: Option<RatingBody>,
+    /// Its pictures, in the order of the gallery; left out if it has none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pictures: Vec<PictureBody>,
 }
 
 /// When an event is shown next.
@@ -141,6 +145,7 @@ impl EventBody {
             version: event.stamp.version,
             next_performance: next.and_then(|next| NextPerformance::new(index, next)),
             rating: Some(RatingBody::of(index, event.id)).filter(|rating| rating.count > 0),
+            pictures: PictureBody::all(&event.showcase.pictures),
         }
     }
 

@@ -28,7 +28,7 @@ use super::group_servers::{GroupServer, GroupServers};
 use super::office::staff::member_key;
 use super::problem::Problem;
 use super::routing::{self, Who};
-use super::{App, kinds, siblings};
+use super::{App, kinds, pictures, siblings};
 
 /// Bodies below this many bytes fit a packet anyway.
 const COMPRESS_BYTES_MIN: u64 = 1_024;
@@ -90,7 +90,8 @@ async fn answer(front: &GroupServer, servers: &Arc<GroupServers>, mut request: R
     if client != peer {
         request.extensions_mut().insert(Peer(client));
     }
-    let origin = app.siblings.origin(&app.geo, request.headers());
+    let is_picture = pictures::is_picture(request.uri().path());
+    let origin = app.siblings.origin(&app.geo, request.headers()).filter(|_origin| !is_picture);
     let started = Instant::now();
     let span = tracing::debug_span!(
         "request",
@@ -100,7 +101,9 @@ async fn answer(front: &GroupServer, servers: &Arc<GroupServers>, mut request: R
         %client,
     );
     let answered = async {
-        let standing = match app.limits.request(client) {
+        let counted =
+            if is_picture { app.limits.picture(client).map(|()| None) } else { app.limits.request(client) };
+        let standing = match counted {
             Ok(standing) => standing,
             Err(problem) => return problem.into_response(),
         };
@@ -127,7 +130,7 @@ async fn answer(front: &GroupServer, servers: &Arc<GroupServers>, mut request: R
     app.answered.count(&response);
     let is_kept = response.status() == StatusCode::NOT_MODIFIED;
     finish(app, response.headers_mut(), is_kept, id);
-    if app.siblings.exist(&app.geo) {
+    if !is_picture && app.siblings.exist(&app.geo) {
         // A cache in between must not hand one origin's answer to another.
         response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));
     }

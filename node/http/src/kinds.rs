@@ -96,6 +96,14 @@ kinds! {
 
     // Catalog.
     UNKNOWN_VENUE = 404 "unknown-venue", "There is no such venue", "Check the id.";
+    UNKNOWN_PICTURE = 404 "unknown-picture", "There is no such picture", "Check the hash, and the width.";
+    PICTURE_UNFIT = 422 "picture-unfit", "The file is not taken as a picture",
+        "Send a JPEG, PNG, WebP or GIF as the whole body, or the address of one.";
+    PICTURE_UNREACHABLE = 422 "picture-unreachable", "The picture cannot be fetched from its address",
+        "Check the address, or upload the file.";
+    PICTURE_UNAVAILABLE = 503 "picture-unavailable", "The nodes that keep the picture do not answer",
+        "Try again after the time in the Retry-After header.";
+    TOO_MANY_PICTURES = 409 "too-many-pictures", "There is no room for more pictures", "Remove one first.";
     UNKNOWN_HALL = 404 "unknown-hall", "There is no such hall", "Check the id.";
     UNKNOWN_EVENT = 404 "unknown-event", "There is no such event", "Check the id.";
     UNKNOWN_ZIP = 422 "unknown-zip", "There is no such zip code",

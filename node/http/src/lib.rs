@@ -48,6 +48,7 @@ pub mod organizing;
 pub mod page_session;
 pub mod payments;
 mod performances;
+mod pictures;
 mod plans;
 pub mod preferences;
 pub mod printing;
@@ -98,6 +99,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_services::accounts::Service;
 use marquee_services::finding::Finder;
 use marquee_services::outbox::Outbox;
+use marquee_services::pictures::Pictures;
 use marquee_services::selling::Selling;
 use marquee_services::selling::mirror::Mirror;
 use marquee_services::viewing::Views;
@@ -172,6 +174,8 @@ pub struct Shared {
     pub distant_maps: DistantMaps,
     /// Halls as they are written down.
     pub drawn_halls: DrawnHalls,
+    /// Pictures of events and venues.
+    pub pictures: Pictures,
     /// Search, and the feed.
     pub finder: Arc<Finder>,
     /// The address that customers know this node by, without a slash at its end.

@@ -31,6 +31,8 @@ const MANY: u32 = 5;
 /// When somebody whose network has too much at once may look whether some of it has ended.
 const SHARE_WAIT: Duration = Duration::from_secs(5);
 
+/// How many times as many pictures as other things an address may ask for: a page has dozens.
+const PICTURES_PER_REQUEST: u32 = 30;
 /// How often a member of a box office may ask: one key may stand for a row of turnstiles.
 const MEMBER: RateLimit = RateLimit { per_minute: 12_000, burst: 1_000 };
 
@@ -38,6 +40,7 @@ const MEMBER: RateLimit = RateLimit { per_minute: 12_000, burst: 1_000 };
 #[derive(Debug)]
 pub struct Limits {
     addresses: Buckets,
+    pictures: Buckets,
     accounts: Buckets,
     members: Buckets,
     guesses: Buckets,
@@ -57,8 +60,13 @@ impl Limits {
         let RateLimit { per_minute, burst } = limits.sign_in;
         let many =
             RateLimit { per_minute: per_minute.saturating_mul(MANY), burst: burst.saturating_mul(MANY) };
+        let pictures = RateLimit {
+            per_minute: limits.per_address.per_minute.saturating_mul(PICTURES_PER_REQUEST),
+            burst: limits.per_address.burst.saturating_mul(PICTURES_PER_REQUEST),
+        };
         Self {
             addresses: Buckets::new("address", limits.per_address),
+            pictures: Buckets::new("pictures", pictures),
             accounts: Buckets::new("account", limits.per_account),
             members: Buckets::new("member", MEMBER),
             guesses: Buckets::new("sign-in", limits.sign_in),
@@ -78,6 +86,11 @@ impl Limits {
     /// `rate-limited` when it asks too often.
     pub(crate) fn request(&self, address: IpAddr) -> Result<Option<Standing>, Problem> {
         self.count(&self.addresses, Network::of(address), address)
+    }
+
+    /// Counts a request for a picture, apart from all others of its address.
+    pub(crate) fn picture(&self, address: IpAddr) -> Result<(), Problem> {
+        self.count(&self.pictures, Network::of(address), address).map(drop)
     }
 
     /// Counts a request of an account.

@@ -41,6 +41,8 @@ impl From<catalog::Refusal> for Problem {
         let detail = refusal.to_string();
         match refusal {
             Of::UnknownVenue => Self::new(kinds::UNKNOWN_VENUE),
+            Of::UnknownPicture => Self::new(kinds::UNKNOWN_PICTURE),
+            Of::TooManyPictures => Self::new(kinds::TOO_MANY_PICTURES).detail(detail),
             Of::UnknownHall => Self::new(kinds::UNKNOWN_HALL),
             Of::UnknownSeatMap { .. } => Self::new(kinds::UNKNOWN_SEAT_MAP).detail(detail),
             Of::UnknownEvent => Self::new(kinds::UNKNOWN_EVENT),

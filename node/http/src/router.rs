@@ -8,9 +8,9 @@ use super::openapi::Encoded;
 use super::routing::Routes;
 use super::{
     App, accounts, analytics, announcements, bookings, cluster, docs, events, export, follows, halls, holds,
-    kills, nearest, notifications, office, openapi, payments, performances, plans, preferences, returns,
-    reviews, routes, search, seats, sessions, staleness, support, tickets, timed_messages, venues, wallets,
-    webhook_endpoints, webhooks,
+    kills, nearest, notifications, office, openapi, payments, performances, pictures, plans, preferences,
+    returns, reviews, routes, search, seats, sessions, staleness, support, tickets, timed_messages, venues,
+    wallets, webhook_endpoints, webhooks,
 };
 
 /// The API and its documentation.
@@ -36,7 +36,8 @@ pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
         .on(&routes::DOCS, serve(page))
         .on(&routes::DOCS_STYLE, serve(style));
     let api = api.layer(middleware::from_fn_with_state(app.clone(), staleness::mark));
-    Ok(api.merge(documentation.split().0))
+    let files = Routes::new(app).on(&routes::PICTURE, pictures::serve);
+    Ok(api.merge(documentation.merge(files).split().0))
 }
 
 /// The API: one `router()` per resource.
@@ -60,6 +61,7 @@ fn api(app: &App) -> Routes {
         .merge(export::router(app))
         .merge(support::router(app))
         .merge(venues::router(app))
+        .merge(pictures::router(app))
         .merge(halls::router(app))
         .merge(plans::router(app))
         .merge(performances::router(app))

@@ -206,6 +206,21 @@ routes! {
     GET    "/v1/halls/{id}/seat-map"                         Copy          Anyone    Usual Small => HALL_SEAT_MAP;
     PUT    "/v1/halls/{id}/seat-map"                         Id            Organizer Usual Large => HALL_SEAT_MAP_PUT;
 
+    // Pictures. An upload is decoded where it arrives.
+    GET    "/pictures/{hash}/{file}"                         Anywhere      Anyone    Usual Small => PICTURE;
+    GET    "/v1/events/{id}/pictures"                        Events        Organizer Usual Small => EVENT_PICTURES;
+    POST   "/v1/events/{id}/pictures"                        Anywhere      Organizer Usual Photo => EVENT_PICTURES_POST;
+    POST   "/v1/events/{id}/pictures/imports"                Anywhere      Organizer Usual Small => EVENT_PICTURES_IMPORT;
+    PUT    "/v1/events/{id}/pictures/order"                  Events        Organizer Usual Small => EVENT_PICTURES_ORDER;
+    PATCH  "/v1/events/{id}/pictures/{hash}"                 Events        Organizer Usual Small => EVENT_PICTURE_PATCH;
+    DELETE "/v1/events/{id}/pictures/{hash}"                 Events        Organizer Usual Small => EVENT_PICTURE_DELETE;
+    GET    "/v1/venues/{id}/pictures"                        Id            Organizer Usual Small => VENUE_PICTURES;
+    POST   "/v1/venues/{id}/pictures"                        Anywhere      Organizer Usual Photo => VENUE_PICTURES_POST;
+    POST   "/v1/venues/{id}/pictures/imports"                Anywhere      Organizer Usual Small => VENUE_PICTURES_IMPORT;
+    PUT    "/v1/venues/{id}/pictures/order"                  Id            Organizer Usual Small => VENUE_PICTURES_ORDER;
+    PATCH  "/v1/venues/{id}/pictures/{hash}"                 Id            Organizer Usual Small => VENUE_PICTURE_PATCH;
+    DELETE "/v1/venues/{id}/pictures/{hash}"                 Id            Organizer Usual Small => VENUE_PICTURE_DELETE;
+
     // How sales went.
     GET    "/v1/analytics"                                   Anywhere      Organizer Usual Small => ANALYTICS;
 
@@ -295,6 +310,8 @@ routes! {
     POST   "/organizer/venues/{id}"                          Id            Organizer Usual Small => ORGANIZER_VENUE_POST;
     POST   "/organizer/venues/{id}/deletion"                 Id            Organizer Usual Small => ORGANIZER_VENUE_DELETION;
     GET    "/organizer/venues/{id}/office"                   Id            Organizer Usual Small => ORGANIZER_OFFICE;
+    GET    "/organizer/venues/{id}/pictures"                 Id            Organizer Usual Small => ORGANIZER_VENUE_PICTURES;
+    GET    "/organizer/events/{id}/pictures"                 Events        Organizer Usual Small => ORGANIZER_EVENT_PICTURES;
     GET    "/organizer/events/new"                           Anywhere      Organizer Usual Small => ORGANIZER_EVENT_NEW;
     POST   "/organizer/events/new"                           Events        Organizer Usual Small => ORGANIZER_EVENT_NEW_POST;
     GET    "/organizer/events/{id}"                          Events        Organizer Usual Small => ORGANIZER_EVENT;

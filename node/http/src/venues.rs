@@ -23,6 +23,7 @@ use super::events::{EventBody, EventQuery, list_events};
 use super::extract::{Caller, Id, Idempotency, IfMatch, IfNoneMatch, Json, List, Page, Query};
 use super::instant::instant;
 use super::organizing::{changed, key_stays, made, sound, version, writer};
+use super::pictures::PictureBody;
 use super::problem::Problem;
 use super::routing::Routes;
 use super::shared_cache::{Lists, entity};
@@ -62,6 +63,9 @@ pub(crate) struct VenueBody {
     distance_km: Option<f64>,
     /// Its halls.
     halls: Vec<VenueHall>,
+    /// Its pictures, in the order of the gallery; left out if it has none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pictures: Vec<PictureBody>,
     /// In lists around a zip code: the movies that are shown there next, at most ten. `GET /v1/theaters/{id}/movies` has all.
     #[serde(skip_serializing_if = "Option::is_none")]
     movies: Option<Vec<VenueMovie>>,
@@ -182,6 +186,7 @@ impl VenueBody {
             // To a hundred metres: the zip code's centre is no better known.
             distance_km: distance_km.map(|distance| (distance * 10.0).round() / 10.0),
             halls: halls.collect(),
+            pictures: PictureBody::all(&venue.pictures),
             movies: None,
             version: venue.stamp.version,
         }

@@ -165,6 +165,7 @@ impl Writer {
             }
             Action::CreateVenue { number: Some(_), .. }
             | Action::UpdateVenue { .. }
+            | Action::EditPictures { .. }
             | Action::DeleteVenue { .. }
             | Action::CreateHall { .. }
             | Action::RenameHall { .. }
@@ -275,8 +276,9 @@ fn check(action: &mut Action, faults: &mut Faults) {
             }
             faults.text("/reason", reason, REASON_CHARS_MAX);
         }
-        // The part checks the seat map itself; the others have no facts.
+        // The part checks the seat map itself, and an album its captions; the others have no facts.
         Action::PutSeatMap { .. }
+        | Action::EditPictures { .. }
         | Action::DeleteVenue { .. }
         | Action::DeleteHall { .. }
         | Action::DeleteEvent { .. }

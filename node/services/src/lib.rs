@@ -8,7 +8,7 @@
 //! for organizers, to who wants that ([`choices`]); [`timing`] does so at a set time for each date, and [`waiting`] when tickets come
 //! back; [`telling`] brings it to them. [`bouncing`] takes letters that come back. Organizers' own programs hear of sales by [`webhooks`].
 //! [`relaying`] sends SMS and push messages; [`viewing`] counts how often seat maps are seen; [`patrolling`] compares orders and seats.
-//! A box [`office`] has tills, doors and branches.
+//! A box [`office`] has tills, doors and branches. [`pictures`] are taken in and rendered.
 //! [`wallets`] keeps the passes on phones true to their tickets.
 
 pub mod accounts;
@@ -25,6 +25,7 @@ pub mod news;
 pub mod office;
 pub mod outbox;
 pub mod patrolling;
+pub mod pictures;
 pub mod posting;
 pub mod recovery;
 pub mod relaying;

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use marquee_cluster::pictures::PictureStore;
 use marquee_ledger::audit;
 use marquee_replication::{GroupId, MachineError, NodeId};
+use marquee_state::catalog::showcase::PictureHash;
 use marquee_state::keys::KeyFolder;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -20,6 +23,8 @@ const PRIORITY: i32 = 19;
 const PIECES_WAITING: usize = 4;
 /// How long who takes the pieces may take for one.
 const TAKEN_MAX: Duration = Duration::from_secs(120);
+/// How long peers are asked for pictures that this node lacks.
+const REPLENISH_MAX: Duration = Duration::from_secs(60);
 /// The quickest of the compression's levels that are worth it.
 const COMPRESSION: i32 = 1;
 
@@ -31,6 +36,8 @@ pub struct Source {
     pub cluster: Option<(String, Vec<NodeId>, Vec<GroupId>)>,
     /// The replicas that it holds.
     pub replicas: Vec<Replica>,
+    /// The files of their pictures.
+    pub pictures: Arc<PictureStore>,
     /// Its secrets.
     pub keys: KeyFolder,
     /// The time, in milliseconds since 1970.
@@ -136,5 +143,27 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
             first_violation: report.violations.into_iter().next(),
         }))?;
     }
+    drop(state);
+    copy_pictures(&source.pictures, out)?;
     out.put(&Piece::End)
+}
+
+/// Files come before the commands that name them and go days after, so those that are here after the state was read cover it.
+fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped> {
+    let failed = |error: io::Error| Stopped::Failed(format!("the pictures cannot be read: {error}"));
+    // On the runtime's threads: one that this thread started would inherit its priority.
+    let fetching = Arc::clone(store);
+    let fetching =
+        out.runtime.spawn(async move { tokio::time::timeout(REPLENISH_MAX, fetching.replenish()).await });
+    if !matches!(out.runtime.block_on(fetching), Ok(Ok(0))) {
+        tracing::warn!("a backup lacks pictures whose files no node gave");
+    }
+    for file in store.kept().list().map_err(failed)? {
+        if file.name.parse::<PictureHash>().is_ok()
+            && let Some(master) = store.kept().read(&file.name).map_err(failed)?
+        {
+            out.put(&Piece::Picture(master.into()))?;
+        }
+    }
+    Ok(())
 }

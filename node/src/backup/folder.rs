@@ -314,8 +314,17 @@ pub fn read<E: From<FolderError>>(
             (Piece::GroupEnd(found), Some(contents)) if group.is_some() => {
                 contents.found.extend(group.take().map(|group| (group, found.clone())));
             }
+            (Piece::Picture(_), Some(_)) if group.is_none() => {}
             (Piece::End, Some(_)) if group.is_none() => is_whole = true,
-            (Piece::Beginning(_) | Piece::Group(_) | Piece::Rows(_) | Piece::GroupEnd(_) | Piece::End, _) => {
+            (
+                Piece::Beginning(_)
+                | Piece::Group(_)
+                | Piece::Rows(_)
+                | Piece::GroupEnd(_)
+                | Piece::Picture(_)
+                | Piece::End,
+                _,
+            ) => {
                 return Err(damaged("its pieces are out of order".to_owned()).into());
             }
         }

@@ -8,7 +8,7 @@
 //! ```text
 //! copy ──pieces──► sealed ──► FOLDER/state.sealed, FOLDER/backup.json ──► read again, whole or not a backup
 //!                                        │
-//!                                        └──pieces──► restore ──► log.redb, state.redb, keys/, cluster/
+//!                                        └──pieces──► restore ──► log.redb, state.redb, keys/, cluster/, pictures/
 //! ```
 //!
 //! The pieces hold people's data and the keys that sign tickets, so they are sealed with a key that is not in the
@@ -33,9 +33,9 @@ pub use self::folder::{Contents, Description, FolderError, KeyFile, Writer, desc
 pub use self::restore::{RestoreFailed, Restored, restore};
 
 /// The format of the pieces; a later one is refused.
-pub const FORMAT: u16 = 1;
+pub const FORMAT: u16 = 2;
 
-/// A backup is a row of these, in this order: one beginning, each group with its rows and what was found of it, the end.
+/// A backup is a row of these, in this order: one beginning, each group with its rows and what was found of it, pictures, the end.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Piece {
     /// Of which node it is.
@@ -50,6 +50,8 @@ pub enum Piece {
     End,
     /// It cannot go on.
     Failed(String),
+    /// The master of a picture. From format 2 on.
+    Picture(Bytes),
 }
 
 /// What a backup says of the node first.

@@ -7,9 +7,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use marquee_cluster::identity::{Belonging, BelongingError};
+use marquee_cluster::pictures;
 use marquee_replication::{
     GroupId, GroupRestoration, NodeId, Restoration, RestoreError, StoreError, StoreOptions,
 };
+use marquee_state::catalog::showcase::PictureHash;
 use marquee_state::directory::DIRECTORY;
 use marquee_state::keys::{KeyError, KeyFolder};
 use marquee_state::machine::{Audience, Machine};
@@ -21,7 +23,7 @@ use super::{Beginning, FoundAll, Piece};
 const DRAFT: &str = "restoring";
 /// What a data folder has of a backup, in the order in which it takes its place: a node that finds the first without the last says
 /// that they do not belong together.
-const PARTS: [&str; 4] = ["log.redb", "keys", "cluster", "state.redb"];
+const PARTS: [&str; 5] = ["log.redb", "keys", "cluster", pictures::KEPT, "state.redb"];
 
 /// The last of them.
 const LAST: &str = "state.redb";
@@ -142,6 +144,7 @@ fn make(
     let mut first: Option<Beginning> = None;
     let (mut found, mut members, mut missing) = (FoundAll::new(), BTreeSet::new(), BTreeSet::new());
     let restoration = Restoration::begin(options)?;
+    let masters = pictures::kept_folder(options);
     let since_1970 = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let now_ms = u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX);
     for (place, (folder, key)) in from.iter().enumerate() {
@@ -170,6 +173,11 @@ fn make(
                     if let (Some(group), Some(first)) = (group.take(), &first) {
                         group.finish(first.node, now_ms)?;
                     }
+                }
+                Piece::Picture(master) => {
+                    let path = options.data_dir.join(pictures::KEPT);
+                    let written = masters.write(&PictureHash::of(master).to_string(), master);
+                    written.map_err(|source| RestoreFailed::Io { path, source })?;
                 }
                 Piece::Group(_) | Piece::End | Piece::Failed(_) => {}
             }

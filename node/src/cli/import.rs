@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use clap::Args;
 use marquee_config::Settings;
 use marquee_formats::import::intake::Reader;
-use marquee_formats::import::{Checked, Counts, Mistake, Plan, Report, Source, Step, check};
+use marquee_formats::import::{Checked, Counts, Mistake, PictureReport, Plan, Report, Source, Step, check};
 use marquee_formats::jsonld::given_terms;
 use marquee_formats::reading::{self, Format, Given};
 use marquee_ledger::AccountId;
@@ -71,6 +71,8 @@ struct Told {
     updated: ToldCounts,
     left: ToldCounts,
     unchanged: ToldCounts,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pictures_added: Option<usize>,
 }
 
 #[derive(Serialize)]
@@ -158,7 +160,7 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
         if !wanted.json {
             list_steps(&plan);
         }
-        tell(&report, checked, wanted);
+        tell(&report, PictureReport::default(), checked, wanted);
         return Ok(ExitCode::SUCCESS);
     }
     let bar = output::progress(0, "importing");
@@ -169,7 +171,9 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
         })
         .await;
     bar.finish_and_clear();
-    tell(&result?, checked, wanted);
+    let report = result?;
+    let pictures = checked.import_pictures(&writer(node, by), &node.app().pictures, wanted.update).await;
+    tell(&report, pictures, checked, wanted);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -208,8 +212,9 @@ fn list_steps(plan: &Plan<'_>) {
     }
 }
 
-fn tell(report: &Report, checked: &Checked, wanted: &Wanted) {
-    let notes: Vec<String> = checked.notes().iter().map(Mistake::to_string).collect();
+fn tell(report: &Report, pictures: PictureReport, checked: &Checked, wanted: &Wanted) {
+    let notes: Vec<String> = checked.notes().iter().map(Mistake::to_string).chain(pictures.failed).collect();
+    let pictures_added = Some(pictures.added).filter(|added| *added > 0);
     if wanted.json {
         return output::json(&Told {
             dry_run: wanted.dry_run,
@@ -218,6 +223,7 @@ fn tell(report: &Report, checked: &Checked, wanted: &Wanted) {
             updated: report.updated.into(),
             left: report.left.into(),
             unchanged: report.unchanged.into(),
+            pictures_added,
         });
     }
     notes.iter().for_each(|note| output::line(note));
@@ -237,6 +243,9 @@ fn tell(report: &Report, checked: &Checked, wanted: &Wanted) {
                 "{word}: {venues} venues, {halls} halls, {events} events, {performances} performances"
             ));
         }
+    }
+    if let Some(added) = pictures_added {
+        output::line(&format!("pictures added: {added}"));
     }
 }
 

@@ -25,13 +25,14 @@ fn manual() -> String {
         operator may do what all others may. Whose an event, a venue or an order is, is looked at besides.\n\
         - **Who answers**: the home of what is named decides; any node brings the request there.\n\
         - ¹ Tries are limited more than other requests (`limits.sign_in`). ² Bodies may have the size of `limits.upload`; others \
-        that of `limits.body`.\n\n\
+        that of `limits.body`. ³ The body is a [picture](pictures.md).\n\n\
         | | address | who may | who answers |\n|---|---|---|---|\n"
         .to_owned();
     for Route { method, path, decider, who, rate, body, .. } in routes::ALL {
         let mark = match (rate, body) {
             (Rate::Guess, _) => " ¹",
             (Rate::Usual, Body::Large) => " ²",
+            (Rate::Usual, Body::Photo) => " ³",
             (Rate::Usual, Body::Small) => "",
         };
         let who = match who {
@@ -152,7 +153,7 @@ async fn every_route_lets_those_pass_whom_its_line_names() {
 #[tokio::test]
 async fn who_may_not_send_something_large_is_told_before_it_arrives() {
     let house = House::open().await;
-    for route in routes::ALL.iter().filter(|route| route.body == Body::Large) {
+    for route in routes::ALL.iter().filter(|route| route.body != Body::Small) {
         let path = route.path.replace("{id}", "ven_01kc0000000000000000000000");
         let head = format!(
             "{} {path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 16000000\r\n\r\n",

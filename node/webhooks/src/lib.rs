@@ -8,14 +8,16 @@
 //! addresses is not a [public](address::is_public) one nothing is sent, and the connection goes to just the addresses that were looked
 //! at. Redirects are not followed, and of an answer only its beginning is read.
 //!
-//! SMS and push messages go by the same scheme to the operator's [`Relay`].
+//! SMS and push messages go by the same scheme to the operator's [`Relay`]. The [`Downloader`] fetches pictures behind the same guard.
 
 pub mod address;
+mod download;
 mod notice;
 mod relay;
 mod sender;
 
 pub use address::{Reach, UnfitUrl, check};
+pub use download::{DownloadError, Downloader};
 pub use notice::{Amount, Data, Notice};
 pub use relay::{Dispatch, InvalidRelay, Relay};
 pub use sender::{Answer, Receiver, Sender, Unanswered, secret_text};

@@ -24,6 +24,12 @@ impl StorageKey {
         Ok(Self(bytes))
     }
 
+    /// A key for files beside the store, which tells nothing of this one or of those for other purposes.
+    #[must_use]
+    pub fn derive(&self, purpose: &str) -> Zeroizing<[u8; 32]> {
+        Zeroizing::new(blake3::derive_key(purpose, &*self.0))
+    }
+
     pub(crate) fn halves(&self) -> (&[u8], &[u8]) {
         self.0.split_at(Self::LENGTH / 2)
     }

@@ -24,11 +24,13 @@ pub enum Kind {
     Join = 9,
     /// What operators ask one node about another.
     Admin = 10,
+    /// Files of pictures.
+    Pictures = 11,
 }
 
 impl Kind {
     /// All kinds.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Consensus,
         Self::Snapshot,
         Self::Membership,
@@ -39,6 +41,7 @@ impl Kind {
         Self::Seats,
         Self::Join,
         Self::Admin,
+        Self::Pictures,
     ];
 
     /// The kind with this number, if this version knows one.
@@ -62,7 +65,7 @@ impl Kind {
             Self::Gossip | Self::Seats => 30,
             Self::FeedBroadcast => 20,
             Self::FeedPull => 10,
-            Self::Snapshot => 0,
+            Self::Snapshot | Self::Pictures => 0,
         }
     }
 }

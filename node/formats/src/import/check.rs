@@ -18,6 +18,7 @@ use serde_json::{Map, Value};
 
 use super::document::{HallEntry, LISTS, PerformanceEntry, VERSION};
 use super::mistake::{Mistake, Mistakes};
+use super::pictures::{ImageOf, Images, address_in};
 use super::source::Source;
 use super::starts::Start;
 use crate::drawing::draw;
@@ -32,6 +33,7 @@ pub struct Checked {
     pub(super) venues: Vec<CheckedVenue>,
     pub(super) halls: Vec<CheckedHall>,
     pub(super) events: Vec<CheckedEvent>,
+    pub(super) images: Images,
     pub(super) performances: Vec<CheckedPerformance>,
     pub(super) notes: Vec<Mistake>,
 }
@@ -192,6 +194,7 @@ impl Desk<'_> {
     }
 
     fn read_venue(&mut self, at: &At, mut item: Value) {
+        self.read_image(at, ImageOf::Venue(self.checked.venues.len()), &mut item);
         let halls = item.as_object_mut().and_then(|item| item.remove("halls"));
         let form = self.form::<VenueForm>(at, item);
         let key = form.as_ref().and_then(|form| self.key(at, form.key.clone()));
@@ -254,7 +257,17 @@ impl Desk<'_> {
         }
     }
 
-    fn read_event(&mut self, at: &At, item: Value) {
+    fn read_image(&mut self, at: &At, of: ImageOf, item: &mut Value) {
+        let image = item.as_object_mut().and_then(|item| item.remove("image")).unwrap_or_default();
+        match address_in(&image) {
+            Some(url) => self.checked.images.note(of, url),
+            None if image.is_null() => {}
+            None => self.mistakes.at(at.source, &format!("{}/image", at.pointer), "must be a web address"),
+        }
+    }
+
+    fn read_event(&mut self, at: &At, mut item: Value) {
+        self.read_image(at, ImageOf::Event(self.checked.events.len()), &mut item);
         let Some(form) = self.form::<EventForm>(at, item) else { return };
         let key = self.key(at, form.key.clone());
         let facts = self.faultless(at, |faults| form.facts(None, faults));

@@ -23,6 +23,7 @@ use marquee_state::quoted::Quoted;
 
 use super::check::{Checked, CheckedEvent, CheckedHall, CheckedPerformance, CheckedVenue};
 use super::mistake::{MISTAKES_MAX, Mistake};
+use super::pictures::ImageOf;
 use super::starts::Start;
 use crate::forms::TermsForm;
 
@@ -313,6 +314,11 @@ impl<'k> Intake<'k> {
                 *unknown.insert(self.checked.events.len() - 1)
             }
         }
+    }
+
+    /// Takes the address of an event's picture, which may be empty. Of several, the first counts.
+    pub fn image(&mut self, event: usize, url: &str) {
+        self.checked.images.note(ImageOf::Event(event), url);
     }
 
     /// What is known of an event.

@@ -21,6 +21,7 @@ use crate::amount::minor;
 use crate::forms::TermsForm;
 use crate::forms::terms::PriceForm;
 use crate::import::intake::{Intake, Reader, Spot, Wanted};
+use crate::import::pictures::address_in;
 use crate::import::{Checked, Mistake, place_of};
 
 /// The longest key that an event can have.
@@ -195,6 +196,9 @@ fn read_event(
         }
         None => intake.make_event(&key, facts),
     };
+    let image =
+        address_in(&node.value["image"]).or_else(|| address_in(&node.value["workPresented"]["image"]));
+    intake.image(event, &facts::decoded(image.unwrap_or_default()));
     for part in node.get("subEvent").map_or_else(Vec::new, |parts| parts.each()) {
         let part_name = part.get("name").and_then(|name| name.value.as_str().map(str::to_owned));
         let part_name = part_name.unwrap_or_default();

@@ -8,6 +8,7 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, EventKind, Performance, Venue};
+use marquee_state::catalog::showcase::{Picture, PictureRole, WIDTHS};
 use serde_json::{Value, json};
 
 use super::facts;
@@ -86,6 +87,7 @@ impl Shown<'_> {
         } else if !features.is_empty() {
             written["workPerformed"] = work;
         }
+        self.illustrate(&mut written, &self.event.showcase.pictures);
         let rating = self.catalog.rating(self.event.id);
         if let Some(mean) = rating.mean() {
             written["aggregateRating"] =
@@ -100,6 +102,18 @@ impl Shown<'_> {
             written["offers"] = offers;
         }
         written
+    }
+
+    /// Names poster, hero and the first of the gallery: a page repeats them for every date.
+    fn illustrate(&self, thing: &mut Value, pictures: &[Picture]) {
+        let [.., widest] = WIDTHS;
+        let roles = [PictureRole::Poster, PictureRole::Hero, PictureRole::Gallery];
+        let chosen = roles.iter().filter_map(|role| pictures.iter().find(|picture| picture.role == *role));
+        let urls: Vec<_> =
+            chosen.map(|picture| format!("{}/pictures/{}/{widest}.jpg", self.front, picture.hash)).collect();
+        if !urls.is_empty() {
+            thing["image"] = json!(urls);
+        }
     }
 
     /// An instant by the clock of the venue.
@@ -131,6 +145,7 @@ impl Shown<'_> {
                 "addressCountry": facts.country,
             },
         });
+        self.illustrate(&mut place, &self.venue.pictures);
         if let Some(point) = facts.point {
             place["geo"] =
                 json!({"@type": "GeoCoordinates", "latitude": point.lat(), "longitude": point.lon()});

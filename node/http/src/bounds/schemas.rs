@@ -11,6 +11,7 @@ use marquee_state::catalog::checks::{
 };
 use marquee_state::catalog::command::EVENTS_MAX;
 use marquee_state::catalog::entity::Aid;
+use marquee_state::catalog::pictures::PICTURES_MAX;
 use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_state::messages::announcements::TEXT_CHARS_MAX as ANNOUNCEMENT_CHARS_MAX;
 use marquee_state::messages::preferences::{self, Lead};
@@ -28,6 +29,7 @@ use super::{
 };
 use crate::bookings::{self, METHOD_BYTES_MAX};
 use crate::cluster::{PLACES_PER_HOLD, TOKEN_SECONDS};
+use crate::pictures::ROLES;
 
 /// A day and a time by the clock of a place, or an instant.
 const MOMENT: &str = concat!(
@@ -90,6 +92,10 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
             }),
         ),
         ("PointForm", json!({"lat": number(-90..=90), "lon": number(-180..=180)})),
+        ("PictureFocus", json!({"x": at_most(100), "y": at_most(100)})),
+        ("PicturePatch", json!({"role": one_of(ROLES), "alt": fact()})),
+        ("PictureImport", json!({"role": one_of(ROLES), "alt": fact()})),
+        ("PictureOrder", json!({"hashes": {"maxItems": PICTURES_MAX}})),
         ("HallForm", json!({"key": key(), "name": line(TEXT_CHARS_MAX)})),
         ("HallName", json!({"name": line(TEXT_CHARS_MAX)})),
         (

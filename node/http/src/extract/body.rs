@@ -21,10 +21,10 @@ use crate::routing::Body as Size;
 /// How long a body that is too large may go on arriving before it is refused.
 const DRAIN_PATIENCE: Duration = Duration::from_secs(5);
 
-/// As an [`Extension`](axum::Extension) layer of a route: its bodies may be as large as `limits.upload` says, not only
+/// As an [`Extension`](axum::Extension) layer of a route: its bodies may be as large as this says, not only
 /// `limits.body`.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Upload;
+pub(crate) struct Upload(pub(crate) Size);
 
 /// The body as it is.
 #[derive(Debug)]
@@ -35,7 +35,7 @@ impl FromRequest<App> for RawBody {
 
     async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         let (parts, body) = request.into_parts();
-        let size = if parts.extensions.get::<Upload>().is_some() { Size::Large } else { Size::Small };
+        let size = parts.extensions.get::<Upload>().map_or(Size::Small, |upload| upload.0);
         let bytes = read(&parts.headers, body, size, &app.settings.limits).await?;
         if let Some(keyed) = parts.extensions.get::<Arc<Keyed>>() {
             keyed.cover(&bytes);
@@ -55,10 +55,10 @@ pub(crate) async fn read(
     limits: &Limits,
 ) -> Result<Bytes, Problem> {
     let limit = match size {
-        Size::Small => limits.body,
-        Size::Large => limits.upload,
+        Size::Small => limits.body.as_usize(),
+        Size::Large => limits.upload.as_usize(),
+        Size::Photo => marquee_services::pictures::UPLOAD_BYTES_MAX,
     };
-    let limit = limit.as_usize();
     let announced = headers.get(header::CONTENT_LENGTH);
     let announced: Option<usize> = announced.and_then(|length| length.to_str().ok()?.parse().ok());
     if announced.is_some_and(|length| length > limit) {

@@ -65,7 +65,7 @@ impl Routes {
 fn guarded(app: &App, route: &'static Route, handler: MethodRouter<App>) -> MethodRouter<App> {
     let handler = match route.body {
         Body::Small => handler,
-        Body::Large => handler.route_layer(Extension(Upload)),
+        Body::Large | Body::Photo => handler.route_layer(Extension(Upload(route.body))),
     };
     match route.who {
         Who::Anyone | Who::Holder => handler,

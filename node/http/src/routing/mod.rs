@@ -117,6 +117,8 @@ pub enum Body {
     Small,
     /// `limits.upload`. Who may not send it is refused before it is read.
     Large,
+    /// As large as a picture may be; refused as early.
+    Photo,
 }
 
 /// A request's route.

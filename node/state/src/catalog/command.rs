@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entity::{Aid, Event, EventFacts, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
 use super::migration::Step;
+use super::pictures::{PICTURES_MAX, PictureEdit, Pictured};
 use super::seat_map::SeatMap;
 use crate::quoted::Quoted;
 use crate::reviews::Summary;
@@ -167,6 +168,13 @@ pub enum Action {
     },
     /// A step of a venue's move to another group, for the ledger and for the catalog.
     Transfer(Box<Step>),
+    /// Changes the pictures of an event or a venue.
+    EditPictures {
+        /// Whose.
+        of: Pictured,
+        /// What changes.
+        edit: PictureEdit,
+    },
 }
 
 /// The most events that one command makes.
@@ -299,6 +307,12 @@ pub enum Refusal {
     /// The ledger refuses: see its codes.
     #[error(transparent)]
     Sale(marquee_ledger::Refusal),
+    /// The event or venue has no picture with this hash.
+    #[error("there is no such picture")]
+    UnknownPicture,
+    /// A retry is useful once one is removed.
+    #[error("an event or a venue can have {PICTURES_MAX} pictures")]
+    TooManyPictures,
 }
 
 impl Refusal {
@@ -311,6 +325,7 @@ impl Refusal {
             Self::UnknownSeatMap { .. } => 3,
             Self::UnknownEvent => 4,
             Self::UnknownPerformance => 5,
+            Self::UnknownPicture => 6,
             Self::NotYours => 10,
             Self::Stale { .. } => 11,
             Self::HasPerformances => 12,
@@ -318,6 +333,7 @@ impl Refusal {
             Self::UnknownCategory { .. } => 20,
             Self::UnknownConcession { .. } => 21,
             Self::Invalid(_) => 22,
+            Self::TooManyPictures => 23,
             Self::Sale(refusal) => 1_000 + refusal.code(),
         }
     }
@@ -331,6 +347,7 @@ impl Action {
             Self::CreateVenue { number: Some(number), .. } => *number,
             Self::CreateVenue { number: None, .. } => return None,
             Self::UpdateVenue { venue, .. } | Self::DeleteVenue { venue, .. } => venue.partition(),
+            Self::EditPictures { of, .. } => of.partition(),
             Self::CreateHall { venue, .. } => venue.partition(),
             Self::RenameHall { hall, .. }
             | Self::PutSeatMap { hall, .. }
@@ -359,6 +376,7 @@ impl Action {
                 offer.schedule.level()
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
+            Self::EditPictures { .. } => crate::levels::SHOWCASE,
             Self::CreateVenue { .. }
             | Self::UpdateVenue { .. }
             | Self::DeleteVenue { .. }

@@ -21,6 +21,7 @@ use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::command::Change;
 use super::entity::{Event, Hall, Performance, Stamp, Venue};
+use super::pictures::PictureIndex;
 use super::tables::EntityKind;
 use crate::reviews::Summary;
 
@@ -117,6 +118,7 @@ pub struct CatalogIndex {
     ratings: BTreeMap<EventId, Summary>,
     /// All of them.
     everybody: Summary,
+    pictures: PictureIndex,
     generation: u64,
     dirty: Dirty,
 }
@@ -188,6 +190,12 @@ impl CatalogIndex {
     #[must_use]
     pub fn zone(&self, id: VenueId) -> TimeZone {
         self.venues.get(&id).map_or(TimeZone::UTC, |known| known.zone.clone())
+    }
+
+    /// Which files of pictures are named.
+    #[must_use]
+    pub const fn pictures(&self) -> &PictureIndex {
+        &self.pictures
     }
 
     /// A hall.
@@ -309,6 +317,7 @@ impl CatalogIndex {
     }
 
     pub(super) fn take(&mut self, change: Change) {
+        self.pictures.take(&change);
         self.generation += 1;
         self.mark(&change);
         match change {

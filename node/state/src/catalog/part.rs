@@ -10,6 +10,7 @@ use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
 mod migration;
+mod pictures;
 
 use super::command::{Action, By, Change, Command, Created, EVENTS_MAX, Offer, Outcome, Refusal};
 use super::entity::{
@@ -210,6 +211,7 @@ impl Step<'_, '_> {
             Action::CreateVenue { number, key, facts } => self.create_venue(*number, key.as_deref(), facts),
             Action::UpdateVenue { venue, version, facts } => self.update_venue(*venue, *version, facts),
             Action::DeleteVenue { venue, version } => self.delete_venue(*venue, *version),
+            Action::EditPictures { of, edit } => self.edit_pictures(*of, edit),
             Action::CreateHall { venue, key, name, seat_map } => {
                 self.create_hall(*venue, key.as_deref(), name, seat_map)
             }

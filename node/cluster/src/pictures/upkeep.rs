@@ -1,0 +1,110 @@
+//! Keeps a node's masters in step with the catalog: fetches what its replicas name, and sweeps what nothing names.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use futures_util::{StreamExt, stream};
+use marquee_replication::{GroupId, NodeId};
+use marquee_state::catalog::showcase::PictureHash;
+use tokio::time::Instant;
+
+use super::{PictureStore, groups_of};
+use crate::replica::Replica;
+
+/// How often it is looked whether pictures, placements, replicas or peers have changed.
+const LOOK: Duration = Duration::from_millis(500);
+/// How often the folder is compared with the catalog although nothing has changed.
+const COMPARE: Duration = Duration::from_secs(60);
+const FETCHES_MAX: usize = 4;
+/// Between two sweeps, and before the first: by then a node that has started knows the catalog.
+const SWEEP: Duration = Duration::from_secs(60 * 60);
+/// A file that the catalog names is read, checked and touched this often.
+const SCRUB: Duration = Duration::from_secs(24 * 60 * 60);
+/// A file that it does not name goes when it was not touched for this long. Until then its command may still be on its way, or a
+/// backup be copying a state that names it.
+const GRACE: Duration = Duration::from_secs(3 * 24 * 60 * 60);
+
+impl PictureStore {
+    /// Runs until it is dropped.
+    pub async fn keep_up(self: Arc<Self>) {
+        let sweeping = async {
+            loop {
+                tokio::time::sleep(SWEEP).await;
+                self.on_disk(|store| store.sweep(SystemTime::now())).await;
+            }
+        };
+        tokio::join!(sweeping, self.follow_catalog());
+    }
+
+    /// Fetches the masters that this node's replicas name and lack; tells how many nobody gave.
+    pub async fn replenish(self: &Arc<Self>) -> usize {
+        let lacking = self.on_disk(Self::lacking).await.unwrap_or_default();
+        let fetches = stream::iter(lacking).map(|hash| Arc::clone(self).obtain(hash));
+        fetches.buffer_unordered(FETCHES_MAX).filter(|is_kept| std::future::ready(!is_kept)).count().await
+    }
+
+    /// Checks the files that are due, and removes those that nothing has named for long. Blocks.
+    ///
+    /// A file stays while anything names it, also a venue that has left this node: its next group may not have fetched it yet.
+    pub fn sweep(&self, now: SystemTime) -> io::Result<()> {
+        for file in self.kept.list()? {
+            let age = now.duration_since(file.touched).unwrap_or_default();
+            let is_named = file.name.parse().is_ok_and(|hash| self.is_named(hash));
+            if is_named && age >= SCRUB {
+                self.kept.read(&file.name)?;
+                self.kept.touch(&file.name, now)?;
+            } else if !is_named && age >= GRACE {
+                self.kept.remove_untouched(&file.name, file.touched)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn follow_catalog(self: &Arc<Self>) {
+        let Some(net) = &self.net else { return };
+        let (mut seen, mut due, mut was_lacking) = (None, Instant::now(), 0);
+        loop {
+            tokio::time::sleep(LOOK).await;
+            let circumstances = Some(self.circumstances(net.others()));
+            if circumstances == seen && Instant::now() < due {
+                continue;
+            }
+            let lacking = self.replenish().await;
+            if lacking > was_lacking {
+                tracing::warn!(lacking, "no node that answers has the files of some pictures");
+            }
+            (seen, due, was_lacking) = (circumstances, Instant::now() + COMPARE, lacking);
+        }
+    }
+
+    /// All that decides which files this node wants, and whether it can get them.
+    fn circumstances(&self, peers: Vec<NodeId>) -> (u64, u64, BTreeSet<GroupId>, Vec<NodeId>) {
+        let pictures = self.context.copy.read().pictures().generation();
+        let directory = *self.context.views.changes().borrow();
+        (pictures, directory, self.groups_held(), peers)
+    }
+
+    fn groups_held(&self) -> BTreeSet<GroupId> {
+        self.context.replicas().iter().map(Replica::id).collect()
+    }
+
+    fn lacking(&self) -> io::Result<BTreeSet<PictureHash>> {
+        let (view, held) = (self.context.views.now(), self.groups_held());
+        let mut uses: Vec<_> = self.context.copy.read().pictures().uses().collect();
+        uses.retain(|(_hash, user)| groups_of(&view, *user).any(|group| held.contains(&group)));
+        let kept: BTreeSet<PictureHash> =
+            self.kept.list()?.iter().filter_map(|file| file.name.parse().ok()).collect();
+        Ok(uses.into_iter().map(|(hash, _user)| hash).filter(|hash| !kept.contains(hash)).collect())
+    }
+
+    async fn obtain(self: Arc<Self>, hash: PictureHash) -> bool {
+        let master = match self.read(hash).await {
+            Some(cached) => Some(cached),
+            None => self.fetch(hash, &self.groups_naming(hash)).await,
+        };
+        let Some(master) = master else { return false };
+        self.keep(master).await
+    }
+}

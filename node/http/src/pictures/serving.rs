@@ -1,0 +1,50 @@
+//! `/pictures/{hash}/{width}.webp` and `.jpg`: the same for everybody and for ever, so that any cache may keep them.
+
+use std::time::Duration;
+
+use axum::extract::{Path, State};
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use marquee_services::pictures::Encoding;
+use marquee_state::catalog::showcase::WIDTHS;
+
+use crate::extract::{ETag, IfNoneMatch};
+use crate::{App, Problem, kinds};
+
+/// When a node that has the file may be back.
+pub(super) const RETRY: Duration = Duration::from_secs(5);
+
+/// Whether a path is a picture's. Those have a rate limit of their own, and no header that depends on who asks.
+pub(crate) fn is_picture(path: &str) -> bool {
+    path.starts_with("/pictures/")
+}
+
+pub(crate) async fn serve(
+    State(app): State<App>,
+    Path((hash, file)): Path<(String, String)>,
+    has: IfNoneMatch,
+) -> Result<Response, Problem> {
+    let named = hash.parse().ok().filter(|hash| app.pictures.store.is_named(*hash));
+    let (hash, (width, encoding)) =
+        named.zip(rendition(&file)).ok_or_else(|| Problem::new(kinds::UNKNOWN_PICTURE))?;
+    let bytes = app.pictures.renditions.file(hash, width, encoding).await;
+    let bytes = bytes.ok_or_else(|| Problem::new(kinds::PICTURE_UNAVAILABLE).retry_after(RETRY))?;
+    let media_type = match encoding {
+        Encoding::WebP => "image/webp",
+        Encoding::Jpeg => "image/jpeg",
+    };
+    let tag = ETag::of(&[&hash.0, file.as_bytes()]);
+    let mut response = has.answer(&tag, || ([(header::CONTENT_TYPE, media_type)], bytes).into_response());
+    let headers = response.headers_mut();
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=31536000, immutable"));
+    headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+    headers.insert("cross-origin-resource-policy", HeaderValue::from_static("cross-origin"));
+    Ok(response)
+}
+
+/// Reads `640.webp`. There are few of them, so that nobody keeps a node rendering.
+fn rendition(file: &str) -> Option<(u32, Encoding)> {
+    let (width, extension) = file.split_once('.')?;
+    let encoding = [Encoding::WebP, Encoding::Jpeg].into_iter().find(|known| known.extension() == extension);
+    width.parse().ok().filter(|width| WIDTHS.contains(width)).zip(encoding)
+}

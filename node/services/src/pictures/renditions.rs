@@ -1,0 +1,64 @@
+//! Pictures in the widths of pages: from memory, else from the disk, else rendered once for all who ask.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use marquee_cluster::pictures::PictureStore;
+use marquee_pictures::Encoding;
+use marquee_state::catalog::showcase::PictureHash;
+use moka::future::Cache;
+use tokio::sync::Semaphore;
+
+use super::{compute, place};
+
+const MEMORY_BYTES_MAX: u64 = 64 << 20;
+/// How many files of the cache are read at once.
+const READS_MAX: usize = 16;
+/// How many masters are on their way, or wait to be rendered.
+const MASTERS_MAX: usize = 8;
+/// How many are rendered at once; never on more than half of the cores, so that sales have the others.
+const RENDERS_MAX: usize = 4;
+
+/// A node's renditions.
+pub struct Renditions {
+    store: Arc<PictureStore>,
+    memory: Cache<String, Bytes>,
+    reads: Arc<Semaphore>,
+    masters: Arc<Semaphore>,
+    renders: Arc<Semaphore>,
+}
+
+impl Renditions {
+    pub(super) fn new(store: Arc<PictureStore>) -> Self {
+        let weigh = |name: &String, file: &Bytes| u32::try_from(name.len() + file.len()).unwrap_or(u32::MAX);
+        let memory = Cache::builder().weigher(weigh).max_capacity(MEMORY_BYTES_MAX).build();
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let places = [READS_MAX, MASTERS_MAX, (cores / 2).clamp(1, RENDERS_MAX)];
+        let [reads, masters, renders] = places.map(|places| Arc::new(Semaphore::new(places)));
+        Self { store, memory, reads, masters, renders }
+    }
+
+    /// A picture in a width; none while no node that answers has its master.
+    pub async fn file(&self, hash: PictureHash, width: u32, encoding: Encoding) -> Option<Bytes> {
+        let name = format!("{hash}-{width}.{}", encoding.extension());
+        self.memory.optionally_get_with(name.clone(), self.load(name, hash, width, encoding)).await
+    }
+
+    async fn load(&self, name: String, hash: PictureHash, width: u32, encoding: Encoding) -> Option<Bytes> {
+        let (store, cached) = (Arc::clone(&self.store), name.clone());
+        if let Some(file) = compute(&self.reads, move || store.cache().read(&cached)).await? {
+            return Some(file.into());
+        }
+        let _held = place(&self.masters).await;
+        let (store, master) = (Arc::clone(&self.store), self.store.master(hash).await?);
+        let render = move || {
+            let file = marquee_pictures::render(&master, width, encoding);
+            let file = file
+                .inspect_err(|error| tracing::error!(%hash, %error, "a master cannot be rendered"))
+                .ok()?;
+            store.cache().write(&name, &file);
+            Some(Bytes::from(file.into_boxed_slice()))
+        };
+        compute(&self.renders, render).await?
+    }
+}

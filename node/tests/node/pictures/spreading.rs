@@ -1,0 +1,96 @@
+//! The files of pictures among three nodes.
+
+use std::fs;
+
+use marquee_ledger::AccountId;
+use marquee_node::catalog::Action;
+use marquee_node::catalog::service::Writer;
+use marquee_node::http::App;
+use marquee_node::levels;
+use serde_json::json;
+
+use super::{Organizer, gif, masters, small};
+use crate::show::venue_facts;
+use crate::town::Town;
+
+fn at(town: &Town, node: u64) -> Organizer {
+    Organizer { address: town.address(node), token: town.operator().to_owned() }
+}
+
+/// Waits until each node is home of its own group, which has so many voters and takes pictures.
+async fn until_settled(town: &Town, voters: usize) {
+    let is_settled = |app: &App| {
+        let status = app.replica.status();
+        app.replica.is_home()
+            && status.voters.len() == voters
+            && status.level >= levels::SHOWCASE
+            && app.net.as_ref().unwrap().others().len() == 2
+            && app.replica.context().views.now().groups().len() == 3
+    };
+    for node in 1..=3 {
+        town.until("the groups are settled", node, is_settled).await;
+    }
+}
+
+async fn assert_serves(town: &Town, node: u64, hash: &str) {
+    town.until("the picture is known", node, |app| app.pictures.store.is_named(hash.parse().unwrap())).await;
+    let served = at(town, node).get(&small(hash)).await;
+    assert_eq!((served.status.as_u16(), served.header("vary")), (200, ""), "{served:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_picture_needs_a_majority_and_reaches_replicas_that_missed_or_lost_it() {
+    let town = Town::of(3, 3).await;
+    until_settled(&town, 3).await;
+    let (olga, event) = (at(&town, 2), at(&town, 1).event().await);
+    let [first, second, third] = [1, 2, 3].map(|node| masters(town.app(node)));
+
+    // A file in the place of the folder is as good as a full disk.
+    fs::write(&first, "").unwrap();
+    fs::write(&third, "").unwrap();
+    olga.upload(&event, gif(20, 30)).await.problem(503, "picture-unavailable");
+    assert_eq!(at(&town, 1).shown(&event, "hash").await, json!([]));
+    fs::remove_file(&first).unwrap();
+    let hash = olga.add(&event, 20, 30).await;
+    assert!(first.join(&hash).exists() && second.join(&hash).exists());
+
+    fs::remove_file(&third).unwrap();
+    olga.add(&event, 30, 20).await;
+    town.until("the third has fetched what it missed", 3, |_app| third.join(&hash).exists()).await;
+
+    let sound = fs::read(first.join(&hash)).unwrap();
+    let mut rotten = sound.clone();
+    rotten[40] ^= 1;
+    fs::write(first.join(&hash), rotten).unwrap();
+    assert_serves(&town, 1, &hash).await;
+    assert_eq!(fs::read(first.join(&hash)).unwrap(), sound);
+    town.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pictures_follow_their_venue_and_are_cached_elsewhere_also_by_a_confined_box_office() {
+    let mut town = Town::of(2, 1).await;
+    town.join_confined(3, 1).await;
+    until_settled(&town, 1).await;
+    let create = Action::CreateVenue { number: None, key: None, facts: venue_facts("Fox") };
+    let writer = Writer::new(town.app(1).replica.clone(), AccountId(1), true);
+    let id = writer.create(None, create).await.unwrap().venue().unwrap();
+    let venue = format!("/v1/venues/{id}");
+    let hash = at(&town, 2).add(&venue, 30, 20).await;
+    assert_serves(&town, 3, &hash).await;
+    assert_eq!([1, 2, 3].map(|node| masters(town.app(node)).join(&hash).exists()), [true, false, false]);
+    at(&town, 3).upload(&venue, gif(9, 9)).await.problem(403, "forbidden");
+
+    for node in [2, 3] {
+        let path = format!("/v1/cluster/venues/{id}/move");
+        let begun = town.ask(1, "POST", &path, &json!({"to": format!("node-{node}")})).await;
+        assert_eq!(begun.status, 200, "{begun:?}");
+        let has_moved =
+            |app: &App| app.replica.context().views.now().group_of_venue(id.partition()).0 == node;
+        town.until("the venue has moved", 1, has_moved).await;
+        town.until("its picture too", node, |app| has_moved(app) && masters(app).join(&hash).exists()).await;
+    }
+    let own = at(&town, 3).add(&venue, 9, 9).await;
+    assert_serves(&town, 3, &own).await;
+    town.stop_all().await;
+}

@@ -1,0 +1,32 @@
+# Die Seite, auf der Veranstalter Bilder verwalten.
+
+album-title = Bilder
+album-needs-script = Schalten Sie JavaScript ein, um Bilder zu bearbeiten.
+album-drop = Bilder hierher ziehen
+album-limits = JPEG, PNG, WebP oder GIF, bis { $megabytes } MB und { $megapixels } Megapixel. Standort- und Kameradaten werden entfernt.
+album-choose = Bilder auswählen
+album-url = Oder die Webadresse eines Bildes einfügen
+album-fetch = Bild hinzufügen
+album-focus = Klicken oder tippen Sie auf die Stelle, die in jedem Ausschnitt zu sehen sein soll.
+album-focus-x = Waagerecht
+album-focus-y = Senkrecht
+album-role = Verwenden als
+album-poster = Plakat
+album-hero = Titelbild
+album-gallery = Galeriebild
+album-portrait = Porträt von { $name }
+album-alt = Bildbeschreibung für Menschen, die es nicht sehen können
+album-up = Nach oben
+album-down = Nach unten
+album-remove = Entfernen
+album-remove-sure = Dieses Bild entfernen?
+album-adding = Wird hinzugefügt …
+album-added = Hinzugefügt.
+album-saved = Gespeichert
+album-svg = SVG-Grafiken werden nicht unterstützt. Exportieren Sie sie als PNG.
+album-heif = HEIC- und AVIF-Fotos werden nicht unterstützt. Exportieren Sie das Foto als JPEG.
+album-format = Das ist kein JPEG, PNG, WebP oder GIF. Exportieren Sie es in eines dieser Formate. Eine Adresse muss zum Bild selbst führen, nicht zu seiner Seite.
+album-too-large = Dieses Bild ist zu groß. Exportieren Sie es kleiner: 2.000 Pixel Breite genügen.
+album-damaged = Diese Datei ist beschädigt oder unvollständig. Exportieren Sie sie noch einmal.
+album-unreachable = Von dieser Adresse ließ sich kein Bild laden. Prüfen Sie, ob sie öffentlich ist, oder speichern Sie das Bild und laden Sie es hoch.
+album-full = Mehr Bilder sind nicht möglich. Entfernen Sie zuerst eines.

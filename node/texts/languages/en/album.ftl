@@ -1,0 +1,32 @@
+# The organizer's page for the pictures of an event or a venue.
+
+album-title = Pictures
+album-needs-script = Turn on JavaScript to edit pictures.
+album-drop = Drag pictures here
+album-limits = JPEG, PNG, WebP or GIF, up to { $megabytes } MB and { $megapixels } megapixels. Location and camera data are removed.
+album-choose = Choose pictures
+album-url = Or paste a picture’s web address
+album-fetch = Add picture
+album-focus = Click or tap the part that must stay visible when the picture is cropped.
+album-focus-x = Left to right
+album-focus-y = Top to bottom
+album-role = Use as
+album-poster = Poster
+album-hero = Cover picture
+album-gallery = Gallery picture
+album-portrait = Portrait of { $name }
+album-alt = What it shows, for people who cannot see it
+album-up = Move up
+album-down = Move down
+album-remove = Remove
+album-remove-sure = Remove this picture?
+album-adding = Adding…
+album-added = Added.
+album-saved = Saved
+album-svg = An SVG drawing cannot be used. Export it as PNG.
+album-heif = A HEIC or AVIF photo cannot be used. Export it as JPEG.
+album-format = This is not a JPEG, PNG, WebP or GIF. Export it as one of these. An address must lead to the picture itself, not to its page.
+album-too-large = This picture is too large. Export it smaller: 2,000 pixels wide is enough.
+album-damaged = This file is damaged or incomplete. Export it again.
+album-unreachable = No picture could be loaded from this address. Check that it is public, or save the picture and upload it.
+album-full = There is no room for more pictures. Remove one first.

@@ -1,0 +1,32 @@
+# La página en la que los organizadores gestionan las imágenes.
+
+album-title = Imágenes
+album-needs-script = Active JavaScript para editar las imágenes.
+album-drop = Arrastre las imágenes aquí
+album-limits = JPEG, PNG, WebP o GIF, de hasta { $megabytes } MB y { $megapixels } megapíxeles. Se eliminan los datos de ubicación y de la cámara.
+album-choose = Elegir imágenes
+album-url = O pegue la dirección web de una imagen
+album-fetch = Añadir imagen
+album-focus = Pulse la parte que debe seguir visible al recortar la imagen.
+album-focus-x = En horizontal
+album-focus-y = En vertical
+album-role = Usar como
+album-poster = Cartel
+album-hero = Imagen de portada
+album-gallery = Imagen de la galería
+album-portrait = Retrato de { $name }
+album-alt = Qué muestra, para quienes no pueden verla
+album-up = Subir
+album-down = Bajar
+album-remove = Quitar
+album-remove-sure = ¿Quitar esta imagen?
+album-adding = Añadiendo…
+album-added = Añadida.
+album-saved = Guardado
+album-svg = No se admiten dibujos SVG. Expórtelo como PNG.
+album-heif = No se admiten fotos HEIC ni AVIF. Expórtela como JPEG.
+album-format = No es un JPEG, PNG, WebP ni GIF. Expórtelo a uno de estos formatos. Una dirección debe llevar a la propia imagen, no a su página.
+album-too-large = La imagen es demasiado grande. Redúzcala: bastan 2000 píxeles de ancho.
+album-damaged = El archivo está dañado o incompleto. Expórtelo de nuevo.
+album-unreachable = No se pudo cargar ninguna imagen de esta dirección. Compruebe que sea pública, o guarde la imagen y súbala.
+album-full = No caben más imágenes. Quite una primero.

@@ -1,0 +1,131 @@
+//! Fetches a file from an address that an organizer names, behind the same guard as notices: every hop of a redirect passes it.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{HeaderValue, Request, StatusCode, Uri, header};
+use http_body_util::{BodyExt, Empty, LengthLimitError, Limited};
+use hyper_rustls::HttpsConnector;
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioExecutor;
+use marquee_payments::http::{connector_by, with_sources};
+use url::Url;
+
+use crate::address::{Reach, Resolver, UnfitUrl, check, resolver};
+
+const REDIRECTS_MAX: usize = 5;
+
+/// Fetches files.
+pub struct Downloader {
+    client: Client<HttpsConnector<HttpConnector<Resolver>>, Empty<Bytes>>,
+    reach: Reach,
+    deadline: Duration,
+}
+
+/// Why there is no file.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DownloadError {
+    /// It, or where it leads, is no address of the web.
+    #[error("the address must begin with https://")]
+    NoUrl,
+    /// It, or where it leads, was not asked.
+    #[error("the address {0}")]
+    Unfit(UnfitUrl),
+    /// A retry may be useful.
+    #[error("the address gives no whole answer within {0:?}")]
+    Late(Duration),
+    /// Neither a success nor a redirect.
+    #[error("the address answers {0}")]
+    Status(StatusCode),
+    /// Most likely a circle.
+    #[error("the address redirects more than {REDIRECTS_MAX} times")]
+    Redirects,
+    /// Reading stopped at so many bytes.
+    #[error("the file has more than {0} bytes")]
+    TooLarge(usize),
+    /// The name is unknown or private, or the connection failed.
+    #[error("the address cannot be reached: {0}")]
+    Failed(String),
+}
+
+impl Downloader {
+    /// A download takes at most `deadline`, from its first connection to its last byte.
+    #[must_use]
+    pub fn new(reach: Reach, deadline: Duration) -> Self {
+        let connector = connector_by(resolver(reach), deadline);
+        let client = Client::builder(TokioExecutor::new()).pool_max_idle_per_host(0).build(connector);
+        Self { client, reach, deadline }
+    }
+
+    /// The file at an address, written as a browser would take it. `accept` names the media types that are wanted.
+    pub async fn download(
+        &self,
+        url: &str,
+        accept: &'static str,
+        bytes_max: usize,
+    ) -> Result<Bytes, DownloadError> {
+        let url = Url::parse(url).map_err(|_garbage| DownloadError::NoUrl)?;
+        let followed = tokio::time::timeout(self.deadline, self.follow(url, accept, bytes_max)).await;
+        followed.unwrap_or(Err(DownloadError::Late(self.deadline)))
+    }
+
+    async fn follow(
+        &self,
+        mut url: Url,
+        accept: &'static str,
+        bytes_max: usize,
+    ) -> Result<Bytes, DownloadError> {
+        for _hop in 0..=REDIRECTS_MAX {
+            let mut request = Request::new(Empty::new());
+            *request.uri_mut() = target(url.clone(), self.reach)?;
+            request.headers_mut().insert(header::ACCEPT, HeaderValue::from_static(accept));
+            request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("Marquee/1"));
+            let response = self.client.request(request).await;
+            let (head, body) =
+                response.map_err(|error| DownloadError::Failed(with_sources(&error)))?.into_parts();
+            if head.status.is_success() {
+                return match Limited::new(body, bytes_max).collect().await {
+                    Ok(file) => Ok(file.to_bytes()),
+                    Err(error) if error.is::<LengthLimitError>() => Err(DownloadError::TooLarge(bytes_max)),
+                    Err(error) => Err(DownloadError::Failed(error.to_string())),
+                };
+            }
+            let next = head.headers.get(header::LOCATION).filter(|_next| head.status.is_redirection());
+            let next = String::from_utf8_lossy(next.ok_or(DownloadError::Status(head.status))?.as_bytes());
+            url = url.join(&next).map_err(|_garbage| DownloadError::NoUrl)?;
+        }
+        Err(DownloadError::Redirects)
+    }
+}
+
+/// What is asked for an address. Old programmes name `http` where their site has long had `https`, so that is asked instead.
+fn target(mut url: Url, reach: Reach) -> Result<Uri, DownloadError> {
+    if reach == Reach::Public && url.scheme() == "http" {
+        url.set_scheme("https").map_err(|()| DownloadError::NoUrl)?;
+    }
+    check(url.as_str(), reach).map_err(|unfit| match unfit {
+        UnfitUrl::NoUrl | UnfitUrl::Plain => DownloadError::NoUrl,
+        UnfitUrl::Credentials | UnfitUrl::Private => DownloadError::Unfit(unfit),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_leads_to_public_addresses_only() {
+        let from = Url::parse("https://example.com/a/b.jpg").unwrap();
+        let hop =
+            |location: &str| target(from.join(location).unwrap(), Reach::Public).map(|uri| uri.to_string());
+        assert_eq!(hop("../Bühne 1.jpg").unwrap(), "https://example.com/B%C3%BChne%201.jpg");
+        assert_eq!(hop("http://example.org/c").unwrap(), "https://example.org/c");
+        assert_eq!(hop("file:///poster.jpg"), Err(DownloadError::NoUrl));
+        for inside in
+            ["//10.0.0.1/", "http://LOCALHOST/", "//0x7f.1/", "//2130706433/", "//[::ffff:10.0.0.1]/"]
+        {
+            assert_eq!(hop(inside), Err(DownloadError::Unfit(UnfitUrl::Private)), "{inside}");
+        }
+    }
+}
