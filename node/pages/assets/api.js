@@ -27,7 +27,8 @@ export async function call(method, path, body, { headers = {}, attempts = 3, sig
     request.headers["x-csrf-token"] = document.querySelector('meta[name="csrf-token"]')?.content ?? "";
     request.headers["idempotency-key"] = key();
   }
-  if (body !== undefined) {
+  if (body instanceof Blob) request.body = body;
+  else if (body !== undefined) {
     request.headers["content-type"] = "application/json";
     request.body = JSON.stringify(body);
   }

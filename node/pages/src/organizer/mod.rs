@@ -10,6 +10,7 @@
 //! | [`dashboard`] | `/organizer` |
 //! | [`venues`] | venues, with their halls |
 //! | [`office`] | a venue's clerks, scanners, branches and allotments |
+//! | [`pictures`] | an event's or a venue's pictures |
 //! | [`halls`] | the editor of seat maps, and of kills |
 //! | [`events`], [`event`], [`dates`] | events, and one event with its dates |
 //! | [`offers`], [`series`] | a performance, or many at once: when, where, on which terms |
@@ -44,6 +45,7 @@ mod offers;
 mod office;
 mod order;
 mod orders;
+mod pictures;
 mod refunding;
 mod rescheduling;
 mod rights;
@@ -71,6 +73,8 @@ pub(super) fn router(app: &App) -> Routes {
         .on(&routes::ORGANIZER_VENUE_POST, venues::save)
         .on(&routes::ORGANIZER_VENUE_DELETION, venues::delete)
         .on(&routes::ORGANIZER_OFFICE, office::office)
+        .on(&routes::ORGANIZER_VENUE_PICTURES, pictures::of_venue)
+        .on(&routes::ORGANIZER_EVENT_PICTURES, pictures::of_event)
         .on(&routes::ORGANIZER_EVENT_NEW, events::blank)
         .on(&routes::ORGANIZER_EVENT_NEW_POST, events::create)
         .on(&routes::ORGANIZER_EVENT, event::event)
