@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import { violations } from "../src/axe.js";
 import { newPerson } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
-import { signedIn } from "../src/marquee.js";
+import { api as apiAt, signedIn } from "../src/marquee.js";
 import { signInAs } from "../src/pages.js";
 
 let node, browser;
@@ -55,4 +55,16 @@ test("pictures are chosen, dropped and fetched; aimed by pointer and keys; descr
   const left = (await stored()).map(({ performer, alt, focus }) => ({ performer, alt, focus }));
   assert.deepEqual(left, [{ performer: "Max Schreck", alt: "A <b>shadow</b>", focus: { x: 26, y: 75 } }]);
   assert.deepEqual(wrong, []);
+});
+
+test("the API takes a photo of 50 megapixels", async () => {
+  const { page } = await newPerson(browser, node.url);
+  // The browser is the camera: a debug build encodes too slowly.
+  const photo = await page.evaluate(() => Object.assign(document.createElement("canvas"), { width: 8192, height: 6144 }).toDataURL("image/jpeg"));
+  const { email, password } = node.login("organizer");
+  const { access_token } = await apiAt(node.url)("POST", "/v1/sessions", { email, password });
+  const { id } = await apiAt(node.url, access_token)("POST", "/v1/movies", { title: "Metropolis" });
+  const request = { method: "POST", headers: { authorization: `Bearer ${access_token}` }, body: Buffer.from(photo.split(",")[1], "base64") };
+  const { width, height } = await (await fetch(`${node.url}/v1/events/${id}/pictures`, request)).json();
+  assert.deepEqual([width, height], [1920, 1440]);
 });
