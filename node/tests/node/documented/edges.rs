@@ -205,6 +205,10 @@ impl<'d> Maker<'d> {
             let drawn = string_regex(pattern.trim_start_matches('^').trim_end_matches('$')).unwrap();
             texts.extend((0..DRAWN).map(|_| drawn.new_tree(&mut self.runner).unwrap().current()));
             texts.push("no such thing!".to_owned());
+            // Whether a day is drawn that its month lacks depends on all patterns before this one.
+            if schema["examples"][0] == "2099-12-05T19:30" {
+                texts.push("2099-02-30T19:30".to_owned());
+            }
         }
         let (allowed, refused): (Vec<_>, Vec<_>) = texts.into_iter().partition(fits);
         (allowed.into_iter().map(Value::from).collect(), refused.into_iter().map(Value::from).collect())
