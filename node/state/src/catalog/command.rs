@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entity::{Aid, Event, EventFacts, Format, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
 use super::migration::Step;
+use super::pictures::{PICTURES_MAX, PictureEdit, Pictured};
 use super::programme::{Act, PROMOTED_MAX};
 use super::seat_map::SeatMap;
 use crate::levels;
@@ -171,6 +172,13 @@ pub enum Action {
     },
     /// A step of a venue's move to another group, for the ledger and for the catalog.
     Transfer(Box<Step>),
+    /// Changes the pictures of an event or a venue.
+    EditPictures {
+        /// Whose.
+        of: Pictured,
+        /// What changes.
+        edit: PictureEdit,
+    },
 }
 
 /// The most events that one command makes.
@@ -309,6 +317,12 @@ pub enum Refusal {
     /// The ledger refuses: see its codes.
     #[error(transparent)]
     Sale(marquee_ledger::Refusal),
+    /// The event or venue has no picture with this hash.
+    #[error("there is no such picture")]
+    UnknownPicture,
+    /// A retry is useful once one is removed.
+    #[error("an event or a venue can have {PICTURES_MAX} pictures")]
+    TooManyPictures,
 }
 
 impl Refusal {
@@ -321,6 +335,7 @@ impl Refusal {
             Self::UnknownSeatMap { .. } => 3,
             Self::UnknownEvent => 4,
             Self::UnknownPerformance => 5,
+            Self::UnknownPicture => 6,
             Self::NotYours => 10,
             Self::Stale { .. } => 11,
             Self::HasPerformances => 12,
@@ -329,6 +344,7 @@ impl Refusal {
             Self::UnknownCategory { .. } => 20,
             Self::UnknownConcession { .. } => 21,
             Self::Invalid(_) => 22,
+            Self::TooManyPictures => 23,
             Self::Sale(refusal) => 1_000 + refusal.code(),
         }
     }
@@ -342,6 +358,7 @@ impl Action {
             Self::CreateVenue { number: Some(number), .. } => *number,
             Self::CreateVenue { number: None, .. } => return None,
             Self::UpdateVenue { venue, .. } | Self::DeleteVenue { venue, .. } => venue.partition(),
+            Self::EditPictures { of, .. } => of.partition(),
             Self::CreateHall { venue, .. } => venue.partition(),
             Self::RenameHall { hall, .. }
             | Self::PutSeatMap { hall, .. }
@@ -374,6 +391,7 @@ impl Action {
                 if offer.formats.is_some() { levels::SHOWCASE } else { offer.schedule.level() }
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
+            Self::EditPictures { .. } => crate::levels::SHOWCASE,
             Self::CreateVenue { .. }
             | Self::UpdateVenue { .. }
             | Self::DeleteVenue { .. }

@@ -27,6 +27,7 @@ use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::command::Change;
 use super::entity::{Event, Hall, Performance, Stamp, Venue};
+use super::pictures::PictureIndex;
 use super::tables::EntityKind;
 use crate::reviews::Summary;
 
@@ -126,6 +127,7 @@ pub struct CatalogIndex {
     ratings: BTreeMap<EventId, Summary>,
     /// All of them.
     everybody: Summary,
+    pictures: PictureIndex,
     generation: u64,
     dirty: Dirty,
 }
@@ -197,6 +199,12 @@ impl CatalogIndex {
     #[must_use]
     pub fn zone(&self, id: VenueId) -> TimeZone {
         self.venues.get(&id).map_or(TimeZone::UTC, |known| known.zone.clone())
+    }
+
+    /// Which files of pictures are named.
+    #[must_use]
+    pub const fn pictures(&self) -> &PictureIndex {
+        &self.pictures
     }
 
     /// A hall.
@@ -332,6 +340,7 @@ impl CatalogIndex {
     }
 
     pub(super) fn take(&mut self, change: Change) {
+        self.pictures.take(&change);
         self.generation += 1;
         self.mark(&change);
         match change {
