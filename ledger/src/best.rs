@@ -3,7 +3,7 @@
 //! Asked for `n` seats, the answer is `n` neighbours of one row that no aisle or gap parts, chosen so:
 //!
 //! 1. Only seats that fit the wish: free, in the section and category wished for, and of a category that is sold with all
-//!    of the wished concessions.
+//!    of the wished concessions. Seats with a *restricted view* only if the party cannot be seated without them.
 //! 2. *Accessible places and their companion seats* are left to those who ask for them. Who asks gets a window with at
 //!    least one accessible place, and the others of the party sit beside it.
 //! 3. *The orphan rule*: no window that would leave a single vacant seat between what is taken (or a row's end, an aisle,
@@ -14,12 +14,20 @@
 //! 5. In the row: for an accessible wish, the fewest accessible places, then the fewest ordinary seats (so that companions
 //!    sit on companion seats); then the window nearest to the row's centre; then the one nearer to the row's start.
 //!
+//! In a hall with a *focal point*, nearness to it takes the place of the rank and of the row's centre. Of the first
+//! [`ROWS_COMPARED`] rows that seat the party, the one with the nearest window wins: the middle of the next row goes before
+//! the end of the best one.
+//!
 //! **Speed**: each row keeps a bit set of the lengths of its vacant runs, so a row that cannot seat the party costs one
 //! `AND`; only a row that can is looked at seat by seat.
 
 use crate::inventory::Inventory;
 use crate::layout::{SeatIndex, SeatKind};
 use crate::plan::PlanRow;
+
+/// Bounds the work of a hold: around the focal point of a stadium, hundreds of rows are partly sold at a time. Replicas and
+/// the seat map (`proposal.js`) must agree on it.
+const ROWS_COMPARED: usize = 8;
 
 /// What is wished for.
 pub(crate) struct Wish<'a> {
@@ -32,7 +40,12 @@ pub(crate) struct Wish<'a> {
 
 /// The first of the best seats side by side; the others follow it. None if there are none.
 pub(crate) fn best(inventory: &Inventory, wish: &Wish<'_>) -> Option<SeatIndex> {
-    let search = Search { inventory, wish };
+    let with_view = |clear_only| best_of(&Search { inventory, wish, clear_only });
+    inventory.plan.has_restricted.then(|| with_view(true)).flatten().or_else(|| with_view(false))
+}
+
+fn best_of(search: &Search<'_>) -> Option<SeatIndex> {
+    let Search { inventory, wish, clear_only } = *search;
     if wish.accessible {
         let rows = || inventory.plan.accessible_rows.iter().map(|position| *position as usize);
         search.first_of(rows(), Orphans::Avoid).or_else(|| search.first_of(rows(), Orphans::Accept))
@@ -40,10 +53,11 @@ pub(crate) fn best(inventory: &Inventory, wish: &Wish<'_>) -> Option<SeatIndex> 
         let lengths = lengths_that_seat(wish.quantity);
         let no_orphan = lengths & !bit_of(wish.quantity + 1);
         let start = inventory.first_vacant_row();
+        let has_view = move |row: &usize| !clear_only || inventory.clear_runs_in_row(*row) & lengths != 0;
         let rows = |lengths: u64| {
             let fits = move |run: &&u64| **run & lengths != 0;
             let runs = inventory.runs()[start..].iter();
-            runs.zip(start..).filter(move |(run, _row)| fits(run)).map(|(_run, row)| row)
+            runs.zip(start..).filter(move |(run, _row)| fits(run)).map(|(_run, row)| row).filter(has_view)
         };
         search
             .first_of(rows(no_orphan), Orphans::Avoid)
@@ -53,7 +67,7 @@ pub(crate) fn best(inventory: &Inventory, wish: &Wish<'_>) -> Option<SeatIndex> 
 
 /// How many seats fit the wish, wherever they are; for an accessible wish, accessible places.
 pub(crate) fn fitting(inventory: &Inventory, wish: &Wish<'_>) -> u32 {
-    let search = Search { inventory, wish };
+    let search = Search { inventory, wish, clear_only: false };
     let plan = &inventory.plan;
     let rows = plan.rows.iter().enumerate().filter(|(_position, row)| search.row_fits(row));
     rows.map(|(position, row)| match row.category {
@@ -88,14 +102,41 @@ const fn bit_of(length: u32) -> u64 {
 struct Search<'a> {
     inventory: &'a Inventory,
     wish: &'a Wish<'a>,
+    /// Whether seats with a restricted view are passed over.
+    clear_only: bool,
 }
 
 impl Search<'_> {
-    fn first_of(&self, mut rows: impl Iterator<Item = usize>, orphans: Orphans) -> Option<SeatIndex> {
-        rows.find_map(|position| {
-            let row = &self.inventory.plan.rows[position];
-            self.row_fits(row).then(|| self.in_row(row, orphans)).flatten()
-        })
+    fn first_of(&self, rows: impl Iterator<Item = usize>, orphans: Orphans) -> Option<SeatIndex> {
+        let mut best: Option<(u64, SeatIndex)> = None;
+        let mut compared = 0;
+        for row in rows.map(|position| &self.inventory.plan.rows[position]) {
+            // Rows come by their nearest seat: no later one has a nearer window.
+            if best.is_some_and(|(least, _first)| least <= 2 * u64::from(row.nearest)) {
+                break;
+            }
+            let Some(first) = self.row_fits(row).then(|| self.in_row(row, orphans)).flatten() else {
+                continue;
+            };
+            let Some(cost) = self.remoteness(first, first + self.wish.quantity - 1) else {
+                return Some(first);
+            };
+            if best.is_none_or(|(least, _first)| cost < least) {
+                best = Some((cost, first));
+            }
+            compared += 1;
+            if compared == ROWS_COMPARED {
+                break;
+            }
+        }
+        best.map(|(_cost, first)| first)
+    }
+
+    /// The squared distances of a window's ends from the focal point, whose sum grows with the distance of its middle; none
+    /// without a focal point.
+    fn remoteness(&self, first: SeatIndex, last: SeatIndex) -> Option<u64> {
+        let of = |seat: SeatIndex| self.inventory.plan.remoteness.get(seat as usize).copied().map(u64::from);
+        Some(of(first)? + of(last)?)
     }
 
     fn row_fits(&self, row: &PlanRow) -> bool {
@@ -106,7 +147,8 @@ impl Search<'_> {
     fn seat_fits(&self, seat: SeatIndex) -> bool {
         let open =
             if self.wish.accessible { self.inventory.is_free(seat) } else { self.inventory.is_vacant(seat) };
-        open && self.wish.categories[usize::from(self.inventory.plan.seats[seat as usize].category)]
+        let seat = &self.inventory.plan.seats[seat as usize];
+        open && self.wish.categories[usize::from(seat.category)] && !(self.clear_only && seat.is_restricted)
     }
 
     /// The best window of a row.
@@ -130,7 +172,8 @@ impl Search<'_> {
                 continue;
             }
             let Some(waste) = self.waste(first, seat) else { continue };
-            let cost = (waste, (first + seat).abs_diff(row_centre));
+            let off_centre = u64::from((first + seat).abs_diff(row_centre));
+            let cost = (waste, self.remoteness(first, seat).unwrap_or(off_centre));
             if best.is_none_or(|(least, _first)| cost < least) {
                 best = Some((cost, first));
             }

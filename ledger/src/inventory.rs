@@ -34,6 +34,8 @@ pub(crate) struct Inventory {
     owners: Vec<Owner>,
     /// Per row of the plan: which lengths its runs of vacant seats have; bit 63 stands for 63 and more.
     runs: Vec<u64>,
+    /// The same of vacant seats with a clear view; kept up only in a hall that has others.
+    clear_runs: Vec<u64>,
     /// Per row of the plan: how many seats are vacant.
     vacant: Vec<u16>,
     /// No row of the plan before this one has a vacant seat.
@@ -94,6 +96,7 @@ impl Inventory {
             statuses,
             owners,
             runs: vec![0; rows],
+            clear_runs: vec![0; rows],
             vacant: vec![0; rows],
             first_vacant_row: 0,
             plan,
@@ -145,6 +148,10 @@ impl Inventory {
         &self.runs
     }
 
+    pub(crate) fn clear_runs_in_row(&self, row: usize) -> u64 {
+        self.clear_runs[row]
+    }
+
     pub(crate) fn vacant_in_row(&self, row: usize) -> u32 {
         u32::from(self.vacant[row])
     }
@@ -183,6 +190,7 @@ impl Inventory {
         self.owners.resize(plan.seats.len(), NOBODY);
         self.header.fit(&plan, &self.statuses);
         self.runs = vec![0; plan.rows.len()];
+        self.clear_runs = vec![0; plan.rows.len()];
         self.vacant = vec![0; plan.rows.len()];
         self.first_vacant_row = 0;
         self.plan = plan;
@@ -291,25 +299,12 @@ impl Inventory {
 
     /// Counts a row's vacant seats and the lengths of its runs anew.
     fn measure(&mut self, position: usize) {
-        let row = self.plan.rows[position];
-        let (mut lengths, mut run, mut vacant) = (0u64, 0u32, 0u16);
-        let close = |lengths: &mut u64, run: u32| {
-            if run > 0 {
-                *lengths |= 1 << run.min(63);
-            }
-        };
-        for seat in row.seats() {
-            if self.is_vacant(seat) {
-                if self.plan.seats[seat as usize].apart {
-                    close(&mut lengths, std::mem::take(&mut run));
-                }
-                run += 1;
-                vacant += 1;
-            } else {
-                close(&mut lengths, std::mem::take(&mut run));
-            }
+        let (lengths, vacant) = self.runs_of(position, |seat| self.is_vacant(seat));
+        if self.plan.has_restricted {
+            let is_clear = |seat| self.is_vacant(seat) && !self.plan.seats[seat as usize].is_restricted;
+            let (clear, _count) = self.runs_of(position, is_clear);
+            self.clear_runs[position] = clear;
         }
-        close(&mut lengths, run);
         self.runs[position] = lengths;
         self.vacant[position] = vacant;
         if vacant > 0 {
@@ -318,6 +313,30 @@ impl Inventory {
             let next = self.runs[position..].iter().position(|lengths| *lengths != 0);
             self.first_vacant_row = next.map_or(self.runs.len(), |ahead| position + ahead);
         }
+    }
+
+    /// The lengths of a row's runs of open seats as bits, and how many seats are open.
+    fn runs_of(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
+        let row = self.plan.rows[position];
+        let (mut lengths, mut run, mut open) = (0u64, 0u32, 0u16);
+        let close = |lengths: &mut u64, run: u32| {
+            if run > 0 {
+                *lengths |= 1 << run.min(63);
+            }
+        };
+        for seat in row.seats() {
+            if is_open(seat) {
+                if self.plan.seats[seat as usize].apart {
+                    close(&mut lengths, std::mem::take(&mut run));
+                }
+                run += 1;
+                open += 1;
+            } else {
+                close(&mut lengths, std::mem::take(&mut run));
+            }
+        }
+        close(&mut lengths, run);
+        (lengths, open)
     }
 }
 

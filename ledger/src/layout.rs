@@ -26,6 +26,18 @@ pub struct Layout {
     pub rows: Vec<Row>,
     /// The general-admission areas.
     pub areas: Vec<Area>,
+    /// What makes a seat better than its row's rank says. Records without it are shorter by this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sight: Option<Sight>,
+}
+
+/// How well one sees from each seat.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sight {
+    /// By seat, the square of its distance from the hall's focal point, in any one unit; empty if the hall has none.
+    pub remoteness: Vec<u32>,
+    /// The seats with a restricted view.
+    pub restricted: Vec<SeatIndex>,
 }
 
 /// A row: seats side by side.
@@ -35,7 +47,7 @@ pub struct Row {
     pub section: u16,
     /// What is written on the row.
     pub label: String,
-    /// Lower is better. Rows of equal rank are taken in order.
+    /// Lower is better. Rows of equal rank are taken in order. Where there is a focal point, it only breaks ties.
     pub rank: u32,
     /// The seats, from one end to the other.
     pub seats: Vec<Seat>,

@@ -12,12 +12,15 @@ const AREA_CAPACITY_MAX: u32 = 1_000_000;
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) seats: Vec<PlanSeat>,
-    /// By rank, the best first; rows of equal rank in the order of the layout.
+    /// The best first: by their seat nearest to the focal point, if there is one; then by rank; then in the order of the layout.
     pub(crate) rows: Vec<PlanRow>,
     /// Position in `rows` by seat.
     pub(crate) row_of: Vec<u32>,
     /// Positions of the rows that have accessible places.
     pub(crate) accessible_rows: Vec<u32>,
+    /// As [`Sight::remoteness`](crate::layout::Sight::remoteness).
+    pub(crate) remoteness: Vec<u32>,
+    pub(crate) has_restricted: bool,
     pub(crate) areas: Vec<PlanArea>,
     pub(crate) sections: u16,
     pub(crate) categories: u16,
@@ -31,6 +34,7 @@ pub(crate) struct PlanSeat {
     pub(crate) kind: SeatKind,
     /// Whether it has no neighbour before it. True of a row's first seat, so that runs of seats never cross rows.
     pub(crate) apart: bool,
+    pub(crate) is_restricted: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -40,6 +44,8 @@ pub(crate) struct PlanRow {
     pub(crate) section: u16,
     /// The category of all its seats, unless they differ.
     pub(crate) category: Option<u8>,
+    /// The least remoteness of its seats; 0 without a focal point.
+    pub(crate) nearest: u32,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -60,22 +66,33 @@ impl Plan {
     pub(crate) fn new(layout: &Layout) -> Self {
         let mut seats = Vec::with_capacity(layout.seat_count());
         let mut ranked = Vec::with_capacity(layout.rows.len());
+        let remoteness = layout.sight.as_ref().map(|sight| sight.remoteness.clone()).unwrap_or_default();
         for row in &layout.rows {
             // At most `SEATS_MAX`.
             let first = seats.len() as SeatIndex;
             for (nth, seat) in row.seats.iter().enumerate() {
                 let apart = seat.apart || nth == 0;
-                seats.push(PlanSeat { category: seat.category, kind: seat.kind, apart });
+                seats.push(PlanSeat {
+                    category: seat.category,
+                    kind: seat.kind,
+                    apart,
+                    is_restricted: false,
+                });
             }
             let category = row.seats.first().map(|seat| seat.category);
             let category = category.filter(|first| row.seats.iter().all(|seat| seat.category == *first));
+            let of_row = remoteness.get(first as usize..seats.len()).unwrap_or_default();
+            let nearest = of_row.iter().copied().min().unwrap_or(0);
             ranked.push((
                 row.rank,
-                PlanRow { first, len: row.seats.len() as u32, section: row.section, category },
+                PlanRow { first, len: row.seats.len() as u32, section: row.section, category, nearest },
             ));
         }
+        for seat in layout.sight.iter().flat_map(|sight| &sight.restricted) {
+            seats[*seat as usize].is_restricted = true;
+        }
         // The sort is stable: rows of equal rank stay in order.
-        ranked.sort_by_key(|(rank, _row)| *rank);
+        ranked.sort_by_key(|(rank, row)| (row.nearest, *rank));
         let rows: Vec<PlanRow> = ranked.into_iter().map(|(_rank, row)| row).collect();
         let mut row_of = vec![0; seats.len()];
         let mut accessible_rows = Vec::new();
@@ -88,6 +105,8 @@ impl Plan {
         }
         let areas = layout.areas.iter();
         Self {
+            has_restricted: seats.iter().any(|seat| seat.is_restricted),
+            remoteness,
             seats,
             rows,
             row_of,
@@ -108,6 +127,14 @@ pub(crate) fn check(layout: &Layout) -> Result<(), Refusal> {
     }
     if layout.areas.len() > AREAS_MAX || layout.seat_count() > SEATS_MAX {
         return wrong(format!("a layout has at most {SEATS_MAX} seats and {AREAS_MAX} areas"));
+    }
+    if let Some(sight) = &layout.sight {
+        let count = layout.seat_count();
+        if ![0, count].contains(&sight.remoteness.len())
+            || sight.restricted.iter().any(|seat| *seat as usize >= count)
+        {
+            return wrong("the layout describes the view from other seats than it has".to_owned());
+        }
     }
     for row in &layout.rows {
         if usize::from(row.section) >= layout.sections.len() {

@@ -234,6 +234,7 @@ fn layout() -> Layout {
         categories: vec!["A".to_owned()],
         rows: (0..ROWS).map(row).collect(),
         areas: Vec::new(),
+        sight: None,
     }
 }
 

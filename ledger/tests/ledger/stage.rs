@@ -115,6 +115,7 @@ pub(crate) fn hall(text: &str) -> Layout {
         categories: vec!["A".to_owned(), "B".to_owned()],
         rows: Vec::new(),
         areas: Vec::new(),
+        sight: None,
     };
     for word in text.split_whitespace() {
         let section = layout.sections.len() as u16 - 1;

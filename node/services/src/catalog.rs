@@ -7,6 +7,7 @@ use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::{LENGTH_USUAL_MS, Moved, Occupancy};
 use marquee_ledger::{AccountId, EventId, Key, PerformanceId};
+use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::checks::{self, Fault, Faults};
 use marquee_state::catalog::command::{Action, By, Command, Created, Offer, Outcome, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueFacts};
@@ -153,6 +154,12 @@ impl Writer {
                 let event = before.as_ref().map(|before| before.event);
                 self.occupy(event, performance.partition(), before.as_deref(), schedule);
             }
+            Action::CreateHall { venue, seat_map, .. } => {
+                fit_to_level(&self.replica, venue.partition(), seat_map)
+            }
+            Action::PutSeatMap { hall, seat_map, .. } => {
+                fit_to_level(&self.replica, hall.partition(), seat_map)
+            }
             // Its performances may be in other groups, where the catalog does not see them.
             Action::DeleteEvent { event, version } => {
                 let index = self.replica.catalog_copy().read();
@@ -166,9 +173,7 @@ impl Writer {
             Action::CreateVenue { number: Some(_), .. }
             | Action::UpdateVenue { .. }
             | Action::DeleteVenue { .. }
-            | Action::CreateHall { .. }
             | Action::RenameHall { .. }
-            | Action::PutSeatMap { .. }
             | Action::DeleteHall { .. }
             | Action::CreateEvents { .. }
             | Action::UpdateEvent { .. }
@@ -211,6 +216,15 @@ impl Writer {
                 Err(Failure::Broken(marquee_ledger::Broken::Contradiction { what }).into())
             }
         }
+    }
+}
+
+/// Leaves out of a map what its venue's group cannot keep yet and nobody asked for, so that halls can be drawn while a cluster is
+/// updated. A focal point that its author set stays, and is refused until then.
+pub fn fit_to_level(replica: &Replica, venue: u32, map: &mut SeatMap) {
+    let home = replica.replica_for(Partition::Venue(venue));
+    if home.as_ref().unwrap_or(replica).group().level() < levels::FOCAL_POINTS {
+        map.best.take_if(|best| best.chosen().is_none());
     }
 }
 

@@ -121,6 +121,11 @@ pub fn needed(command: &Command) -> Level {
 /// The same for a command of the ledger, which knows nothing of levels.
 pub(crate) fn of_ledger(command: &marquee_ledger::Command) -> Level {
     use marquee_ledger::Command as Of;
+    if let Of::DefineLayout { layout, .. } = command
+        && layout.sight.is_some()
+    {
+        return FOCAL_POINTS;
+    }
     if let Of::Office(..) = command {
         return OFFICES;
     }

@@ -501,6 +501,7 @@ async fn free_order(house: &House, account: AccountId) -> OrderId {
         categories: vec!["A".to_owned()],
         rows: Vec::new(),
         areas: vec![area],
+        sight: None,
     };
     let always = 4_000_000_000_000;
     let terms = Terms {

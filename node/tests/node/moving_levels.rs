@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use marquee_ledger::AccountId;
+use marquee_ledger::{AccountId, HallId};
 use marquee_node::catalog::entity::EventFacts;
 use marquee_node::catalog::{Action, By, Command};
 use marquee_node::cluster::context::NodeContext;
@@ -14,7 +14,9 @@ use marquee_node::cluster::{answering, migration};
 use marquee_node::directory::{self, DIRECTORY, NodeFacts, Outcome};
 use marquee_node::levels;
 use marquee_node::replica::{Clock, Failure, Replica, ReplicaOptions};
-use marquee_replication::{GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
+use marquee_state::catalog::SeatMap;
+use marquee_state::catalog::best_seats::BestSeats;
 
 use crate::show;
 use crate::town::guarded;
@@ -99,7 +101,15 @@ async fn a_venue_sells_where_it_is_until_its_new_group_goes_by_the_same_rules() 
     let command = Command { by, action };
     let too_early = old.catalog(None, command.clone()).await;
     assert!(matches!(too_early, Err(Failure::TooNew { .. })), "earlier versions could not read it");
+    let kept_of = |best| {
+        let mut map = SeatMap { best: Some(best), ..show::hall_map() };
+        marquee_services::catalog::fit_to_level(&old, 1, &mut map);
+        Action::PutSeatMap { hall: HallId(1), version: None, seat_map: Box::new(map) }.level()
+    };
+    assert_eq!(kept_of(BestSeats::BeforeScreen(1, 1)), Level::FIRST, "cinemas are drawn meanwhile");
+    assert_eq!(kept_of(BestSeats::Around(1, 1)), levels::FOCAL_POINTS);
     old.raise(old.first_limits()).await.unwrap();
+    assert_eq!(kept_of(BestSeats::BeforeScreen(1, 1)), levels::FOCAL_POINTS);
     old.catalog(None, command).await.unwrap().unwrap();
 
     let placed = direct(directory::Command::PlaceVenue { group: DIRECTORY }).await;

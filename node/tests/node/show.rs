@@ -337,6 +337,7 @@ pub(crate) fn hall_map() -> SeatMap {
             outline: vec![(0, 500), (900, 500), (900, 700)],
         }],
         drawing: None,
+        best: None,
     }
 }
 

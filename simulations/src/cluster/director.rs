@@ -450,6 +450,7 @@ fn layout(show: &Show) -> Layout {
         categories: vec!["all".to_owned()],
         rows: (0..show.seats / ROW_SEATS).map(row).collect(),
         areas: if show.area == 0 { Vec::new() } else { vec![area] },
+        sight: None,
     }
 }
 

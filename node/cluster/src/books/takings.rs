@@ -230,6 +230,7 @@ mod tests {
             categories: vec!["A".to_owned(), "B".to_owned()],
             rows: vec![Row { section: 0, label: "1".to_owned(), rank: 0, seats: (1..9).map(seat).collect() }],
             areas: Vec::new(),
+            sight: None,
         };
         ask(&replica, Command::DefineLayout { hall, version: 1, layout }).await;
         let day_ms = 86_400_000;

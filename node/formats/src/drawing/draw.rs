@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::ops::RangeInclusive;
 
 use marquee_ledger::layout::{SEATS_MAX, SeatKind};
+use marquee_state::catalog::best_seats::BestSeats;
 use marquee_state::catalog::checks::Faults;
 use marquee_state::catalog::entity::Category;
 use marquee_state::catalog::seat_map::{MapArea, MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage};
@@ -91,8 +92,15 @@ fn draw_all(form: &Drawing, pointer: &str, faults: &mut Faults) -> Option<SeatMa
         faults.optional_line(&format!("{pointer}/stage/label"), &stage.label);
         check_outline(&format!("{pointer}/stage/outline"), &stage.outline, faults);
     }
+    if let Some(point) = &form.focal_point {
+        in_range(&format!("{pointer}/focal_point"), point, PLACE, faults);
+    }
     let frame = Frame::around(form, &sheet, pointer, faults)?;
-    Some(sheet.into_map(form, &frame))
+    let map = sheet.into_map(form, &frame);
+    // A point beyond the edge is taken to be on it: the seats around it may have been moved away.
+    let chosen = form.focal_point.map(|point| frame.place(point));
+    let chosen = chosen.map(|(x, y)| BestSeats::Around(x.min(map.width), y.min(map.height)));
+    Some(SeatMap { best: chosen.or_else(|| BestSeats::usual(&map)), ..map })
 }
 
 impl Budget {
@@ -386,6 +394,7 @@ impl<'f> Sheet<'f> {
             seats,
             areas: areas.collect(),
             drawing: kept(form),
+            best: None,
         }
     }
 }

@@ -14,6 +14,10 @@ pub struct Drawing {
     /// What everyone looks at.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<StageForm>,
+    /// The best place to sit: the best available seats are those nearest to it, and ranks only break ties. Without it, it is
+    /// two thirds back and in the middle if the stage's shape is `screen`; in other halls the ranks decide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub focal_point: Option<[f64; 2]>,
     /// The price categories, the dearest first.
     pub price_categories: Vec<CategoryForm>,
     /// The sections.

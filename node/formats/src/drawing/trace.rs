@@ -2,6 +2,7 @@
 
 use marquee_ledger::layout::SeatKind;
 use marquee_state::catalog::SeatMap;
+use marquee_state::catalog::best_seats::BestSeats;
 
 use super::form::{AreaForm, CategoryForm, Drawing, RowForm, SeatForm, SectionForm, StageForm};
 
@@ -63,6 +64,7 @@ pub fn trace(map: &SeatMap) -> Drawing {
             label: stage.label.clone(),
             outline: outline(&stage.outline),
         }),
+        focal_point: map.best.and_then(BestSeats::chosen).map(|(x, y)| [length(x), length(y)]),
         price_categories: map
             .categories
             .iter()

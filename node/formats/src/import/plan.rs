@@ -525,7 +525,9 @@ fn standing<Id>(found: Option<(Id, bool)>) -> Standing<Id> {
 fn has_map(replica: &Replica, id: HallId, map: &marquee_state::catalog::SeatMap) -> Result<bool, Failure> {
     let latest = replica.catalog_copy().read().hall(id).map(|hall| hall.latest_map());
     let known = replica.seat_map(id, latest.unwrap_or_default())?;
-    Ok(known.as_ref() == Some(map))
+    let mut map = map.clone();
+    marquee_services::catalog::fit_to_level(replica, id.partition(), &mut map);
+    Ok(known == Some(map))
 }
 
 /// A thing that is written, for errors.

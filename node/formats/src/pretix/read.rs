@@ -588,6 +588,7 @@ impl Reader {
         Drawing {
             size: size.map(scaled),
             stage,
+            focal_point: None,
             price_categories: self.categories.forms,
             sections: self.sections,
             bowls: Vec::new(),

@@ -27,6 +27,7 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
             json!({
                 "size": pair(number(SIZE)), "price_categories": list(CATEGORIES, json!({})),
                 "sections": {"maxItems": SECTIONS_MAX}, "bowls": {"maxItems": SECTIONS_MAX},
+                "focal_point": pair(number(PLACE)),
             }),
         ),
         (

@@ -46,11 +46,16 @@ struct StockSeat {
     id: String,
     section: String,
     row: String,
+    /// The table's number, if the row is one.
+    table: Option<String>,
     number: String,
     /// The price category's key.
     price_category: String,
     /// Whether it is the neighbour of the one before it in this list.
     is_beside: bool,
+    restricted_view: bool,
+    /// Grows with the square of its distance from the hall's focal point, if there is one: the best seats have the least.
+    remoteness: Option<u32>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -107,6 +112,9 @@ async fn stock(
                 id: map.tag().seat(lot.seat).to_string(),
                 section: label.section.to_owned(),
                 row: label.row.to_owned(),
+                table: label.table.map(str::to_owned),
+                restricted_view: label.flags.is_restricted(),
+                remoteness: map.map.remoteness(lot.seat as usize),
                 number: label.number.to_owned(),
                 price_category: map.category(lot.category).to_owned(),
                 is_beside: !lot.apart && nth > 0 && lots[nth - 1].seat + 1 == lot.seat,

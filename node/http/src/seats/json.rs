@@ -46,6 +46,9 @@ impl Template {
                 head.push(b'}');
             }
         }
+        if let Some(point) = map.focal_point() {
+            member(&mut head, "focal_point", &point);
+        }
         member(&mut head, "version", &hall.version);
         head.extend_from_slice(b"},\"sections\":");
         list(&mut head, map.sections.iter(), |out, section| {
@@ -63,6 +66,9 @@ impl Template {
             out.extend_from_slice(b"{\"first\":");
             value(out, &first);
             member(out, "rank", &row.rank);
+            if let Some(table) = hall.seat(first).and_then(|seat| seat.table) {
+                member(out, "table", &table);
+            }
             out.push(b'}');
             first += row.seats;
         });

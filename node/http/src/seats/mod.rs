@@ -68,6 +68,8 @@ struct MapBody {
     width: u32,
     height: u32,
     stage: Option<StageBody>,
+    /// The best available seats are those nearest to it. Left out where the ranks of rows decide.
+    focal_point: Option<[u32; 2]>,
     version: u32,
 }
 
@@ -99,8 +101,11 @@ struct SectionBody {
 struct RowBody {
     /// The number after the dash of its first seat's id.
     first: u32,
-    /// The best available seats are sought in rows of a lower rank first; of equal ones, in this order.
+    /// The best available seats are sought in rows of a lower rank first; of equal ones, in this order. Where the map has a
+    /// `focal_point`, ranks only break ties.
     rank: u32,
+    /// If its seats stand at a table, the table's number: `1` of the row `Table 1`. Left out otherwise.
+    table: Option<String>,
 }
 
 #[derive(ToSchema)]

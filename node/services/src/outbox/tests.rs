@@ -190,6 +190,7 @@ impl<G: PaymentGateway + Default> Stage<G> {
             categories: vec!["all".to_owned()],
             rows: vec![Row { section: 0, label: "A".to_owned(), rank: 0, seats: vec![seat("1"), seat("2")] }],
             areas: Vec::new(),
+            sight: None,
         };
         stage.tell(Command::DefineLayout { hall, version: 1, layout }).await;
         let terms = Terms {

@@ -12,6 +12,8 @@ use marquee_ledger::{Broken, HallId};
 use marquee_state::catalog::seat_map::{MapArea, SeatFlags, SeatMap};
 use moka::sync::Cache;
 
+use super::tables;
+
 /// How many seats the maps that are kept have together; about 70 bytes each.
 const SEATS_KEPT_MAX: u64 = 500_000;
 /// What a map takes beside its seats, counted in seats.
@@ -29,6 +31,8 @@ pub struct HallMap {
     tag: Tag,
     // By row, the index of its first seat.
     first_seats: Vec<SeatIndex>,
+    // By row, whether it is a table.
+    tables: Vec<bool>,
 }
 
 /// What the ids of a map's seats begin with.
@@ -42,6 +46,8 @@ pub struct SeatLabel<'m> {
     pub section: &'m str,
     /// The row.
     pub row: &'m str,
+    /// The table's number, if the row is one: `1` of `Table 1`.
+    pub table: Option<&'m str>,
     /// The seat.
     pub number: &'m str,
     /// The price category's key.
@@ -119,13 +125,15 @@ impl HallMap {
         if !map.is_consistent() {
             return None;
         }
-        let mut next = 0;
-        let first_seats = map.rows.iter().map(|row| {
+        let mut next: SeatIndex = 0;
+        let rows = map.rows.iter().map(|row| {
             let first = next;
             next += row.seats;
-            first
+            let seats = first as usize..next as usize;
+            (first, tables::is_table(&row.label, &map.seats.x[seats.clone()], &map.seats.y[seats]))
         });
-        Some(Self { hall, version, tag: Tag::new(hall, version), first_seats: first_seats.collect(), map })
+        let (first_seats, tables) = rows.unzip();
+        Some(Self { hall, version, tag: Tag::new(hall, version), first_seats, tables, map })
     }
 
     /// What the ids of its seats begin with.
@@ -176,10 +184,11 @@ impl HallMap {
         let number = self.map.seats.labels.get(at)?;
         // Rows without seats begin where the next one does: the last that begins here has the seat.
         let row = self.first_seats.partition_point(|first| *first <= index).checked_sub(1)?;
-        let row = &self.map.rows[row];
+        let (is_table, row) = (self.tables[row], &self.map.rows[row]);
         Some(SeatLabel {
             section: &self.map.sections[usize::from(row.section)].name,
             row: &row.label,
+            table: is_table.then(|| tables::number(&row.label)),
             number,
             category: self.category(self.map.seats.categories[at]),
             flags: self.map.seats.flags[at],

@@ -18,6 +18,7 @@ pub mod live;
 pub mod mirror;
 pub mod orders;
 pub mod rights;
+mod tables;
 pub mod tickets;
 pub mod unpaid;
 

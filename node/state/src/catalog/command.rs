@@ -359,6 +359,11 @@ impl Action {
                 offer.schedule.level()
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
+            Self::CreateHall { seat_map, .. } | Self::PutSeatMap { seat_map, .. }
+                if seat_map.best.is_some() =>
+            {
+                crate::levels::FOCAL_POINTS
+            }
             Self::CreateVenue { .. }
             | Self::UpdateVenue { .. }
             | Self::DeleteVenue { .. }

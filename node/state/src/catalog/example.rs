@@ -47,5 +47,6 @@ pub fn small_map() -> SeatMap {
             outline: vec![(100, 500), (900, 500), (900, 700)],
         }],
         drawing: None,
+        best: None,
     }
 }

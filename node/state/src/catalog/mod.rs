@@ -16,6 +16,7 @@
 //!
 //! **Architecture invariant**: nothing here knows JSON or status codes, and nothing here knows how many seats are free.
 
+pub mod best_seats;
 pub mod checks;
 pub mod command;
 pub mod copy;

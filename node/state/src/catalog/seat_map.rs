@@ -4,12 +4,14 @@
 //! a seat. The seat at index `i` of the columns is seat `i` of the [layout](layout_of) that the ledger sells from.
 
 use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
-use serde::{Deserialize, Serialize};
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Serialize, Serializer};
 
+use super::best_seats::{BestSeats, sight_of};
 use super::entity::{Category, MapSummary};
 
 /// One version of a hall's seat map. Lengths are hundredths of the distance between two seats.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct SeatMap {
     /// How wide the map is.
     pub width: u32,
@@ -27,10 +29,12 @@ pub struct SeatMap {
     pub seats: SeatColumns,
     /// The general-admission areas.
     pub areas: Vec<MapArea>,
-    /// What its author drew, as JSON, if it is short: blocks and tables, where this has single seats. Records without
-    /// it are shorter by this field.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// What its author drew, as JSON, if it is short: blocks and tables, where this has single seats.
+    #[serde(default)]
     pub drawing: Option<String>,
+    /// Where its best seats are. Without it the ranks of rows alone decide, whatever the view.
+    #[serde(default)]
+    pub best: Option<BestSeats>,
 }
 
 /// What everyone looks at.
@@ -210,6 +214,31 @@ impl SeatMap {
     }
 }
 
+/// Records are read by position and end with their last field that says something: a derived `skip_serializing_if` would put
+/// `best` into the place of a missing drawing.
+impl Serialize for SeatMap {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { width, height, stage, categories, sections, rows, seats, areas, drawing, best } = self;
+        let optional = if best.is_some() { 2 } else { usize::from(drawing.is_some()) };
+        let mut record = serializer.serialize_struct("SeatMap", 8 + optional)?;
+        record.serialize_field("width", width)?;
+        record.serialize_field("height", height)?;
+        record.serialize_field("stage", stage)?;
+        record.serialize_field("categories", categories)?;
+        record.serialize_field("sections", sections)?;
+        record.serialize_field("rows", rows)?;
+        record.serialize_field("seats", seats)?;
+        record.serialize_field("areas", areas)?;
+        if optional > 0 {
+            record.serialize_field("drawing", drawing)?;
+        }
+        if optional > 1 {
+            record.serialize_field("best", best)?;
+        }
+        record.end()
+    }
+}
+
 /// What the ledger sells from: the same seats in the same order, without where they stand.
 #[must_use]
 pub fn layout_of(map: &SeatMap) -> Layout {
@@ -227,6 +256,7 @@ pub fn layout_of(map: &SeatMap) -> Layout {
     });
     Layout {
         rows: rows.collect(),
+        sight: sight_of(map),
         sections: map.sections.iter().map(|section| section.name.clone()).collect(),
         categories: map.categories.iter().map(|category| category.key.clone()).collect(),
         areas: map
@@ -265,9 +295,13 @@ mod tests {
 
     #[test]
     fn a_record_without_a_drawing_reads_and_one_with_it_too() {
-        for drawing in [None, Some("{}".to_owned())] {
-            let map = SeatMap { drawing, ..small_map() };
+        let (drawing, best) = (Some("{}"), Some(BestSeats::Around(100, 300)));
+        for (drawing, best, fields) in
+            [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
+        {
+            let map = SeatMap { drawing: drawing.map(str::to_owned), best, ..small_map() };
             let record = marquee_ledger::record::encode(&map);
+            assert_eq!(record[0], 0x90 + fields, "an array of so many fields");
             assert_eq!(marquee_ledger::record::decode::<SeatMap>(&record).unwrap(), map);
         }
     }
