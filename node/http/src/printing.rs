@@ -16,7 +16,7 @@ use marquee_texts::Texts;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
 
-use super::wording::{doors_words, hall_words, line, refund_words_of, venue_words};
+use super::wording::{doors_words, hall_words, line, refund_words_of, seat_parts, venue_words};
 use super::{App, Problem, kinds};
 
 /// How many booklets are set at a time.
@@ -116,7 +116,7 @@ pub(crate) fn sheet(
     let when = |at_ms| texts.when(at_ms, &showing.zone, 0);
     let start = when(schedule.starts_at_ms);
     let doors = doors_words(texts, &showing);
-    let zone = showing.zone.iana_name().map(|name| texts.with("local-time", "zone", name));
+    let zone = Some(texts.with("local-time", "city", &showing.venue.facts.city));
     let (hall_name, venue) = (hall_words(&showing), venue_words(&showing));
     let title = &showing.event.facts.title;
     let refund = refund_words_of(texts, order, when, app.now_ms());
@@ -190,11 +190,7 @@ impl Bearer<'_> {
     fn place(&self, place: Place) -> Vec<(String, String)> {
         match place {
             Place::Seat(seat) => self.hall.seat(seat).map_or_else(Vec::new, |seat| {
-                vec![
-                    self.fact("printed-section", seat.section),
-                    self.fact("printed-row", seat.row),
-                    self.fact("printed-seat", seat.number),
-                ]
+                seat_parts(seat).map(|(key, value)| self.fact(key, value)).into()
             }),
             Place::Area(area) => self.hall.area(area).map_or_else(Vec::new, |(area, _section)| {
                 let choice = self.texts.t("printed-free-choice");

@@ -3,7 +3,7 @@
 use marquee_ledger::Order;
 use marquee_ledger::command::{Place, PricedPlace};
 use marquee_services::selling::Showing;
-use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::hall::{HallMap, SeatLabel};
 use marquee_state::catalog::entity::Sale;
 use marquee_texts::{Texts, When};
 
@@ -45,14 +45,32 @@ fn view_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     if is_restricted { texts.t("seat-is-restricted").into_owned() } else { String::new() }
 }
 
-/// `Stalls, row C, seat 12`, or an area's name.
+/// `Stalls, row C, seat 12`, `Room, Table 1, seat 2`, or an area's name.
 pub fn place_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     match place {
         Place::Seat(seat) => hall.seat(seat).map_or_else(String::new, |seat| {
-            texts.with3("seat-words", ("section", seat.section), ("row", seat.row), ("seat", seat.number))
+            let (key, row) = seat.table.map_or(("seat-words", seat.row), |table| ("table-seat-place", table));
+            texts.with3(key, ("section", seat.section), ("row", row), ("seat", seat.number))
         }),
         Place::Area(area) => hall.area(area).map_or_else(String::new, |(area, _section)| area.name.clone()),
     }
+}
+
+/// Section, row or table, and seat as a ticket lists them: each with the key of its heading.
+pub const fn seat_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
+    let section = ("printed-section", seat.section);
+    match seat.table {
+        Some(table) => [section, ("printed-table", table), ("printed-chair", seat.number)],
+        None => [section, ("printed-row", seat.row), ("printed-seat", seat.number)],
+    }
+}
+
+/// A map with the venue on it, from where one gets directions.
+pub fn map_link(showing: &Showing) -> String {
+    let facts = &showing.venue.facts;
+    let place = [facts.address.as_str(), facts.city.as_str(), facts.country.as_str()].join(", ");
+    let query: String = form_urlencoded::byte_serialize(place.as_bytes()).collect();
+    format!("https://www.openstreetmap.org/search?query={query}")
 }
 
 /// A refund policy in a sentence.

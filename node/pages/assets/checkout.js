@@ -4,16 +4,6 @@ import { announcer } from "./elements.js";
 import { t } from "./texts.js";
 import { clock } from "./words.js";
 
-// The seat map reminds of seats that are kept for this tab: these are booked.
-const booked = document.querySelector("[data-booked]");
-if (booked) {
-  try {
-    sessionStorage.removeItem(`marquee.hold.${booked.dataset.booked}`);
-  } catch {
-    // Without storage there was nothing to remember.
-  }
-}
-
 const timer = document.querySelector("[data-testid=countdown]");
 if (timer) count(timer);
 

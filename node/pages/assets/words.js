@@ -36,5 +36,5 @@ export function clock(milliseconds) {
 /** The name of a ticket type: `adult` → `Adult`; one that only this organizer has is shown by its key. */
 export function concessionName(key) {
   const words = key.replaceAll(/[_-]+/g, " ");
-  return known(`concession-${key.replaceAll("_", "-")}`) ?? words.charAt(0).toUpperCase() + words.slice(1);
+  return known(`concession-${key.toLowerCase().replaceAll(/[_ ]/g, "-")}`) ?? words.charAt(0).toUpperCase() + words.slice(1);
 }

@@ -11,7 +11,7 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_http::tokens;
 use marquee_http::wording::{doors_words, hall_words, venue_words};
-use marquee_http::wording::{line, refund_words_of};
+use marquee_http::wording::{line, map_link, refund_words_of, seat_parts};
 use marquee_ledger::command::Place;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::money::Account;
@@ -48,6 +48,7 @@ struct BookingPage {
     moved: Option<Moved>,
     venue: String,
     street: String,
+    map_link: String,
     /// When the doors open.
     doors: Option<String>,
     problem: Option<ProblemView>,
@@ -56,8 +57,9 @@ struct BookingPage {
     goes_on: bool,
     seller: String,
     is_pending: bool,
-    /// The performance whose held seats these were, once they are booked.
-    booked: Option<String>,
+    /// The hold that was ordered, and whether it is open again for another payment.
+    hold: String,
+    hold_is_open: bool,
     payment: &'static str,
     /// The link that brings a guest back here from elsewhere.
     guest_link: Option<String>,
@@ -228,6 +230,7 @@ fn page(
         && (order.cancel_until_ms > now_ms || standing.may_act_for_seller());
     let here = format!("/bookings/{}", order.id);
     let tickets = tickets(visit, order, &showing, &hall);
+    let hold_is_open = hold_is_open(visit, order)?;
     Ok(BookingPage {
         wallets: wallets::buttons(visit),
         frame: visit.frame(Here::Bookings),
@@ -240,10 +243,12 @@ fn page(
         moved: moved_from_ms.map(|from_ms| moved(visit, order, standing, when(from_ms).text)).transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         street: showing.venue.facts.address.clone(),
+        map_link: map_link(&showing),
         doors: doors_words(texts, &showing),
         problem: problem.map(ProblemView::new),
-        booked: order.has_its_hold().then(|| order.performance.to_string()),
-        explained: explained(texts, order, hold_is_open(visit, order)?, arrival == Arrival::Back),
+        hold: order.hold.to_string(),
+        hold_is_open,
+        explained: explained(texts, order, hold_is_open, arrival == Arrival::Back),
         goes_on: arrival == Arrival::Onward,
         seller: order.choice.seller.clone(),
         is_pending: is_pending(order),
@@ -525,9 +530,9 @@ fn tickets(visit: &Visit, order: &Order, showing: &Showing, hall: &HallMap) -> V
 pub(super) fn place_facts(texts: Texts, hall: &HallMap, place: Place) -> Vec<Fact> {
     let fact = |name, value: &str| Fact { name: texts.t(name), value: value.to_owned() };
     match place {
-        Place::Seat(seat) => hall.seat(seat).map_or_else(Vec::new, |seat| {
-            vec![fact("section", seat.section), fact("row", seat.row), fact("seat", seat.number)]
-        }),
+        Place::Seat(seat) => hall
+            .seat(seat)
+            .map_or_else(Vec::new, |seat| seat_parts(seat).map(|(key, value)| fact(key, value)).into()),
         Place::Area(area) => {
             hall.area(area).map_or_else(Vec::new, |(area, _section)| vec![fact("area", &area.name)])
         }

@@ -3,20 +3,21 @@
 use std::time::Duration;
 
 use askama::Template;
-use axum::http::{HeaderName, HeaderValue, header};
+use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::bookings::METHOD_BYTES_MAX;
 use marquee_http::extract::{Id, Storefront};
 use marquee_http::kinds;
 use marquee_http::wording::{Line, hall_words, line, refund_words, venue_words};
-use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice};
+use marquee_ledger::command::{Holder, OrderRequest, PaymentChoice, Place};
 use marquee_ledger::order::{Buyer, PaymentStatus};
-use marquee_ledger::{Hold, HoldId, Money, OrderId};
+use marquee_ledger::{Hold, HoldId, Money, OrderId, PerformanceId};
 use marquee_payments::PaymentForm;
 use marquee_services::selling::Showing;
+use marquee_services::selling::hall::HallMap;
 use marquee_state::accounts::{EmailAddress, PersonName};
-use marquee_texts::{Texts, When};
+use marquee_texts::{Language, Texts, When};
 use serde::Deserialize;
 
 use super::problems::ProblemView;
@@ -26,11 +27,24 @@ use super::words::clock;
 /// How long the browser waits for the payment before it is shown that it is under way.
 const SETTLE_WAIT: Duration = Duration::from_secs(4);
 
+/// Where an order binds a consumer only if its button says that it must be paid: the European Economic Area (Directive
+/// 2011/83/EU, article 8(2)) and the United Kingdom, which kept the rule.
+const OBLIGATION_IS_SAID_IN: [&str; 31] = [
+    "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GB", "GR", "HR", "HU", "IE", "IS",
+    "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE", "SI", "SK",
+];
+
 #[derive(Template)]
 #[template(path = "checkout.html")]
 struct CheckoutPage {
     frame: Frame,
     hold: String,
+    performance: PerformanceId,
+    /// The held seats as JSON, for the browser's other tabs: pairs of id and concession.
+    seats: String,
+    /// Whether the same seats are sold under other concessions.
+    has_other_types: bool,
+    order_button: String,
     title: String,
     when: When,
     venue: String,
@@ -54,6 +68,17 @@ struct CheckoutPage {
     request: String,
 }
 
+#[derive(Template)]
+#[template(path = "lapsed.html")]
+struct LapsedPage {
+    frame: Frame,
+    performance: PerformanceId,
+    event_href: String,
+    title: String,
+    when: When,
+    venue: String,
+}
+
 struct AccountView {
     name: String,
     email: String,
@@ -64,9 +89,31 @@ pub(super) async fn checkout(visit: Visit, Id(id): Id<HoldId>) -> Result<Respons
     let hold = match hold_of(&visit, id)? {
         Kept::Open(hold) => hold,
         Kept::Ordered(order) => return Ok(go_to(&format!("/bookings/{order}"))),
+        Kept::Lapsed(performance) => return lapsed(&visit, performance),
     };
     let page = page(&visit, id, &hold, &PayForm::default(), None).await?;
-    Ok(with_form(&visit, &page, visit.show(&page)?))
+    let mut response = with_form(&visit, &page, visit.show(&page)?);
+    let cookie = visit.held_cookie(id, hold.performance);
+    response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+    Ok(response)
+}
+
+/// Says that a hold is over, and offers its performance again.
+fn lapsed(visit: &Visit, performance: PerformanceId) -> Result<Response, Problem> {
+    let showing = visit.app.selling.showing(performance).ok_or_else(Problem::hold_lapsed)?;
+    let page = LapsedPage {
+        frame: visit.frame(Here::Events),
+        performance,
+        event_href: format!("/events/{}", showing.event.id),
+        title: showing.event.facts.title.clone(),
+        when: visit.texts().when(
+            showing.performance.schedule.starts_at_ms,
+            &showing.zone,
+            visit.app.now_ms(),
+        ),
+        venue: venue_words(&showing),
+    };
+    visit.show_refused(StatusCode::GONE, &page)
 }
 
 /// Lets the page load the gateway's form, which may open a window of the buyer's wallet, and learn at which shop it is.
@@ -91,6 +138,8 @@ enum Kept {
     Open(Hold),
     /// They were ordered: whoever comes back, reloads or asks again is shown the booking.
     Ordered(OrderId),
+    /// They are on sale again.
+    Lapsed(PerformanceId),
 }
 
 /// A hold for who made it: with this account, or in this browser.
@@ -102,7 +151,7 @@ fn hold_of(visit: &Visit, id: HoldId) -> Result<Kept, Problem> {
     match hold {
         Some(Hold { order: Some(order), .. }) => Ok(Kept::Ordered(order)),
         Some(hold) if hold.expires_at_ms > visit.app.now_ms() => Ok(Kept::Open(hold)),
-        Some(_lapsed) => Err(Problem::hold_lapsed()),
+        Some(hold) => Ok(Kept::Lapsed(hold.performance)),
         None => {
             let order = match visit.paid {
                 Some(order) => ledger.order(order),
@@ -113,7 +162,10 @@ fn hold_of(visit: &Visit, id: HoldId) -> Result<Kept, Problem> {
                     || order.buyer.account.is_some_and(|buyer| visit.is_holder(Holder::Account(buyer)));
                 is_theirs && order.hold == id && order.has_its_hold()
             });
-            order.map(|order| Kept::Ordered(order.id)).ok_or_else(Problem::hold_lapsed)
+            order
+                .map(|order| Kept::Ordered(order.id))
+                .or(visit.held.map(Kept::Lapsed))
+                .ok_or_else(Problem::hold_lapsed)
         }
     }
 }
@@ -137,14 +189,24 @@ async fn page(
     let left_ms = hold.expires_at_ms.saturating_sub(now_ms);
     let hall_name = hall_words(&showing);
     let venue = venue_words(&showing);
+    let total = texts.money(hold.total(), sale.currency);
+    let seats = seats_of(hold, &hall, &sale.concessions);
     Ok(CheckoutPage {
         frame: visit.frame(Here::Events),
         hold: id.to_string(),
+        performance: hold.performance,
+        has_other_types: !seats.is_empty() && sale.concessions.len() > 1,
+        seats: serde_json::json!(seats).to_string(),
+        order_button: texts.with(
+            order_button(&showing.venue.facts.country, texts.language()),
+            "amount",
+            &total,
+        ),
         title: showing.event.facts.title.clone(),
         when: texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         lines: hold.places.iter().map(|place| line(texts, &hall, sale, place)).collect(),
-        total: texts.money(hold.total(), sale.currency),
+        total,
         is_free: hold.total() == 0,
         left_ms,
         left_words: clock(left_ms),
@@ -163,6 +225,23 @@ async fn page(
         problem: problem.map(ProblemView::new),
         request: random_text(),
     })
+}
+
+fn seats_of<'c>(hold: &Hold, hall: &HallMap, concessions: &'c [String]) -> Vec<(String, &'c String)> {
+    let seats = hold.places.iter().filter_map(|priced| {
+        let Place::Seat(seat) = priced.place else { return None };
+        Some((hall.tag().seat(seat).to_string(), concessions.get(usize::from(priced.concession))?))
+    });
+    seats.collect()
+}
+
+/// The key of the words on the button that orders. A page in German addresses consumers in Germany and Austria, wherever the venue is.
+fn order_button(country: &str, language: Language) -> &'static str {
+    if language == Language::German || OBLIGATION_IS_SAID_IN.contains(&country) {
+        "order-and-pay"
+    } else {
+        "pay-amount"
+    }
 }
 
 fn until(texts: Texts, at_ms: u64, showing: &Showing, now_ms: u64) -> When {
@@ -200,6 +279,7 @@ pub(super) async fn pay(
     let hold = match hold_of(&visit, id)? {
         Kept::Open(hold) => hold,
         Kept::Ordered(order) => return Ok(go_to(&format!("/bookings/{order}"))),
+        Kept::Lapsed(performance) => return lapsed(&visit, performance),
     };
     let ordered = match request(&visit, id, &hold, &posted.form, &storefront).await {
         Ok(request) => visit.app.selling.order(posted.key(), request).await.map_err(Problem::from),
@@ -207,7 +287,8 @@ pub(super) async fn pay(
     };
     let order = match ordered {
         Ok(order) => order,
-        Err(problem) if problem.status().is_client_error() && problem.code() != "hold-lapsed" => {
+        Err(problem) if problem.code() == "hold-lapsed" => return lapsed(&visit, hold.performance),
+        Err(problem) if problem.status().is_client_error() => {
             let page = page(&visit, id, &hold, &posted.form, Some(&problem)).await?;
             return Ok(with_form(&visit, &page, visit.show_refused(problem.status(), &page)?));
         }
@@ -279,6 +360,7 @@ pub(super) async fn extend(
     let hold = match hold_of(&visit, id)? {
         Kept::Open(hold) => hold,
         Kept::Ordered(order) => return Ok(go_to(&format!("/bookings/{order}"))),
+        Kept::Lapsed(performance) => return lapsed(&visit, performance),
     };
     match visit.app.selling.extend(posted.key(), id, hold.secret).await.map_err(Problem::from) {
         Ok(_until_ms) => Ok(go_to(&format!("/checkout/{id}"))),
@@ -299,6 +381,7 @@ pub(super) async fn release(
     let hold = match hold_of(&visit, id)? {
         Kept::Open(hold) => hold,
         Kept::Ordered(order) => return Ok(go_to(&format!("/bookings/{order}"))),
+        Kept::Lapsed(performance) => return lapsed(&visit, performance),
     };
     visit.app.selling.release(posted.key(), id, hold.secret).await?;
     Ok(go_to(&format!("/performances/{}", hold.performance)))

@@ -289,7 +289,7 @@ impl Letters {
     async fn tickets(&self, texts: Texts, order: &Order) -> Result<Vec<Attachment>, Problem> {
         let account = order.buyer.account.map(|account| (account, Roles::default()));
         let asker = Asker { account, token: Some(order.secret), ticket_token: None };
-        let named = ("Booking", order.id.to_string(), self.page_of(order));
+        let named = (order.id.to_string(), self.page_of(order));
         self.papers(texts, order, None, &asker, named).await
     }
 
@@ -300,7 +300,7 @@ impl Letters {
         order: &Order,
         only: Option<u8>,
         asker: &Asker,
-        named: (&str, String, String),
+        named: (String, String),
     ) -> Result<Vec<Attachment>, Problem> {
         let setting = SETTING.acquire().await.map_err(|closed| Problem::internal(&closed))?;
         let begun = Instant::now();

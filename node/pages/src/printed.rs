@@ -9,7 +9,7 @@ use marquee_http::printing::{PaperQuery, pdf};
 use marquee_http::wording::place_words;
 use marquee_http::{App, Problem};
 use marquee_ledger::order::Ticket;
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_texts::{Language, Texts};
 
 use super::booking::order_of;
@@ -31,21 +31,21 @@ pub(super) async fn tickets(
 /// The performance of a booking, for the buyer's calendar.
 pub(super) async fn entry(visit: Visit, front: Storefront, Id(id): Id<OrderId>) -> Result<Response, Problem> {
     let (proved, _standing) = order_of(&visit, id)?;
-    let named = ("Booking", id.to_string(), format!("{}/bookings/{id}", front.0));
+    let named = (id.to_string(), format!("{}/bookings/{id}", front.0));
     let valid = proved.order.valid_tickets();
     calendar_of(&visit.app, &proved.order, valid, named, &front)
 }
 
-/// An order's performance for calendars, with the places of some of its tickets; `named` is what the entry is of, its id
-/// and its page.
+/// An order's performance for calendars, with the places of some of its tickets, under the id and the page of the booking
+/// or the ticket.
 pub(super) fn calendar_of<'t>(
     app: &App,
     order: &Order,
     valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
-    (what, id, page): (&str, String, String),
+    (id, page): (String, String),
     front: &Storefront,
 ) -> Result<Response, Problem> {
-    let document = calendar_text(app, order, valid, (what, id, page), &front.0)?;
+    let document = calendar_text(app, order, valid, (id, page), &front.0)?;
     let headers = [
         (header::CONTENT_TYPE, "text/calendar; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"marquee-booking.ics\""),
@@ -59,7 +59,7 @@ pub(super) fn calendar_text<'t>(
     app: &App,
     order: &Order,
     valid: impl IntoIterator<Item = (usize, &'t Ticket)>,
-    (what, id, page): (&str, String, String),
+    (id, page): (String, String),
     front: &str,
 ) -> Result<String, Problem> {
     let showing = app.selling.showing(order.performance).ok_or_else(|| Problem::not_found("order"))?;
@@ -72,7 +72,7 @@ pub(super) fn calendar_text<'t>(
     if places.is_empty() {
         entry.status(EventStatus::Cancelled);
     }
-    entry.description(&format!("{}\n{what} {id}", places.join("\n")));
+    entry.description(&format!("{}\nBooking {}", places.join("\n"), BookingNumber::from(order.id)));
     let mut document = calendar::begin(&showing.event.facts.title);
     document.push(entry.done());
     Ok(document.to_string())

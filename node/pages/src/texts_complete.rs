@@ -9,7 +9,7 @@ use marquee_state::catalog::entity::{Aid, EventKind, VenueKind};
 use marquee_texts::{Language, files};
 
 /// What begins keys that are made of a word of the domain: `problem-` and a code.
-const MADE: [&str; 5] = ["problem-", "language-", "card-", "what-", "stage-"];
+const MADE: [&str; 4] = ["problem-", "language-", "card-", "what-"];
 
 /// The functions whose first argument is a key.
 const ASKING: [&str; 8] =

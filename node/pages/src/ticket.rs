@@ -10,10 +10,10 @@ use axum::response::Response;
 use marquee_http::extract::{Id, Query, Storefront};
 use marquee_http::printing::{self, PaperQuery};
 use marquee_http::wording::line;
-use marquee_http::wording::{doors_words, hall_words, venue_words};
+use marquee_http::wording::{doors_words, hall_words, map_link, venue_words};
 use marquee_http::{Problem, bookings, kinds, tickets, tokens};
 use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
-use marquee_ledger::{Order, TicketId};
+use marquee_ledger::{BookingNumber, Order, TicketId};
 use marquee_services::selling::Showing;
 use marquee_services::selling::codes::admits_until_ms;
 use marquee_services::selling::hall::HallMap;
@@ -36,6 +36,7 @@ use super::wallets;
 struct TicketPage {
     frame: Frame,
     id: String,
+    number: String,
     here: String,
     shown: Shown,
     status: Status,
@@ -85,6 +86,7 @@ struct Shown {
     moved: Option<String>,
     venue: String,
     street: String,
+    map_link: String,
     /// When the doors open.
     doors: Option<String>,
     place: Vec<Fact>,
@@ -137,6 +139,7 @@ impl Looked {
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
             street: showing.venue.facts.address.clone(),
+            map_link: map_link(showing),
             doors: doors_words(texts, showing),
             place: place_facts(texts, hall, ticket.place.place),
             kind: line(texts, hall, &showing.performance.sale, &ticket.place).kind,
@@ -216,6 +219,7 @@ fn ticket_page(visit: &Visit, looked: &Looked, problem: Option<&Problem>) -> Res
     Ok(TicketPage {
         frame: visit.frame(Here::Bookings),
         id: id.to_string(),
+        number: BookingNumber::from(id.order()).to_string(),
         shown: looked.shown(visit, &hall),
         status: ticket_status(visit.texts(), ticket),
         problem: problem.map(ProblemView::new),
@@ -370,6 +374,6 @@ pub(super) async fn entry(
     }
     let ticket = (usize::from(index), &order.tickets[usize::from(index)]);
     let valid = Some(ticket).filter(|(_index, ticket)| ticket.status == TicketStatus::Valid);
-    let named = ("Ticket", id.to_string(), format!("{}/tickets/{id}", front.0));
+    let named = (id.to_string(), format!("{}/tickets/{id}", front.0));
     printed::calendar_of(&visit.app, &order, valid, named, &front)
 }

@@ -96,7 +96,7 @@ impl Letters {
         let asker = Asker { account, token: None, ticket_token: Some(gift.secret) };
         let id = order.id.ticket(index);
         let page = format!("{}/tickets/{id}", self.0.public_url);
-        self.papers(texts, order, Some(index), &asker, ("Ticket", id.to_string(), page)).await
+        self.papers(texts, order, Some(index), &asker, (id.to_string(), page)).await
     }
 }
 

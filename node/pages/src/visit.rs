@@ -18,7 +18,7 @@ use marquee_http::long::{self, Ends};
 use marquee_http::{App, Problem};
 use marquee_http::{kinds, routes, staleness, tokens};
 use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::{AccountId, ConversationId, HoldId, Key, OrderId, TicketId};
+use marquee_ledger::{AccountId, ConversationId, HoldId, Key, OrderId, PerformanceId, TicketId};
 use marquee_services::selling::rights::Asker;
 use marquee_services::support::Reach;
 use marquee_state::accounts::{Account, Role};
@@ -38,7 +38,9 @@ pub(super) struct Visit {
     order_token: Option<Secret>,
     /// The booking to which a checkout led in this browser.
     pub(super) paid: Option<OrderId>,
-    /// The same of the ticket at this address, or of its offer.
+    /// The performance that the checkout at this address was for.
+    pub(super) held: Option<PerformanceId>,
+    /// The token of the ticket at this address, or of its offer.
     ticket_token: Option<Secret>,
     texts: Texts,
     /// Where to come back to, for who goes on elsewhere.
@@ -328,10 +330,19 @@ impl Visit {
         self.cookie(TICKET_COOKIE, &tokens::text(secret), &format!("/tickets/{ticket}"))
     }
 
+    /// The cookie by which a checkout whose hold has lapsed, and is forgotten by the ledger, offers the same performance again.
+    pub(super) fn held_cookie(&self, hold: HoldId, performance: PerformanceId) -> Option<HeaderValue> {
+        self.cookie_for(HELD_SECONDS, HELD_COOKIE, &performance.to_string(), &format!("/checkout/{hold}"))
+    }
+
     fn cookie(&self, name: &str, value: &str, path: &str) -> Option<HeaderValue> {
+        self.cookie_for(ORDER_SECONDS, name, value, path)
+    }
+
+    fn cookie_for(&self, seconds: u64, name: &str, value: &str, path: &str) -> Option<HeaderValue> {
         let secure = if self.app.settings.http.is_https() { "; Secure" } else { "" };
         HeaderValue::try_from(format!(
-            "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={ORDER_SECONDS}{secure}"
+            "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={seconds}{secure}"
         ))
         .ok()
     }
@@ -377,6 +388,8 @@ const ORDER_COOKIE: &str = "marquee_order";
 const PAID_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
 const ORDER_SECONDS: u64 = 365 * 24 * 60 * 60;
+const HELD_COOKIE: &str = "marquee_held";
+const HELD_SECONDS: u64 = 24 * 60 * 60;
 
 /// Text that nobody guesses and no two pages share.
 pub(super) fn random_text() -> String {
@@ -421,6 +434,7 @@ impl FromRequestParts<App> for Visit {
             visitor,
             order_token,
             paid: cookies::get(&parts.headers, PAID_COOKIE).and_then(|order| order.parse().ok()),
+            held: cookies::get(&parts.headers, HELD_COOKIE).and_then(|held| held.parse().ok()),
             ticket_token,
             texts,
             back,

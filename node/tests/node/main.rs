@@ -4,6 +4,7 @@
 
 mod accessibility;
 mod accounts;
+mod best_seats;
 mod bookings;
 mod brought;
 mod catalog;

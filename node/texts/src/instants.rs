@@ -53,7 +53,6 @@ struct Formats {
     month: Formatter<fieldsets::M>,
     weekday: Formatter<fieldsets::E>,
     zone: NoCalendarFormatter<zone::SpecificShort>,
-    city: NoCalendarFormatter<zone::ExemplarCity>,
 }
 
 static FORMATS: LazyLock<[Formats; 3]> = LazyLock::new(|| Language::ALL.map(Formats::new));
@@ -73,7 +72,6 @@ impl Formats {
             month: Formatter::try_new(locale(), fieldsets::M::medium()).expect(there),
             weekday: Formatter::try_new(locale(), fieldsets::E::short()).expect(there),
             zone: NoCalendarFormatter::try_new(locale(), zone::SpecificShort).expect(there),
-            city: NoCalendarFormatter::try_new(locale(), zone::ExemplarCity).expect(there),
         }
     }
 }
@@ -106,7 +104,7 @@ impl Texts {
         }
     }
 
-    /// A zone by the short name that people of this language know, such as `EST` or `MEZ`; others by their city.
+    /// A zone by the short name that people of this language know, such as `EST` or `MEZ`; others as local time.
     fn zone(self, at: &ZonedDateTime) -> String {
         let formats = &FORMATS[self.language().index()];
         let known = at.time_zone().iana_name().map(|name| IanaParser::new().parse(name));
@@ -125,8 +123,8 @@ impl Texts {
         if self.language() == Language::English && is_name(&abbreviation) {
             return abbreviation;
         }
-        let city = formats.city.format(&zone.at_date_time(shown)).to_string();
-        self.with("time-of-city", "city", city)
+        // The city that a zone is named after is seldom the venue's.
+        self.t("time-at-venue").into_owned()
     }
 }
 
@@ -177,10 +175,10 @@ mod tests {
             ("Dec", "5", "Fri")
         );
         let german = when(Language::German, "America/New_York", NOW);
-        assert_eq!(german.text, "Fr., 5. Dez., 19:30 Ortszeit New York");
+        assert_eq!(german.text, "Fr., 5. Dez., 19:30 Ortszeit");
         assert_eq!(german.date, "Freitag, 5. Dezember");
         let spanish = when(Language::Spanish, "America/New_York", NOW);
-        assert_eq!(spanish.text, "vie, 5 dic, 19:30 hora de Nueva York");
+        assert_eq!(spanish.text, "vie, 5 dic, 19:30 hora local");
     }
 
     #[test]
@@ -189,10 +187,10 @@ mod tests {
         assert_eq!(zone(Language::German, "Europe/Berlin"), "MEZ");
         assert_eq!(zone(Language::English, "Europe/Berlin"), "CET");
         assert_eq!(zone(Language::English, "Asia/Tokyo"), "JST");
-        assert_eq!(zone(Language::English, "Asia/Dubai"), "Dubai time");
+        assert_eq!(zone(Language::English, "Asia/Dubai"), "local time");
         assert_eq!(zone(Language::German, "UTC"), "UTC");
         assert_eq!(zone(Language::English, "America/Los_Angeles"), "PST");
-        assert_eq!(zone(Language::Spanish, "Asia/Tokyo"), "hora de Tokio");
+        assert_eq!(zone(Language::Spanish, "Asia/Tokyo"), "hora local");
     }
 
     #[test]

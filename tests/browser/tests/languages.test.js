@@ -33,7 +33,7 @@ test("buy and cancel in German, with the whole way in German", async () => {
   assert.ok(ENGLISH.length > 100, "there are texts to look for");
   await page.goto(`/events/${stage.event}`);
   await assertGerman(page);
-  assert.match(await page.getByTestId("performance").innerText(), /19:30 Ortszeit Chicago/);
+  assert.match(await page.getByTestId("performance").innerText(), /19:30 Ortszeit/);
 
   await openSeats(page, stage.performance);
   await page.getByTestId("seat-list").locator("summary").first().click();

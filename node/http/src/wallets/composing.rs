@@ -1,11 +1,11 @@
-//! A pass in words. It names no person, price or booking: whoever gave a ticket away still gets its void pass.
+//! A pass in words. It names no person or price: whoever gave a ticket away still gets its void pass.
 
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;
-use marquee_ledger::Order;
 use marquee_ledger::command::Place;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::Showing;
 use marquee_services::selling::codes::admits_until_ms;
 use marquee_services::wallets::{self, Composer, timestamp};
@@ -14,7 +14,7 @@ use marquee_texts::{Language, Texts};
 use marquee_wallets::{Field, Occasion, Pass};
 
 use crate::App;
-use crate::wording::{doors_words, hall_words, line, venue_words};
+use crate::wording::{doors_words, hall_words, line, seat_parts, venue_words};
 
 impl Composer for App {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
@@ -36,12 +36,7 @@ impl Composer for App {
         };
         let place = match ticket.place.place {
             Place::Seat(seat) => hall.seat(seat).map(|seat| {
-                let parts = [
-                    ("printed-section", seat.section),
-                    ("printed-row", seat.row),
-                    ("printed-seat", seat.number),
-                ];
-                parts.map(|(key, value)| (!value.is_empty()).then(|| field(key, value)))
+                seat_parts(seat).map(|(key, value)| (!value.is_empty()).then(|| field(key, value)))
             }),
             Place::Area(area) => {
                 hall.area(area).map(|(area, _section)| [Some(field("printed-area", &area.name)), None, None])
@@ -50,7 +45,7 @@ impl Composer for App {
         let [section, row, seat] = place.unwrap_or_default();
         let mut notes = vec![
             field("printed-kind", &line(texts, &hall, &performance.sale, &ticket.place).kind),
-            field("ticket-number", &id.ticket.to_string()),
+            field("booking-number", &BookingNumber::from(order.id).to_string()),
         ];
         if code.is_some() {
             notes.extend(doors_words(texts, &showing).map(|doors| field("wallet-start", &doors)));

@@ -57,6 +57,7 @@ export function changeCategory(doc, key, facts) {
 export function removeCategory(doc, key) {
   const drop = (price) => (price === key ? null : price);
   return {
+    ...doc,
     categories: doc.categories.filter((category) => category.key !== key),
     sections: doc.sections.map((section) => ({ ...section, price: drop(section.price) })),
     things: doc.things.map((thing) => withoutPrice(thing, key, drop)),

@@ -1,6 +1,6 @@
 /**
- * The document that is edited: price categories, sections, and the things that stand in the hall. It is never changed:
- * every change makes another document that shares what stayed the same.
+ * The document that is edited: price categories, sections, the things that stand in the hall, and its `focalPoint` if one was set.
+ * It is never changed: every change makes another document that shares what stayed the same.
  *
  * Things are of the kinds `block`, `tables`, `row`, `area` and `stage`. Lengths are distances between two seats.
  */

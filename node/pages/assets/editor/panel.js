@@ -4,6 +4,7 @@ import { make } from "../elements.js";
 import { align, breakUp, distribute, duplicate, mirror, price, removeSelected, setKind, turn } from "./actions.js";
 import { changeSection, removeSection, replace } from "./changes.js";
 import { button, choice, colourField, field, group } from "./fields.js";
+import { focalPart, middleOf, middleOfSeats } from "./focal-point.js";
 import { icon } from "./icons.js";
 import { placeOf } from "./marks.js";
 import { byId } from "./model.js";
@@ -76,9 +77,9 @@ export class Panel {
   #parts() {
     const { editor } = this;
     if (editor.seats.size > 0) return this.#ofSeats();
-    if (editor.selected.size > 0) return [{ element: this.#heading() }, ...thingFields(editor), ...this.#pick(), { element: this.#arrange() }];
+    if (editor.selected.size > 0) return [{ element: this.#heading() }, ...thingFields(editor), ...this.#pick(), focalPart(editor, () => middleOf(editor.bounds())), { element: this.#arrange() }];
     const section = editor.doc.sections.find((one) => one.key === this.section);
-    return section ? [this.#ofSection(section)] : [{ element: make("div", { class: "editor-blank" }, make("p", { class: "strong" }, t("editor-nothing-selected")), make("p", { class: "soft small" }, t("editor-nothing-hint"))) }];
+    return section ? [this.#ofSection(section)] : [{ element: make("div", { class: "editor-blank" }, make("p", { class: "strong" }, t("editor-nothing-selected")), make("p", { class: "soft small" }, t("editor-nothing-hint"))) }, focalPart(editor)];
   }
 
   #heading() {
@@ -127,6 +128,7 @@ export class Panel {
       { element: heading },
       { element: group(t("editor-label-price"), prices) },
       { fields: number, element: group(t("editor-part-kind"), [...kinds, ...number.map((one) => one.element)]) },
+      focalPart(editor, () => middleOfSeats(editor)),
       { element: make("div", { class: "editor-arrange row" }, button(t("editor-act-gap"), () => removeSelected(editor), { testid: "seat-gap" }), ...more) },
     ];
   }

@@ -21,7 +21,7 @@ export function fromDrawing(drawing) {
       put(thing("area", { section: section.key, key, name, capacity, price: price_category, outline }));
     }
   }
-  return { categories, sections, things };
+  return { categories, sections, things, ...(drawing.focal_point && { focalPoint: drawing.focal_point }) };
 }
 
 function readBlock(form, section) {

@@ -100,7 +100,21 @@ export class Sheet {
       this.#placeCarried(ratio);
     }
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
+    this.#focalPoint();
     this.overlay(context, camera, picture.colours);
+  }
+
+  /** A target where the best seats are, with a rim that keeps it visible on seats of any colour. */
+  #focalPoint() {
+    const { editor, context, camera, picture } = this;
+    if (!editor.doc.focalPoint) return;
+    const [x, y] = camera.toFrame(...editor.doc.focalPoint);
+    for (const [radius, colour] of [[13, "ground"], [11, "accent"], [8, "ground"], [4, "accent"]]) {
+      context.fillStyle = picture.colours[colour];
+      context.beginPath();
+      context.arc(x, y, radius, 0, 2 * Math.PI);
+      context.fill();
+    }
   }
 
   #grid() {

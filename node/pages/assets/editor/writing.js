@@ -13,6 +13,7 @@ export function toDrawing(doc) {
   const stage = doc.things.find((thing) => thing.kind === "stage");
   const drawing = {
     ...(stage && { stage: { shape: stage.shape, label: stage.label, outline: stage.outline.map(rounded) } }),
+    ...(doc.focalPoint && { focal_point: rounded(doc.focalPoint) }),
     price_categories: doc.categories.map(({ key, name, color }) => ({ key, name, color })),
     sections: doc.sections.map((section, nth) => writeSection(doc, section, `/sections/${nth}`, pointers)),
   };

@@ -40,6 +40,7 @@ export class Basket {
     for (const [seat, concession] of choice.seats) {
       if (!this.lines.has(seat)) this.#addLine(seat);
       const line = this.lines.get(seat);
+      if (line.select) line.select.value = concession;
       line.price.textContent = money(hall.price(hall.category[seat], concession), hall.currency);
     }
     const quantity = choice.quantity();
@@ -67,13 +68,13 @@ export class Basket {
     const element = make(
       "li",
       { class: "basket-seat", "data-testid": "basket-seat", "data-seat-id": hall.ids[seat] },
-      make("div", {}, make("div", { class: "place" }, t("seat-place-short", { section: hall.sections[row.section].name, row: row.label, seat: hall.numbers[seat] })), make("div", { class: "kind" }, kind)),
+      make("div", {}, make("div", { class: "place" }, hall.say("seat-place-short", row, { seat: hall.numbers[seat] })), make("div", { class: "kind" }, kind)),
       price,
       select || make("span", { class: "kind" }, concessionName(concessions[0] ?? "")),
       make("button", { type: "button", class: "link-button remove", "aria-label": t("remove-place", { place }), onclick: () => choice.toggle(seat) }, t("remove")),
     );
     this.list.append(element);
-    this.lines.set(seat, { element, price });
+    this.lines.set(seat, { element, price, select });
   }
 
   #makeSteppers() {

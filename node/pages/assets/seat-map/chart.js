@@ -77,8 +77,19 @@ export class Chart {
     this.picture.draw();
   }
 
+  /** Marks the seats that whoever looks is holding. */
+  markOwn(seats) {
+    this.picture.own = seats;
+    this.picture.draw();
+  }
+
+  /** Around the seat that was chosen last, if it is in sight: whoever has moved away from it is looking for another. */
   #zoom(factor) {
-    this.view.zoom(factor);
+    const { view, hall, picture } = this;
+    const seat = [...picture.own, ...picture.chosen].at(-1);
+    const [px, py] = seat === undefined ? [-1, -1] : view.toFrame(hall.x[seat], hall.y[seat]);
+    if (factor > 1 && px >= 0 && py >= 0 && px <= view.width && py <= view.height) view.reveal(hall.x[seat], hall.y[seat], view.scale * factor);
+    else view.zoom(factor);
     this.#hover();
     this.picture.draw();
   }

@@ -58,11 +58,11 @@ export class Choice {
     return "";
   }
 
-  /** Chooses these seats under one concession, instead of what was chosen. */
-  replace(seats, concession) {
+  /** Chooses these seats instead of what was chosen, each under the concession at its place in the list. */
+  replace(seats, concessions) {
     this.places.clear();
     this.seats.clear();
-    for (const seat of seats.slice(0, this.limit)) this.seats.set(seat, concession);
+    seats.slice(0, this.limit).forEach((seat, nth) => this.seats.set(seat, concessions[nth]));
     this.#tell();
   }
 

@@ -9,6 +9,8 @@ export class Finder {
   /** @param on.tell shows a notice with buttons, on.show brings seats into sight, on.hold goes on to pay */
   constructor(hall, neighbours, choice, filter, on) {
     Object.assign(this, { hall, neighbours, choice, filter, on });
+    // A proposal speaks of what is chosen: it goes when that changes.
+    choice.onChange(() => this.offered?.remove());
   }
 
   /** What the form for the best available seats asks for. */
@@ -35,7 +37,7 @@ export class Finder {
       const more = this.refused.length > 0 ? t("none-like-these") : t("ask-for-fewer");
       return this.on.tell("warn", `${t("no-seats-found", { count: quantity })} ${more}`);
     }
-    this.choice.replace(seats, concession);
+    this.choice.replace(seats, seats.map(() => concession));
     this.on.show(seats);
     this.#offer(seats, areTogether);
   }
@@ -47,7 +49,7 @@ export class Finder {
       this.refused.push(new Set(seats));
       this.#best();
     };
-    this.on.tell(
+    this.offered = this.on.tell(
       "good",
       words,
       make("button", { type: "button", class: "button compact", onclick: this.on.hold, "data-testid": "proposal-take" }, t("take-them")),
@@ -58,12 +60,12 @@ export class Finder {
   /** As many as are chosen, side by side, as near as may be to the first of them. */
   together() {
     const { hall, choice, neighbours } = this;
-    const [[first, concession]] = choice.seats;
-    const fits = (seat) => hall.price(hall.category[seat], concession) !== undefined;
+    const [[first], concessions] = [choice.seats.keys(), [...choice.seats.values()]];
+    const fits = (seat) => concessions.every((concession) => hall.price(hall.category[seat], concession) !== undefined);
     const near = { x: hall.x[first], y: hall.y[first] };
     const seats = propose(hall, neighbours, { quantity: choice.seats.size, fits, near });
     if (seats.length === 0) return this.on.tell("warn", t("none-together", { seats: choice.seats.size }));
-    choice.replace(seats, concession);
+    choice.replace(seats, concessions);
     this.on.show(seats);
     this.on.say(t("places-selected", { places: this.neighbours.places(seats) }));
   }

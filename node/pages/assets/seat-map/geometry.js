@@ -59,3 +59,19 @@ export function distance(x, y, [[x1, y1], [x2, y2]]) {
   const along = Math.min(1, Math.max(0, ((x - x1) * dx + (y - y1) * dy) / (dx * dx + dy * dy || 1)));
   return Math.hypot(x - x1 - along * dx, y - y1 - along * dy);
 }
+
+/** The top of a table: round within a ring of chairs, and otherwise long, between its two sides. */
+export function tableTop(hall, { seats }) {
+  const chairs = seats.map((seat) => [hall.x[seat], hall.y[seat]]);
+  const [x, y] = [0, 1].map((axis) => chairs.reduce((sum, chair) => sum + chair[axis], 0) / chairs.length);
+  const reaches = chairs.map((chair) => Math.hypot(chair[0] - x, chair[1] - y));
+  const [near, far] = [Math.min(...reaches), Math.max(...reaches)];
+  // Half a chair, and a little room before it.
+  const clearance = 50;
+  const { width, height } = extent(chairs);
+  const isRound = far <= near * 1.1;
+  const [across, down] = isRound ? [near, near] : width > height ? [width / 2 + clearance, height / 2] : [width / 2, height / 2 + clearance];
+  // Chairs in one line, as at a counter, leave no room for one.
+  if (Math.min(across, down, near) < clearance + 15) return undefined;
+  return { x, y, width: 2 * (across - clearance), height: 2 * (down - clearance), corner: isRound ? near : 20 };
+}

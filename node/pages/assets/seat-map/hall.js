@@ -5,7 +5,7 @@
  */
 
 import { digitsOf } from "../currency.js";
-import { t } from "../texts.js";
+import { t, texts } from "../texts.js";
 
 export const FREE = 0;
 export const HELD = 1;
@@ -28,6 +28,9 @@ export class Hall {
     const categoryOf = new Map(answer.categories.map((category, index) => [category.key, index]));
     this.prices = new Map(answer.prices.map((price) => [`${categoryOf.get(price.category)}/${price.concession}`, price.amount]));
     this.#readSeats(answer.seats, categoryOf);
+    const point = answer.seat_map.focal_point;
+    /** By seat, the square of its distance from the hall's focal point, as the node computes it; undefined without one. */
+    this.remoteness = point && Uint32Array.from(this.x, (x, seat) => Math.min(2 ** 32 - 1, ((x - point[0]) ** 2 + (this.y[seat] - point[1]) ** 2) / 100));
     this.#readRuns(answer.rows);
     const colours = new Map(answer.sections.map((section) => [section.name, section.color]));
     for (const section of this.sections) section.color = colours.get(section.name);
@@ -88,9 +91,14 @@ export class Hall {
    * first seat and the one behind their last.
    */
   #readRuns(rows) {
-    const all = rows.map(({ first, rank }, nth) => ({ first, end: rows[nth + 1]?.first ?? this.length, rank }));
+    const all = rows.map((row, nth) => ({ ...row, end: rows[nth + 1]?.first ?? this.length }));
     for (const { first } of all) if (first < this.length) this.flags[first] |= APART;
-    this.runs = all.filter(({ first, end }) => end > first).sort((one, other) => one.rank - other.rank);
+    this.runs = all.filter(({ first, end }) => end > first);
+    for (const run of this.runs) {
+      run.nearest = this.remoteness ? Math.min(...this.remoteness.subarray(run.first, run.end)) : 0;
+      this.row(run.first).table = run.table;
+    }
+    this.runs.sort((one, other) => one.nearest - other.nearest || one.rank - other.rank);
   }
 
   #count(seat, by) {
@@ -151,8 +159,13 @@ export class Hall {
 
   /** `Stalls, row C, seat 12` */
   place(seat) {
-    const row = this.row(seat);
-    return t("seat-place", { section: this.sections[row.section].name, row: row.label, seat: this.numbers[seat] });
+    return this.say("seat-place", this.row(seat), { seat: this.numbers[seat] });
+  }
+
+  /** A text that names a row and its section; for a table, its twin whose key begins with `table-`. */
+  say(key, row, values = {}) {
+    const told = { section: this.sections[row.section].name, row: row.table ?? row.label, ...values };
+    return row.table ? texts.word("table", key, told) : t(key, told);
   }
 
   /** What is particular about a seat, in words; empty for most. */

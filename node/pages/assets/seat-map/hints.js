@@ -27,8 +27,8 @@ export class Hints {
     const groups = neighbours.groups(choice.seats.keys());
     if (groups.length < 2) return undefined;
     const places = list(groups.map((group) => {
-      const told = { row: hall.row(group[0]).label, seats: list(group.map((seat) => hall.numbers[seat])) };
-      return group.length === 1 ? t("row-and-seat", told) : t("row-and-seats", told);
+      const told = { seats: list(group.map((seat) => hall.numbers[seat])) };
+      return hall.say(group.length === 1 ? "row-and-seat" : "row-and-seats", hall.row(group[0]), told);
     }));
     const words = choice.seats.size === 2 ? t("two-apart", { places }) : t("some-apart", { places });
     return make(

@@ -1,7 +1,7 @@
 /** What is written on the map: stage, areas, sections and rows, each where it has room. */
 
 import { t } from "../texts.js";
-import { extent, roomiest } from "./geometry.js";
+import { extent, roomiest, tableTop } from "./geometry.js";
 
 /** Below this many pixels between neighbours, a section's name stands on its seats; above, in front of them. */
 const PITCH_NEAR = 9;
@@ -11,6 +11,7 @@ export class MapWords {
     Object.assign(this, { hall, view });
     this.sections = measureSections(hall);
     this.areas = hall.areas.map((area) => roomiest(area.outline));
+    this.tables = new Map(hall.rows.filter((row) => row.table).map((row) => [row, tableTop(hall, row)]).filter(([, top]) => top));
     this.prefix = commonPrefix(hall.sections.map((section) => section.name));
     this.widths = new Map();
   }
@@ -38,6 +39,8 @@ export class MapWords {
       this.#word(left, x, y, { weight: 500, size: size * 0.85, colour: colours.soft, room, up: -size * 0.65 });
     }
     this.#sectionNames(pitch < PITCH_NEAR);
+    const size = Math.round(Math.min(18, Math.max(10, pitch * 0.6)));
+    for (const [row, { x, y, width }] of this.tables) this.#word(row.table, x, y, { weight: 650, size, colour: colours.ink, room: width * view.scale });
     if (pitch >= 13) this.#rowLabels(pitch);
   }
 
@@ -59,6 +62,7 @@ export class MapWords {
     const { hall, view, colours } = this;
     const size = Math.round(Math.min(14, pitch * 0.5));
     for (const row of hall.rows) {
+      if (this.tables.has(row)) continue;
       const [first, second, last, before] = [row.seats[0], row.seats[1] ?? row.seats[0], row.seats.at(-1), row.seats.at(-2) ?? row.seats[0]];
       for (const [end, next] of [[first, second], [last, before]]) {
         const [endX, endY] = [hall.x[end], hall.y[end]];

@@ -1,6 +1,5 @@
 /** Which seats are side by side: neighbours in a row that no aisle parts. */
 
-import { t } from "../texts.js";
 import { list } from "../words.js";
 
 export class Neighbours {
@@ -30,6 +29,11 @@ export class Neighbours {
     const rows = new Set([...wanted].map((seat) => this.hall.rowOf[seat]));
     const groups = [];
     for (const row of rows) {
+      // Whoever sits at one table sits together.
+      if (this.hall.rows[row].table) {
+        groups.push(this.hall.rows[row].seats.filter((seat) => wanted.has(seat)));
+        continue;
+      }
       for (const piece of this.pieces(row)) {
         let group = [];
         for (const seat of piece) {
@@ -48,7 +52,7 @@ export class Neighbours {
     return list(this.groups(seats).map((group) => {
       const row = hall.row(group[0]);
       if (group.length === 1) return hall.place(group[0]);
-      return t("seats-place", { section: hall.sections[row.section].name, row: row.label, seats: list(group.map((seat) => hall.numbers[seat])) });
+      return hall.say("seats-place", row, { seats: list(group.map((seat) => hall.numbers[seat])) });
     }));
   }
 
@@ -59,6 +63,7 @@ export class Neighbours {
   lonely(chosen) {
     const lonely = [];
     for (const group of this.groups(chosen)) {
+      if (this.hall.row(group[0]).table) continue;
       const piece = this.pieces(this.hall.rowOf[group[0]]).find((piece) => piece.includes(group[0]));
       const isVacant = (at) => at >= 0 && at < piece.length && this.hall.isVacant(piece[at]) && !chosen.has(piece[at]);
       const [first, last] = [piece.indexOf(group[0]), piece.indexOf(group.at(-1))];

@@ -11,14 +11,13 @@ import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
 import { Line } from "./line.js";
 import { Neighbours } from "./neighbours.js";
+import { OwnSeats } from "./own-seats.js";
 import { SeatList } from "./seat-list.js";
 
 const root = document.querySelector("[data-testid=seat-page]");
 const api = `/v1/performances/${root.dataset.performance}`;
 const say = announcer(part("announcements"));
 const notices = part("notices");
-/** Under which name the tab remembers what was held here. */
-const HELD = `marquee.hold.${root.dataset.performance}`;
 
 function part(name) {
   return root.querySelector(`[data-testid=${name}]`);
@@ -33,6 +32,7 @@ function notice(kind, words, ...actions) {
   notices.append(element);
   while (notices.children.length > 3) notices.firstElementChild.remove();
   say(words);
+  return element;
 }
 
 async function start() {
@@ -47,8 +47,9 @@ async function start() {
   const filter = new Filter(hall);
   const neighbours = new Neighbours(hall);
   const basket = new Basket(root, hall, choice, (words) => notice("warn", words));
+  const own = new OwnSeats(root.dataset.performance, hall, choice);
   const pick = picker(hall, choice);
-  const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice), (seat) => filter.fits(seat), {
+  const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice, own), (seat) => filter.fits(seat), {
     pick,
     say,
     // Without a line there is no sketch, and nothing else is missing.
@@ -76,9 +77,7 @@ async function start() {
   watch(hall, neighbours, choice, basket, find);
   for (const button of root.querySelectorAll("[data-continue]")) button.addEventListener("click", go);
   root.querySelector("[data-clear]").addEventListener("click", () => choice.clear());
-  const held = remembered();
-  // Without a line nobody is reminded; the hold is the same.
-  if (held) import("./reminder.js").then(({ remind }) => remind(root, HELD, held, choice, say), () => {});
+  own.start(chart);
   root.querySelector(".map-loading").remove();
   root.dataset.ready = "true";
 }
@@ -114,24 +113,6 @@ function hint(hall, neighbours, choice, find) {
   );
 }
 
-/** What this tab held, if it still may hold it. */
-function remembered() {
-  try {
-    const held = JSON.parse(sessionStorage.getItem(HELD));
-    return held && Date.parse(held.expires) > Date.now() ? held : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function remember({ id, expires_at: expires }) {
-  try {
-    sessionStorage.setItem(HELD, JSON.stringify({ id, expires }));
-  } catch {
-    // Without storage nobody is reminded; the hold is the same.
-  }
-}
-
 /** There is no map: says why, and what works without. */
 function failed(error) {
   const words = error instanceof Refused ? error.message : t("map-not-shown");
@@ -142,16 +123,16 @@ function failed(error) {
 }
 
 /** The lines of the tip beside a seat, and from afar beside a section. */
-function describer(hall, choice) {
+function describer(hall, choice, own) {
   const seat = (seat) => {
     const category = hall.category[seat];
     const [first] = hall.concessionsOf(category);
     const concession = choice.seats.get(seat) ?? first;
     const isTaken = !hall.isFree(seat) && !choice.seats.has(seat);
     const price = isTaken ? "" : concession === undefined ? t("seat-not-sold-online") : `${hall.categories[category].name}, ${money(hall.price(category, concession), hall.currency)}`;
-    const state = choice.seats.has(seat) ? t("seat-selected") : isTaken ? t("seat-taken") : "";
+    const state = choice.seats.has(seat) ? t("seat-selected") : !isTaken ? "" : own.held.has(seat) ? t("seat-is-own") : t("seat-taken");
     const row = hall.row(seat);
-    return [t("seat-name", { row: row.label, seat: hall.numbers[seat] }), hall.sections[row.section].name, price, hall.particular(seat), state].filter(Boolean);
+    return [hall.say("seat-name", row, { seat: hall.numbers[seat] }), hall.sections[row.section].name, price, hall.particular(seat), state].filter(Boolean);
   };
   const section = (seat) => {
     const index = hall.row(seat).section;
@@ -214,7 +195,6 @@ async function hold(hall, neighbours, choice, basket, find) {
   const chosen = [...choice.seats.keys()];
   try {
     const held = await call("POST", `${api}/holds`, choice.request());
-    remember(held);
     visit(`/checkout/${held.id}`);
   } catch (error) {
     basket.busy(false);

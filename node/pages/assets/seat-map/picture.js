@@ -16,6 +16,7 @@ export class Picture {
     Object.assign(this, { canvas, hall, view });
     this.context = canvas.getContext("2d", { alpha: false });
     this.chosen = new Set();
+    this.own = new Set();
     this.focused = -1;
     this.hovered = -1;
     this.isFocusShown = false;
@@ -34,6 +35,7 @@ export class Picture {
     this.colours = {
       ground: token("ground"), row: token("row"), stage: token("stage"), taken: token("taken"), ink: token("ink"),
       soft: token("ink-soft"), label: token("label"), chosen: token("chosen"), onChosen: token("on-chosen"), focus: token("focus"),
+      own: style.getPropertyValue("--accent").trim(),
     };
     this.painter.look(this.colours, style.fontFamily);
     this.words.look(this.colours, style.fontFamily);
@@ -83,7 +85,8 @@ export class Picture {
     this.#paintAreas();
     const isIncomplete = this.tiles.draw(context, view, ratio);
     this.#paintHovered();
-    for (const seat of this.chosen) this.#paintChosen(seat);
+    for (const seat of this.own) if (!this.hall.isFree(seat)) this.#paintChosen(seat, colours.own);
+    for (const seat of this.chosen) this.#paintChosen(seat, colours.chosen);
     this.#paintFocus();
     context.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.words.draw(context);
@@ -123,12 +126,12 @@ export class Picture {
   }
 
   /** A chosen seat: with a check mark, and never too small to be found. */
-  #paintChosen(seat) {
+  #paintChosen(seat, colour) {
     const { hall, context, colours } = this;
     const isFar = this.pitch() < 9;
     context.beginPath();
     this.#shape(seat, isFar ? Math.max(45, 4 / this.view.scale) : 46);
-    context.fillStyle = colours.chosen;
+    context.fillStyle = colour;
     context.fill();
     context.strokeStyle = colours.onChosen;
     if (isFar) {

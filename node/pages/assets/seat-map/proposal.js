@@ -9,6 +9,8 @@
 const NOBODY = new Set();
 /** More than anything can be far off. */
 const BESIDE = 1e6;
+/** Around a focal point, so many rows that seat the party are compared: as many as the node compares. */
+const ROWS_COMPARED = 8;
 
 /**
  * @typedef {object} Wish
@@ -30,15 +32,21 @@ export function propose(hall, neighbours, wish) {
 /** The rule of the node: the best row that has such a window without leaving a single seat; if none has, the best row. */
 function best(hall, wish) {
   for (const leavesNone of [true, false]) {
+    let [found, least, compared] = [[], Infinity, 0];
     for (const run of hall.runs) {
       const seats = bestIn(hall, run, wish, leavesNone);
-      if (seats.length > 0) return seats;
+      if (seats.length === 0) continue;
+      if (!hall.remoteness) return seats;
+      const cost = hall.remoteness[seats[0]] + hall.remoteness[seats.at(-1)];
+      if (cost < least) [found, least] = [seats, cost];
+      if (++compared === ROWS_COMPARED) break;
     }
+    if (found.length > 0) return found;
   }
   return [];
 }
 
-/** In a row: what takes least of what is kept for others, then what is nearest to the row's middle, then to its beginning. */
+/** In a row: what takes least of what is kept for others, then what is nearest to the focal point or the row's middle, then to its beginning. */
 function bestIn(hall, { first, end }, wish, leavesNone) {
   const { quantity } = wish;
   let [found, least] = [-1, Infinity];
@@ -51,7 +59,8 @@ function bestIn(hall, { first, end }, wish, leavesNone) {
     if (leavesNone && leavesOne(hall, from, seat)) continue;
     const seats = window(from, quantity);
     if (!isPossible(hall, seats, wish)) continue;
-    const cost = wasted(hall, seats, wish) + Math.abs(from + seat - (first + end - 1));
+    const off = hall.remoteness ? hall.remoteness[from] + hall.remoteness[seat] : Math.abs(from + seat - (first + end - 1));
+    const cost = wasted(hall, seats, wish) + off;
     if (cost < least) [found, least] = [from, cost];
   }
   return found < 0 ? [] : window(found, quantity);
@@ -73,7 +82,7 @@ function leavesOne(hall, first, last) {
 function wasted(hall, seats, { accessible }) {
   if (!accessible) return 0;
   const places = seats.filter((seat) => hall.isAccessible(seat)).length;
-  return places * 1e12 + seats.filter((seat) => !hall.isSpecial(seat)).length * 1e8;
+  return places * 1e13 + seats.filter((seat) => !hall.isSpecial(seat)).length * 1e10;
 }
 
 /** As near as may be to a point, and beside those who are there already. */

@@ -39,7 +39,7 @@ export class SeatList {
   #section(section) {
     const rows = make("div", { class: "rows" });
     const entry = this.#disclosure(section.name, section.rows, rows, () => {
-      entry.children = section.rows.map((row) => this.#row(row, section));
+      entry.children = section.rows.map((row) => this.#row(row));
       rows.append(...entry.children.map(({ details }) => details));
       this.#sift();
     });
@@ -47,10 +47,10 @@ export class SeatList {
     return entry.details;
   }
 
-  #row(index, section) {
+  #row(index) {
     const row = this.hall.rows[index];
-    const seats = make("div", { class: "seats", role: "group", "aria-label": t("row-of-section", { section: section.name, row: row.label }) });
-    return this.#disclosure(t("row-name", { row: row.label }), [index], seats, () => seats.append(...row.seats.map((seat) => this.#seat(seat))));
+    const seats = make("div", { class: "seats", role: "group", "aria-label": this.hall.say("row-of-section", row) });
+    return this.#disclosure(this.hall.say("row-name", row), [index], seats, () => seats.append(...row.seats.map((seat) => this.#seat(seat))));
   }
 
   /** A `<details>` with the number of free seats in these rows, whose content is made when it is opened first. */
@@ -80,12 +80,12 @@ export class SeatList {
   #sift() {
     const asked = (this.search?.value ?? "").trim().toLocaleLowerCase(language);
     const has = (name) => name.toLocaleLowerCase(language).includes(asked);
-    const is = (label) => label.toLocaleLowerCase(language) === asked;
+    const is = (row) => [row.table ?? row.label, this.hall.say("row-name", row)].some((name) => name.toLocaleLowerCase(language) === asked);
     let isSomething = false;
     for (const entry of this.entries) {
       if (!entry.section) continue;
       const isNamed = asked === "" || has(entry.section.name);
-      const rows = entry.section.rows.filter((row) => isNamed || is(this.hall.rows[row].label));
+      const rows = entry.section.rows.filter((row) => isNamed || is(this.hall.rows[row]));
       const isShown = (row) => rows.includes(row) && (!this.filter.isOn() || this.#freeOf(row) > 0);
       const shown = entry.section.rows.filter(isShown);
       entry.details.hidden = shown.length === 0;

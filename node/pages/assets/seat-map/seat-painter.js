@@ -4,6 +4,7 @@
  * What is the same for many seats is drawn once, as a small picture (a *sprite*), and copied.
  */
 
+import { tableTop } from "./geometry.js";
 import { FREE } from "./hall.js";
 
 /** From so many pixels between neighbours on, seats are round; below, they are squares without a picture of their own. */
@@ -11,6 +12,8 @@ const PITCH_ROUND = 6;
 const PITCH_MARKS = 14;
 const PITCH_NUMBERS = 26;
 const RIBBON = 150;
+/** How far the ground of a table reaches beyond its top. */
+const TABLE_GROUND = 108;
 const EVERYWHERE = { left: -Infinity, top: -Infinity, right: Infinity, bottom: Infinity };
 /** What a slice is: rows that may not be in the rectangle, and seats that are. */
 const ROWS_AT_ONCE = 200;
@@ -26,7 +29,7 @@ export class SeatPainter {
   constructor(hall, grid, fits) {
     Object.assign(this, { hall, grid, fits });
     this.wheelchair = new Path2D(WHEELCHAIR);
-    this.rows = hall.rows.map((row) => ribbon(hall, row));
+    this.rows = hall.rows.map((row) => ({ ...ribbon(hall, row), table: row.table && tableTop(hall, row) }));
     this.sprites = new Map();
   }
 
@@ -46,8 +49,19 @@ export class SeatPainter {
       if (row.right > left - RIBBON && row.left < right + RIBBON && row.bottom > top - RIBBON && row.top < bottom + RIBBON) {
         context.strokeStyle = this.colours.row;
         if (this.tints[row.section]) context.strokeStyle = this.tints[row.section];
-        context.stroke(row.path);
+        if (row.table) this.#table(context, row.table);
+        else context.stroke(row.path);
       }
+    }
+  }
+
+  /** A table's top, on a ground in the colour of rows that takes in its chairs. */
+  #table(context, { x, y, width, height, corner }) {
+    for (const [margin, colour] of [[TABLE_GROUND, context.strokeStyle], [0, this.colours.taken], [-6, this.colours.ground]]) {
+      context.fillStyle = colour;
+      context.beginPath();
+      context.roundRect(x - width / 2 - margin, y - height / 2 - margin, width + 2 * margin, height + 2 * margin, corner + margin);
+      context.fill();
     }
   }
 

@@ -5,13 +5,13 @@
  * sits there is in anybody's way.
  */
 
-import { language, t } from "../texts.js";
+import { language, t, texts } from "../texts.js";
 import { extent } from "./geometry.js";
 
 /** Metres by length of the map: neighbours sit half a metre and a little apart. */
 const METRE = 0.0054;
-/** As in searches: miles and feet in English, kilometres and metres in other languages. */
-const LENGTH = language === "en" ? { unit: "foot", perMetre: 3.281, exactTo: 20 } : { unit: "meter", perMetre: 1, exactTo: 10 };
+/** Feet for readers whose browser is set to a country that measures rooms in them, whatever the page's language. */
+const LENGTH = /^en$|-(US|LR|MM)\b/i.test(navigator.language) ? { unit: "foot", perMetre: 3.281, exactTo: 20 } : { unit: "meter", perMetre: 1, exactTo: 10 };
 const EYE = 1.15;
 /** How much the floor rises by metre away from the stage. */
 const RISE = 0.11;
@@ -51,13 +51,13 @@ export class Sight {
     if (!this.canvas.hidden) this.#draw(this.#camera(seat));
   }
 
-  /** `Stage: about 60 ft away` */
+  /** `About 60 ft from the stage` */
   words(seat) {
     const { stage } = this.hall;
     const away = this.#toStage(seat) * METRE * LENGTH.perMetre;
     const rounded = away < LENGTH.exactTo ? Math.max(1, Math.round(away)) : Math.round(away / 5) * 5;
     const distance = new Intl.NumberFormat(language, { style: "unit", unit: LENGTH.unit }).format(rounded);
-    return t("about-from-stage", { distance, stage: stage.label || t(`stage-${stage.shape}`) });
+    return texts.word("distance-from", stage.shape in STAGE_HEIGHT ? stage.shape : "stage", { distance });
   }
 
   #standsAbove(seat) {

@@ -8,11 +8,13 @@ import { money } from "../words.js";
 /** @import { Performance, Place } from "../office/shapes.js" */
 /** @import { Listeners } from "../office/hall-map.js" */
 /** @import { Till } from "./till.js" */
-/** @typedef {{id: string, section: string, row: string, number: string, price_category: string, is_beside: boolean}} Seat */
+/** @typedef {{id: string, section: string, row: string, table: ?string, number: string, price_category: string, is_beside: boolean, restricted_view: boolean, remoteness: ?number}} Seat */
 /** @typedef {{allotment_id: string, seats: Seat[]}} Allotment */
 
 /** How soon a sale of the branch's other tills is seen. */
 const LOOK_MS = 2_000;
+/** More than any two seats can be remote. */
+const RESTRICTED_COST = 2 ** 33;
 
 export class Stock {
   /** @type {Allotment[]} */
@@ -54,17 +56,20 @@ export class Stock {
     return [...new Set(this.date.prices.map((price) => price.price_category))].map((key) => [key, this.#price(key)]);
   }
 
-  /** The first neighbours, since the best rows come first. @param {number} quantity @param {string} wish @returns {Place[]} */
+  /** Neighbours with a clear view near the focal point; else the first, since the best rows come first. @param {number} quantity @param {string} wish @returns {Place[]} */
   best(quantity, wish) {
+    let [best, least] = [[], Infinity];
     for (const allotment of this.#allotments) {
       let run = [];
       for (const seat of allotment.seats) {
         const fits = (!wish || seat.price_category === wish) && this.#price(seat.price_category);
-        run = !fits ? [] : seat.is_beside ? [...run, seat] : [seat];
-        if (run.length === quantity) return run.map((seat) => placeOf(allotment, seat));
+        run = !fits ? [] : seat.is_beside ? [...run, seat].slice(-quantity) : [seat];
+        if (run.length < quantity) continue;
+        const cost = (run.some((seat) => seat.restricted_view) ? RESTRICTED_COST : 0) + (run[0].remoteness ?? 0) + (seat.remoteness ?? 0);
+        if (cost < least) [best, least] = [run.map((seat) => placeOf(allotment, seat)), cost];
       }
     }
-    return [];
+    return best;
   }
 
   /** @param {string} id */
@@ -107,7 +112,7 @@ export class Stock {
   #block(allotment) {
     const rows = new Map();
     for (const seat of allotment.seats) {
-      const name = `${t("till-row", { section: seat.section, row: seat.row })} · ${this.#price(seat.price_category)}`;
+      const name = `${t(seat.table ? "table-row-of-section" : "till-row", { section: seat.section, row: seat.table ?? seat.row })} · ${this.#price(seat.price_category)}`;
       if (!rows.has(name)) rows.set(name, make("div", { class: "stock-row" }, make("p", { class: "small soft" }, name)));
       const place = placeOf(allotment, seat);
       const pick = button(seat.number, () => this.on.pick(place), { look: seat.is_beside ? "quiet" : "quiet is-apart" });
@@ -134,6 +139,6 @@ export class Stock {
 }
 
 /** @param {Allotment} allotment @param {Seat} seat @returns {Place} */
-function placeOf(allotment, { id, section, row, number, price_category: category }) {
-  return { id, words: t("seat-place", { section, row, seat: number }), category, pool: allotment.allotment_id };
+function placeOf(allotment, { id, section, row, table, number, price_category: category }) {
+  return { id, words: t(table ? "table-seat-place" : "seat-place", { section, row: table ?? row, seat: number }), category, pool: allotment.allotment_id };
 }

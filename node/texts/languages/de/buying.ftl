@@ -96,8 +96,6 @@ cancelled-by-organizer = Vom Veranstalter storniert
 good-to-know = Gut zu wissen
 booking-number = Buchungsnummer
 section = Block
-row = Reihe
-seat = Platz
 area = Bereich
 
 no-bookings-yet = Noch keine Buchungen

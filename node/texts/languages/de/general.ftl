@@ -39,7 +39,6 @@ days = { $count ->
     [one] { $count } Tag
    *[other] { $count } Tagen
 }
-time-of-city = Ortszeit { $city }
 metres-away = { $distance }{ "\u00A0" }m
 kilometres-away = { $distance }{ "\u00A0" }km
 miles-away = { $distance }{ "\u00A0" }Meilen

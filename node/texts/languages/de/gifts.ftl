@@ -48,7 +48,6 @@ given-to-you-by = Von { $name } für Sie
 have-as-guest = Sie haben dieses Ticket als Gast angenommen. Dieser Browser merkt es sich; von anderen führt [dieser Link] hierher. Geben Sie ihn nicht weiter.
 given-ticket-cancelled = Wer es gekauft hat oder der Veranstalter hat es storniert. Es gilt nicht mehr; das Geld geht an die Person zurück, die bezahlt hat.
 given-terms = Stornieren kann nur, wer das Ticket gekauft hat; dorthin geht auch das Geld zurück. Weitergeben können Sie es.
-ticket-number = Ticketnummer
 print-receipt = Auf Bonrolle drucken
 printed-given = Stornieren kann nur, wer dieses Ticket gekauft hat.
 printed-given-by = Dieses Ticket kommt von { $name }. Stornieren kann nur, wer es gekauft hat.

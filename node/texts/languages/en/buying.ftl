@@ -102,8 +102,6 @@ cancelled-by-organizer = Cancelled by the organizer
 good-to-know = Good to know
 booking-number = Booking number
 section = Section
-row = Row
-seat = Seat
 area = Area
 
 # All bookings.

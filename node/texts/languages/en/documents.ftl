@@ -8,8 +8,7 @@ download-everything = Download everything we keep about you
 printed-title = { $title }: tickets
 # $time: of day.
 doors-open-at = Doors open at { $time }.
-# $zone: by its name in the IANA database.
-local-time = Local time, { $zone }
+local-time = Local time in { $city }.
 ticket-counted = Ticket { $nth } of { $count }
 printed-section = Section
 printed-row = Row

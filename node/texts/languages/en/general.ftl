@@ -43,7 +43,6 @@ days = { $count ->
    *[other] { $count } days
 }
 # The time zone of a place, where it has no short name that people know.
-time-of-city = { $city } time
 metres-away = { $distance }{ "\u00A0" }m
 kilometres-away = { $distance }{ "\u00A0" }km
 miles-away = { $distance }{ "\u00A0" }mi

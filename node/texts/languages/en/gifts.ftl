@@ -48,7 +48,6 @@ given-to-you-by = Given to you by { $name }
 have-as-guest = You accepted this ticket as a guest. This browser remembers it; from others, [this link] leads here. Keep it to yourself.
 given-ticket-cancelled = Who bought it, or the organizer, cancelled it. It admits nobody any more; the money goes back to who paid.
 given-terms = Only who bought the ticket can cancel it; what is paid back goes to them. You can give it to somebody else.
-ticket-number = Ticket number
 print-receipt = Print on a receipt roll
 printed-given = Only who bought this ticket can cancel it.
 printed-given-by = This ticket was given by { $name }. Only who bought it can cancel it.

@@ -96,8 +96,6 @@ cancelled-by-organizer = Cancelado por el organizador
 good-to-know = Conviene saber
 booking-number = Número de reserva
 section = Sector
-row = Fila
-seat = Butaca
 area = Zona
 
 no-bookings-yet = Aún no hay reservas

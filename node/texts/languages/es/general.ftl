@@ -38,7 +38,6 @@ days = { $count ->
     [one] { $count } día
    *[other] { $count } días
 }
-time-of-city = hora de { $city }
 metres-away = { $distance }{ "\u00A0" }m
 kilometres-away = { $distance }{ "\u00A0" }km
 miles-away = { $distance }{ "\u00A0" }millas

@@ -48,7 +48,6 @@ given-to-you-by = De { $name } para usted
 have-as-guest = Aceptó esta entrada como invitado. Este navegador la recuerda; desde otros, [este enlace] le trae aquí. No lo comparta.
 given-ticket-cancelled = La canceló quien la compró o el organizador. Ya no sirve para entrar; el dinero vuelve a quien pagó.
 given-terms = Solo quien compró la entrada puede cancelarla; a esa persona vuelve el dinero. Usted puede cederla a otra.
-ticket-number = Número de entrada
 print-receipt = Imprimir en rollo de recibos
 printed-given = Solo quien compró esta entrada puede cancelarla.
 printed-given-by = Esta entrada la cedió { $name }. Solo quien la compró puede cancelarla.

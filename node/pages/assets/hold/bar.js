@@ -1,0 +1,64 @@
+/** The bar at the foot of the window with one's own hold: how long it lasts, and after its end the way back to the same show. */
+
+import { sendForm } from "../api.js";
+import { announcer, make } from "../elements.js";
+import { t } from "../texts.js";
+import { clock } from "../words.js";
+import { amend, holds, isLive, watch } from "./own.js";
+
+/** @import { Hold } from "./own.js" */
+
+const bar = make("aside", { class: "hold-bar", "aria-label": t("own-hold"), "data-testid": "held-reminder" });
+const spoken = make("span", { class: "visually-hidden", "aria-live": "polite" });
+const content = make("div");
+const timer = make("span", { role: "timer" });
+const say = announcer(spoken);
+let shown = "";
+let ticking = 0;
+
+bar.append(content, spoken);
+watch(show);
+
+/** Of several holds, the one that ends first; one that has lapsed only if no other is running. */
+function show() {
+  clearTimeout(ticking);
+  const open = holds().filter((hold) => hold.state === "held" && !hold.isDismissed);
+  const hold = open.filter(isLive).sort((one, other) => one.until - other.until)[0] ?? open[0];
+  if (!hold) return bar.remove();
+  const left = hold.until - Date.now();
+  const state = left > 0 ? "held" : "lapsed";
+  // Only the time is written every second, so that a button keeps the focus.
+  if (shown !== `${hold.id} ${state}`) {
+    shown = `${hold.id} ${state}`;
+    bar.dataset.state = state;
+    content.replaceChildren(...(left > 0 ? running(hold) : lapsed(hold)), dismissal(hold));
+    say(left > 0 ? "" : t("problem-hold-lapsed"));
+  }
+  timer.textContent = t("still-held", { left: clock(left) });
+  if (!bar.isConnected) document.querySelector("main").before(bar);
+  if (left > 0) ticking = window.setTimeout(show, (left % 1000) + 1);
+}
+
+/** @param {Hold} hold */
+function running({ id, title }) {
+  const release = () => sendForm(`/checkout/${id}/release`).then(() => amend(id, { state: "over" }), () => say(t("no-connection")));
+  return [
+    make("p", {}, make("strong", {}, title), timer),
+    make("div", { class: "row" },
+      make("a", { class: "button compact", href: `/checkout/${id}` }, t("go-to-checkout")),
+      make("button", { type: "button", class: "link-button", onclick: release }, t("give-back"))),
+  ];
+}
+
+/** @param {Hold} hold */
+function lapsed({ performance, title }) {
+  return [
+    make("p", {}, make("strong", {}, title), t("problem-hold-lapsed")),
+    make("div", { class: "row" }, make("a", { class: "button compact", href: `/performances/${performance}#again` }, t("own-hold-again"))),
+  ];
+}
+
+/** @param {Hold} hold */
+function dismissal({ id }) {
+  return make("button", { type: "button", class: "hold-dismiss", "aria-label": t("dismiss"), onclick: () => amend(id, { isDismissed: true }) }, "×");
+}

@@ -1,0 +1,105 @@
+//! From a drawing to the seats that a buyer is given, and what the checkout says of them.
+
+use marquee_node::accounts::Role;
+use serde_json::{Value, json};
+
+use crate::pages::{Browser, check_page, text};
+use crate::show::{ORGANIZER, Show};
+
+/// Ten rows of ten before a stage of this shape; `block` and `drawing` say what is particular.
+fn auditorium(shape: &str, mut block: Value, mut drawing: Value) -> Value {
+    (block["rows"], block["seats"], block["at"]) = (json!("A-J"), json!(10), json!([0, 5]));
+    drawing["stage"] = json!({"shape": shape, "outline": [[-4, 0], [4, 0], [4, 1], [-4, 1]]});
+    drawing["sections"] = json!([{"key": "s", "name": "Stalls", "price_category": "a", "blocks": [block]}]);
+    drawing
+}
+
+/// Puts a drawing on sale in a venue of its own; gives the ids of hall and performance.
+async fn on_sale(show: &Show, country: &str, mut drawing: Value) -> (String, String) {
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let make = async |path: &str, body: Value| {
+        let made = show.post(path, &[("authorization", &bearer)], &body).await;
+        assert_eq!(made.status, 201, "{made:?}");
+        made.json()["id"].as_str().unwrap().to_owned()
+    };
+    let venue = json!({"kind": "theater", "name": "Rex", "address": "1 Main Street", "city": "Dublin",
+                       "country": country, "zip": "94568", "time_zone": "UTC"});
+    let venue = make("/v1/venues", venue).await;
+    drawing["price_categories"] = json!([{"key": "a", "name": "Standard", "color": "#aa0000"}]);
+    let hall = make(&format!("/v1/venues/{venue}/halls"), json!({"name": "One", "seat_map": drawing})).await;
+    let date = json!({"event_id": show.event, "hall_id": hall, "starts_at": "2099-06-05T19:30",
+                      "currency": "USD", "prices": [{"category": "a", "amount": 1000}]});
+    (hall, make("/v1/performances", date).await)
+}
+
+/// The first seat of each party, one after the other: `G5 F4`.
+async fn seated(show: &Show, performance: &str, parties: &[u32]) -> String {
+    let mut firsts = Vec::new();
+    for quantity in parties {
+        let wish = json!({"best_available": {"quantity": quantity}});
+        let held = show.post(&format!("/v1/performances/{performance}/holds"), &[], &wish).await.json();
+        firsts.push(["row", "number"].map(|part| held["seats"][0][part].as_str().unwrap()).concat());
+    }
+    firsts.join(" ")
+}
+
+#[tokio::test]
+async fn parties_sit_around_the_focal_point_also_when_the_hall_is_read_and_sent_back() {
+    let show = Show::open().await;
+    let none = || json!({});
+    let hidden = |rows: &str, seats: &str| json!({"restricted_view": [{"rows": rows, "seats": seats}]});
+    let mut ranked = auditorium("screen", json!({"rank": 5}), none());
+    ranked["sections"][0]["rows"] =
+        json!([{"label": "Z", "rank": 0, "seats": [{"number": "1", "x": 0, "y": 20}]}]);
+    let halls: [(&str, Value, &[u32], &str); 7] = [
+        (
+            "a cinema fills from the middle",
+            auditorium("screen", none(), none()),
+            &[2, 2, 2, 2],
+            "G5 F5 H5 G3",
+        ),
+        ("a theatre from the front", auditorium("stage", none(), none()), &[2, 2], "A5 A3"),
+        ("a point that is set", auditorium("screen", none(), json!({"focal_point": [2, 7.4]})), &[2], "C7"),
+        ("one beyond the edge", auditorium("stage", none(), json!({"focal_point": [0, 900]})), &[2], "J5"),
+        ("a pillar", auditorium("screen", hidden("F-G", "5"), none()), &[4], "H4"),
+        ("a poor view at last", auditorium("stage", hidden("A-I", "1-10"), none()), &[8, 4, 2], "J1 A4 J9"),
+        ("a cinema's own ranks", ranked, &[1], "Z1"),
+    ];
+    for (what, drawing, parties, expected) in halls {
+        let (hall, performance) = on_sale(&show, "US", drawing).await;
+        assert_eq!(seated(&show, &performance, parties).await, expected, "{what}");
+        let traced = show.get(&format!("/v1/halls/{hall}/seat-map"), &[]).await.json();
+        let (_hall, again) = on_sale(&show, "US", traced).await;
+        assert_eq!(seated(&show, &again, parties).await, expected, "{what}, traced");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_checkout_names_the_table_and_the_obligation_and_afterwards_offers_the_same_show() {
+    let show = Show::open().await;
+    let tables = json!([{"labels": "1-2", "chairs": 4, "at": [0, 0], "columns": 2}]);
+    let club = json!({"sections": [{"key": "r", "name": "Room", "price_category": "a", "tables": tables}]});
+    for (country, language, place, button) in [
+        ("US", "en", "Room, Table 1, seat 2", ">Pay $20.00<"),
+        ("IE", "en", "Room, Table 1, seat 2", ">Order with obligation to pay · $20.00<"),
+        ("US", "es", "Room, mesa 1, asiento 2", ">Pagar 20,00"),
+        ("ES", "es", "Room, mesa 1, asiento 2", ">Pedido con obligación de pago"),
+        ("US", "de", "Room, Tisch 1, Platz 2", ">Zahlungspflichtig bestellen"),
+    ] {
+        let (_hall, performance) = on_sale(&show, country, club.clone()).await;
+        let (mut browser, path) = (Browser::new(&show.house), format!("/performances/{performance}"));
+        let map = browser.get(&path).await;
+        browser.submit(&map, "/language", &[("lang", language), ("back", "/")]).await;
+        let held = browser.submit(&map, &format!("{path}/hold"), &[("quantity", "2")]).await;
+        let checkout = browser.follow(&held).await;
+        assert!(text(&checkout).contains(place) && text(&checkout).contains(button), "{}", text(&checkout));
+
+        browser.submit(&checkout, &format!("{}/release", held.header("location")), &[]).await;
+        browser.submit(&map, "/language", &[("lang", "en"), ("back", "/")]).await;
+        let over = browser.follow(&held).await;
+        check_page(&over, 410, "Your reservation has expired");
+        assert!(text(&over).contains(&format!("href=\"{path}#again\"")), "{}", text(&over));
+    }
+    show.close().await;
+}

@@ -1,0 +1,14 @@
+table-seat-name = Tisch { $row }, Platz { $seat }
+table-seat-place = { $section }, Tisch { $row }, Platz { $seat }
+table-seats-place = { $section }, Tisch { $row }, Plätze { $seats }
+table-seat-place-short = { $section } · Tisch { $row }, Platz { $seat }
+table-row-name = Tisch { $row }
+table-row-of-section = { $section }, Tisch { $row }
+table-row-and-seat = Tisch { $row }, Platz { $seats }
+table-row-and-seats = Tisch { $row }, Plätze { $seats }
+distance-from-stage = Etwa { $distance } bis zur Bühne
+distance-from-screen = Etwa { $distance } bis zur Leinwand
+distance-from-pitch = Etwa { $distance } bis zum Spielfeld
+own-hold = Ihre Reservierung
+own-hold-again = Plätze neu wählen
+seat-is-own = für Sie reserviert

@@ -1,0 +1,10 @@
+# Checkout and tickets. The words of order-and-pay are the law's own: Directive 2011/83/EU, article 8(2).
+
+order-and-pay = Order with obligation to pay · { $amount }
+fees-included = Includes all fees.
+change-ticket-types = Change ticket types
+types-can-differ = You can change it for each seat afterwards.
+venue-on-map = Map
+printed-table = Table
+printed-chair = Seat
+time-at-venue = local time

@@ -1,0 +1,14 @@
+table-seat-name = Mesa { $row }, asiento { $seat }
+table-seat-place = { $section }, mesa { $row }, asiento { $seat }
+table-seats-place = { $section }, mesa { $row }, asientos { $seats }
+table-seat-place-short = { $section } · Mesa { $row }, asiento { $seat }
+table-row-name = Mesa { $row }
+table-row-of-section = { $section }, mesa { $row }
+table-row-and-seat = mesa { $row }, asiento { $seats }
+table-row-and-seats = mesa { $row }, asientos { $seats }
+distance-from-stage = A unos { $distance } del escenario
+distance-from-screen = A unos { $distance } de la pantalla
+distance-from-pitch = A unos { $distance } del campo
+own-hold = Su reserva
+own-hold-again = Volver a elegir butacas
+seat-is-own = reservada para usted
