@@ -9,6 +9,7 @@ import { signInAs } from "../src/pages.js";
 
 /** Halls in which the rule has something to decide. */
 const HALLS = {
+  "a cinema of two curved blocks with pillars": { stage: { shape: "screen", outline: [[-8, -6], [8, -6], [8, -5], [-8, -5]] }, sections: [{ key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-H", seats: 9, at: [-6, 0], curve: 20, numbering: "odd", restricted_view: [{ rows: "D-G", seats: "3" }], accessible: [{ rows: "A,H", seats: "1" }] }, { rows: "A-H", seats: 8, at: [6, 0], curve: 20, numbering: "even", price_category: "b", restricted_view: [{ rows: "A-H", seats: "10" }] }] }] },
   "straight rows with an aisle and a gap": { sections: [{ key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-F", seats: 13, at: [0, 0], aisle_after: [6], without: [{ rows: "C", seats: "3" }], accessible: [{ rows: "A,F", seats: "1,13" }], companion: [{ rows: "A,F", seats: "2,12" }] }] }] },
   "two blocks whose rows have the same labels": { sections: [{ key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-D", seats: 7, at: [-6, 0], numbering: "odd" }, { rows: "A-D", seats: 8, at: [6, 0], numbering: "even", price_rows: [{ rows: "C-D", price_category: "b" }] }] }] },
   "ranks against the order, two prices, tables": { sections: [{ key: "c", name: "Circle", rank: 5, price_category: "b", blocks: [{ rows: "A-C", seats: 9, at: [0, 14], curve: 20, price_seats: [{ rows: "A", seats: "1-4", price_category: "a" }] }] }, { key: "s", name: "Stalls", rank: 1, price_category: "a", rows: [{ label: "B", rank: 9, seats: row(7, 4) }, { label: "A", rank: 2, seats: row(6, 2) }], tables: [{ labels: "1-3", chairs: 5, at: [-8, -8], columns: 3, accessible: "2" }] }] },
@@ -34,12 +35,12 @@ after(async () => {
 });
 
 /** Puts a hall on sale; gives the performance's id. */
-async function onSale(name, drawing, prices = [6200, 3800]) {
+async function onSale(name, drawing, prices = [6200, 3800], terms = {}) {
   const price_categories = [{ key: "a", name: "Front", color: "#8e5bd0" }, { key: "b", name: "Rear", color: "#2f7d4f" }];
   const hall = await organizer("POST", `/v1/venues/${venue.id}/halls`, { name, seat_map: { price_categories, ...drawing } });
   const performance = await organizer("POST", "/v1/performances", {
     event_id: event.id, hall_id: hall.id, starts_at: "2099-05-01T19:30", currency: "USD",
-    prices: [{ category: "a", amount: prices[0] }, { category: "b", amount: prices[1] }],
+    prices: [{ category: "a", amount: prices[0] }, { category: "b", amount: prices[1] }], ...terms,
   });
   return performance.id;
 }
@@ -142,7 +143,7 @@ test("the map and the list show what lies between two prices, has a clear view, 
   const section = (name) => page.getByTestId("seat-list").locator("details", { has: page.getByText(name, { exact: true }) }).first();
   const announced = (words) => page.getByTestId("announcements").filter({ hasText: words }).waitFor();
   await page.getByTestId("price-most").fill("50");
-  await announced("20 free seats fit");
+  await announced("20 available seats match");
   await section("Stalls").waitFor({ state: "hidden" });
   assert.equal(await section("Circle").isVisible(), true);
   await page.getByTestId("price-least").fill("45");
@@ -152,7 +153,7 @@ test("the map and the list show what lies between two prices, has a clear view, 
   assert.equal(await page.getByTestId("price-most").inputValue(), "");
 
   await page.getByTestId("only-clear").check();
-  await announced("49 free seats fit");
+  await announced("49 available seats match");
   await section("Stalls").locator("summary").first().click();
   const row = (label) => section("Stalls").locator("details", { has: page.getByText(`Row ${label}`, { exact: true }) }).first();
   await row("B").waitFor();
@@ -184,12 +185,12 @@ test("of a balcony no sketch is drawn, only how far it is", async () => {
   for (let step = 0; step < 8; step++) await page.keyboard.press("ArrowDown");
   await page.getByTestId("announcements").filter({ hasText: "Circle" }).waitFor();
   await sketch.waitFor({ state: "hidden" });
-  assert.match(await caption.innerText(), /about \d+ ft away/);
+  assert.match(await caption.innerText(), /^About \d+ ft from the stage$/);
   assert.deepEqual(wrong, []);
   await context.close();
 });
 
-test("the view and the colour of a section are painted in the editor and kept", async () => {
+test("the view, the colour of a section and the focal point are set in the editor and kept", async () => {
   const hall = await organizer("POST", `/v1/venues/${venue.id}/halls`, { name: "Painted", seat_map: { price_categories: [{ key: "a", name: "A", color: "#3366cc" }], sections: [{ key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-C", seats: 6, at: [0, 0] }] }] } });
   const { page, wrong, context } = await newPerson(browser, node.url, { viewport: { width: 1280, height: 800 } });
   await signInAs(page, node, "organizer");
@@ -204,9 +205,13 @@ test("the view and the colour of a section are painted in the editor and kept", 
   await page.locator("#pick-seats").press("Enter");
   await page.getByTestId("seat-restricted").click();
   await page.getByTestId("seat-accessible").click();
+  await page.getByTestId("focal-here").click();
   await page.getByTestId("save").click();
   await page.waitForFunction((version) => Number(document.querySelector("[data-testid=editor]").dataset.version) > version, hall.version);
   const kept = await api(node.url)("GET", `/v1/halls/${hall.id}/seat-map?as_drawn=true`);
+  const traced = await api(node.url)("GET", `/v1/halls/${hall.id}/seat-map`);
+  const [, second, third] = traced.sections[0].rows[1].seats;
+  assert.deepEqual(traced.focal_point, [(second.x + third.x) / 2, second.y]);
   assert.equal(kept.sections[0].color, "#aa3355");
   assert.deepEqual(kept.sections[0].blocks[0].restricted_view, [{ rows: "B", seats: "2,3" }]);
   assert.deepEqual(kept.sections[0].blocks[0].accessible, [{ rows: "B", seats: "2,3" }]);
@@ -222,5 +227,44 @@ test("a hall of one price and clear views offers no filter", async () => {
   const one = await onSale("One price", { sections: [VIEWS.sections[1]] }, [3800, 3800]);
   await openSeats(page, one);
   assert.equal(await page.getByTestId("filter").isVisible(), false);
+  await context.close();
+});
+
+test("a hold at a table is known in other tabs, and its seats are chosen again when it is changed or lapses", async () => {
+  const club = { stage: VIEWS.stage, sections: [{ key: "r", name: "Room", price_category: "a", tables: [{ labels: "1-2", chairs: 4, at: [0, 0], columns: 2 }] }] };
+  const terms = { concessions: ["adult", "child"], prices: [{ category: "a", amount: 2000 }, { category: "a", concession: "child", amount: 500 }] };
+  const performance = await onSale("Club", club, undefined, terms);
+  const { page, wrong, context } = await newPerson(browser, node.url, { locale: "en-AU" });
+  const other = await context.newPage();
+  await other.goto("/");
+  const bar = other.getByTestId("held-reminder");
+  const basketOf = async (tab) => {
+    await tab.getByTestId("basket-total").filter({ hasText: "$25.00" }).waitFor();
+    return tab.getByTestId("basket-seat").evaluateAll((lines) => lines.map((line) => `${line.querySelector(".place").textContent} ${line.querySelector("select").value}`));
+  };
+  const chosen = ["Room · Table 1, seat 1 adult", "Room · Table 1, seat 2 child"];
+
+  await openSeats(page, performance);
+  await page.getByTestId("best-available").getByRole("button").click();
+  await page.getByTestId("sight").getByText(/^About \d+ m from the stage$/).waitFor();
+  await page.getByTestId("concession").last().selectOption("child");
+  assert.deepEqual(await basketOf(page), chosen);
+  assert.equal(await page.getByTestId("proposal-take").count(), 0, "the proposal names a total that is gone");
+  await page.getByTestId("basket-continue").click();
+  await bar.getByText(/Reserved for you: \d+:\d\d left/).waitFor();
+
+  await page.getByTestId("change-types").click();
+  await bar.waitFor({ state: "detached" });
+  assert.deepEqual(await basketOf(page), chosen);
+  await page.getByTestId("basket-continue").click();
+  const checkout = await bar.getByRole("link", { name: "Go to checkout" }).getAttribute("href");
+
+  // The node lets go of it behind the tabs' backs, and their time runs out.
+  await context.request.post(`${checkout}/release`, { form: { csrf: await page.locator("meta[name=csrf-token]").getAttribute("content") } });
+  await other.evaluate(() => localStorage.setItem("marquee.holds", localStorage.getItem("marquee.holds").replace(/"until":\d+/, `"until":${Date.now()}`)));
+  await bar.getByRole("link", { name: "Choose seats again" }).click();
+  assert.deepEqual(await basketOf(other), chosen);
+  assert.equal(await bar.count(), 0);
+  assert.deepEqual(wrong, []);
   await context.close();
 });
