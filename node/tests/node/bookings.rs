@@ -85,7 +85,7 @@ async fn whoever_cannot_come_after_a_move_gets_everything_back() {
     let cookie = linked.header("set-cookie").split(';').next().unwrap().to_owned();
     let page = show.get(&here, &[("cookie", &cookie)]).await;
     let page = String::from_utf8(page.body.to_vec()).unwrap();
-    assert!(page.contains("data-testid=\"moved\"") && page.contains("get everything back"), "{page}");
+    assert!(page.contains("data-testid=\"moved\"") && page.contains("for a full refund"), "{page}");
     let bought_later = show.book(&show.hold(&[2]).await, "card_ok").await.json();
     assert_eq!(
         bought_later["refund_if_cancelled_now"]["amount"], 4_500,

@@ -294,7 +294,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     assert_eq!(offered.header("location"), format!("{booking}#{id}"));
     let page = ada.get(&booking).await;
     check_page(&page, 200, "Your tickets");
-    assert!(text(&page).contains("Waits for Grace &#60;b&#62;🎭 to accept"), "{}", text(&page));
+    assert!(text(&page).contains("Waiting for Grace &#60;b&#62;🎭 to accept"), "{}", text(&page));
     assert_eq!(text(&page).matches("data-testid=\"qr\"").count(), 1);
     let first = link_of(&page);
 
@@ -303,7 +303,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     assert_eq!(back.status, 303);
     let page = ada.get(&booking).await;
     assert_eq!(text(&page).matches("data-testid=\"qr\"").count(), 2);
-    check_page(&Browser::new(&show.house).get(&first).await, 410, "This link does not work any more");
+    check_page(&Browser::new(&show.house).get(&first).await, 410, "This link is no longer valid");
     ada.submit(&page, &transfer, &to).await;
     let link = link_of(&ada.get(&booking).await);
 
@@ -312,11 +312,11 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     let through = grace.get(&link).await;
     assert_eq!(through.header("location"), format!("/tickets/{id}"));
     let asked = grace.follow(&through).await;
-    check_page(&asked, 200, "Ada gives you a ticket");
+    check_page(&asked, 200, "Ada has sent you a ticket");
     assert!(!text(&asked).contains("data-testid=\"qr\"") && !text(&asked).contains("MQ1."));
     let acceptance = format!("/tickets/{id}/acceptance");
     let wrong = grace.submit(&asked, &acceptance, &[("name", "Grace"), ("email", "x")]).await;
-    check_page(&wrong, 422, "Ada gives you a ticket");
+    check_page(&wrong, 422, "Ada has sent you a ticket");
     assert!(text(&wrong).contains("value=\"Grace\""), "what was written stays");
     let person = [("name", "Grace"), ("email", "grace@example.com")];
     let accepted = grace.submit(&wrong, &acceptance, &person).await;
@@ -340,7 +340,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     }
 
     // The offer's link is spent for everyone, and takes nothing away from who has the ticket.
-    check_page(&Browser::new(&show.house).get(&link).await, 410, "This link does not work any more");
+    check_page(&Browser::new(&show.house).get(&link).await, 410, "This link is no longer valid");
     let stays = grace.get(&link).await;
     check_page(&grace.follow(&stays).await, 200, "Your ticket");
     let own = after(&ticket, &format!("href=\"/tickets/{id}?key=")).to_owned();
@@ -350,7 +350,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     let page = ada.get(&booking).await;
     assert!(text(&page).contains("Given to Grace") && text(&page).matches("data-testid=\"qr\"").count() == 1);
     let choose = ada.get(&format!("{booking}/cancel")).await;
-    assert!(text(&choose).contains("Grace has this ticket and loses it."));
+    assert!(text(&choose).contains("Grace has this ticket and will lose it."));
 
     // Given on to somebody with an account, it is in their bookings; who has no session here is asked to sign in.
     let on = format!("/tickets/{id}/transfer");
@@ -358,7 +358,8 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     assert_eq!(on.header("location"), format!("/tickets/{id}"));
     let waiting = grace.get(&format!("/tickets/{id}")).await;
     assert!(
-        text(&waiting).contains("Waits for Bob to accept") && !text(&waiting).contains("data-testid=\"qr\"")
+        text(&waiting).contains("Waiting for Bob to accept")
+            && !text(&waiting).contains("data-testid=\"qr\"")
     );
     let link = link_of(&waiting);
     let mut bob = Browser::new(&show.house);
@@ -367,19 +368,19 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     bob.submit(&form, "/sign-up", &[&person[..], &[("password", "a quiet evening")]].concat()).await;
     let through = bob.get(&link).await;
     let asked = bob.follow(&through).await;
-    check_page(&asked, 200, "Grace gives you a ticket");
+    check_page(&asked, 200, "Grace has sent you a ticket");
     assert!(text(&asked).contains("Bob Brown") && !text(&asked).contains("name=\"email\""));
     let accepted = bob.submit(&asked, &acceptance, &[]).await;
     check_page(&bob.follow(&accepted).await, 200, "Your ticket");
     let listed = async { while !text(&bob.get("/bookings").await).contains("Given to you by Grace") {} };
     tokio::time::timeout(Duration::from_secs(30), listed).await.unwrap();
-    check_page(&grace.get(&format!("/tickets/{id}")).await, 410, "This link does not work any more");
+    check_page(&grace.get(&format!("/tickets/{id}")).await, 410, "This link is no longer valid");
     let stranger = Browser::new(&show.house).get(&format!("/tickets/{id}")).await;
     assert!(stranger.header("location").starts_with("/sign-in?then=%2Ftickets%2F"), "{stranger:?}");
     check_page(
         &Browser::new(&show.house).get("/tickets/tkt_00000000000000000000000000?key=x").await,
         410,
-        "This link does not work any more",
+        "This link is no longer valid",
     );
     show.close().await;
 }

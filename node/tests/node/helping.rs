@@ -51,7 +51,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     assert!(text(&page).contains("data-status=\"open\"") && text(&page).contains("Where do I sit?"));
     assert!(text(&page).contains(number), "{}", text(&page));
 
-    let asked = letter(&catcher, "ada@example.com", "We have your question").await;
+    let asked = letter(&catcher, "ada@example.com", "We have received your question").await;
     assert!(!asked.contains("Where do I sit"), "nobody has others mailed what they like: {asked}");
 
     let mut helper = support(&show, &[Role::Support]);
@@ -68,7 +68,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     let desk = helper.submit(&desk, &at, &insert).await;
     assert_eq!(desk.status, 200);
     let (_before, answer) = text(&desk).split_once(">Dear Ada,\n\n").unwrap();
-    assert!(answer.contains("Look into the spam folder"), "{answer}");
+    assert!(answer.contains("Check your spam folder"), "{answer}");
     assert!(text(&desk).contains("data-testid=\"desk-order\"") && text(&desk).contains("Harbour Lights"));
     assert!(!text(&desk).contains("data-testid=\"others-order\""), "it is her own");
     let note = [("do", "note"), ("seen", "1"), ("message", "She is nice")];

@@ -168,7 +168,7 @@ async fn a_network_keeps_half_of_a_small_hall_however_it_asks() {
     let fields = [("quantity", "6"), ("where", "a0")];
     let page = browser.submit(&page, &format!("{path}/hold"), &fields).await;
     assert_eq!(page.status, 429);
-    assert!(String::from_utf8_lossy(&page.body).contains("Too many seats are kept from your network"));
+    assert!(String::from_utf8_lossy(&page.body).contains("Too many seats are reserved from your network"));
 
     assert_eq!(show.post(&holds, &[other], &wish(6)).await.status, 201, "others buy");
     let staff = show.bearer(BUYER, &[marquee_node::accounts::Role::BoxOffice]);

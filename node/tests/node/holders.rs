@@ -49,7 +49,7 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
 
     // The link is in the letter, and the ticket in the next one: a tab that was closed has taken nothing away.
     let offered = letter(&catcher, "gus@example.com", "A ticket for you: Harbour Lights").await;
-    assert!(offered.contains("Ada gives you a ticket"), "{offered}");
+    assert!(offered.contains("Ada has sent you a ticket"), "{offered}");
     let mut gus = Browser::new(&show.house);
     let through = gus.get(&link(&offered)).await;
     let asked = gus.follow(&through).await;
@@ -72,13 +72,13 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
 
     move_start(&show).await;
     let moved = letter(&catcher, "gus@example.com", "New time: Harbour Lights").await;
-    assert!(moved.contains("It was to begin on"), "{moved}");
+    assert!(moved.contains("It was originally scheduled for"), "{moved}");
     assert_eq!(
         files(&catcher, "gus@example.com", "New time: Harbour Lights"),
         ["tickets.pdf", "calendar.ics"]
     );
     let page = gus.get(&format!("/tickets/{ticket}")).await;
-    assert!(text(&page).contains("The start was moved."), "{}", text(&page));
+    assert!(text(&page).contains("This performance was rescheduled"), "{}", text(&page));
 
     // What was given away is not chosen beforehand, and the page says who loses it.
     let mut buyer = Browser::new(&show.house);
@@ -87,12 +87,12 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
     let choose = buyer.get(&format!("{booking}/cancel")).await;
     assert!(text(&choose).contains(&format!("value=\"{ticket}\"><span>")), "{}", text(&choose));
     assert_eq!(text(&choose).matches(" checked>").count(), 2);
-    assert!(text(&choose).contains("Gus has this ticket and loses it."));
+    assert!(text(&choose).contains("Gus has this ticket and will lose it."));
     let named = json!({ "tickets": [ticket] });
     let cancelled = show.post(&format!("/v1{booking}/cancellation"), &ada, &named).await;
     assert_eq!(cancelled.status, 200, "{cancelled:?}");
     let lost = letter(&catcher, "gus@example.com", "Cancelled: Harbour Lights").await;
-    assert!(lost.contains("It admits nobody any more"), "{lost}");
+    assert!(lost.contains("It is no longer valid"), "{lost}");
 
     let all = catcher.messages();
     let his: Vec<_> = all.iter().filter(|letter| letter.to == ["gus@example.com"]).collect();
@@ -118,20 +118,20 @@ async fn who_bought_before_the_start_was_moved_comes_or_gets_everything_back_by_
 
     // To follow the link says nothing yet: mail programs do that, too.
     let mut ada = Browser::new(&show.house);
-    let through = ada.get(&link_below(&moved, "I will come:")).await;
+    let through = ada.get(&link_below(&moved, "Keep my tickets:")).await;
     let page = ada.follow(&through).await;
     assert!(text(&page).contains("data-testid=\"will-come\""), "{}", text(&page));
-    assert!(text(&organizer.get(&live).await).contains("No buyer has said yet that they will come."));
+    assert!(text(&organizer.get(&live).await).contains("No buyers have confirmed yet."));
     let said = ada.submit(&page, &format!("{booking}/coming"), &[]).await;
     assert_eq!(said.header("location"), format!("{booking}#moved"));
     let page = ada.get(&booking).await;
-    assert!(text(&page).contains("You said that you will come.") && !text(&page).contains("will-come"));
-    assert!(text(&organizer.get(&live).await).contains("Buyers said that they will come with 2 tickets."));
+    assert!(text(&page).contains("Thank you for confirming.") && !text(&page).contains("will-come"));
+    assert!(text(&organizer.get(&live).await).contains("Buyers have confirmed 2 tickets."));
     let stranger = Browser::new(&show.house).submit(&page, &format!("{booking}/coming"), &[]).await;
     assert_ne!(stranger.header("location"), format!("{booking}#moved"));
 
     let mut other = Browser::new(&show.house);
-    let through = other.get(&link_below(&moved, "I cannot come: money back:")).await;
+    let through = other.get(&link_below(&moved, "Get a refund:")).await;
     assert_eq!(through.header("location"), format!("{booking}/cancel?review=all"));
     let review = other.follow(&through).await;
     check_page(&review, 200, "Cancel tickets");
@@ -139,7 +139,7 @@ async fn who_bought_before_the_start_was_moved_comes_or_gets_everything_back_by_
     let tickets = field(&review, "tickets");
     let cancelled = other.submit(&review, &format!("{booking}/cancel"), &[("tickets", &tickets)]).await;
     check_page(&other.follow(&cancelled).await, 200, "Cancelled booking");
-    assert!(text(&organizer.get(&live).await).contains("No buyer has said yet that they will come."));
+    assert!(text(&organizer.get(&live).await).contains("No buyers have confirmed yet."));
     show.close().await;
 }
 

@@ -113,11 +113,11 @@ async fn a_guest_who_reads_german_reads_nothing_else() {
     let address = held.header("location").to_owned();
     let checkout = browser.follow(&held).await;
     check_german(&checkout, 200);
-    assert!(text(&checkout).contains("\u{a0}$ bezahlen</button>"), "money by locale: {}", text(&checkout));
+    assert!(text(&checkout).contains("\u{a0}$</button>"), "money by locale: {}", text(&checkout));
     let nobody = [("method", "card_ok"), ("email", "x"), ("name", "Paul")];
     let nobody = browser.submit(&checkout, &address, &nobody).await;
     check_german(&nobody, 422);
-    assert!(text(&nobody).contains("Schreiben Sie eine E-Mail-Adresse"));
+    assert!(text(&nobody).contains("Geben Sie eine E-Mail-Adresse"));
 
     let person = [("method", "card_ok"), ("email", "paul@example.org"), ("name", "Paul Plain")];
     let paid = browser.submit(&nobody, &address, &person).await;

@@ -152,7 +152,9 @@ async fn the_form_of_a_review_keeps_what_was_written() {
     let long = "long ".repeat(500);
     let long = ann.submit(&unrated, &review, &[("stars", "4"), ("text", &long)]).await;
     check_page(&long, 422, "Harbour Lights");
-    for part in ["At most 2,000 characters; these are 2,499.", "value=\"4\" required checked", ">long long"] {
+    for part in
+        ["Use at most 2,000 characters; you have 2,499.", "value=\"4\" required checked", ">long long"]
+    {
         assert!(text(&long).contains(part), "{part}: {}", text(&long));
     }
     assert!(!text(&long).contains("stars-fault"));
@@ -167,7 +169,7 @@ async fn the_form_of_a_review_keeps_what_was_written() {
     let written = ann.submit(&long, &review, &[("stars", "4"), ("text", "Grand")]).await;
     assert_eq!(written.header("location"), format!("{event}#reviews"));
     let page = ann.get(&event).await;
-    for part in ["You said how it was. Change it", "value=\"4\" required checked", ">Grand</textarea>"] {
+    for part in ["Edit your review", "value=\"4\" required checked", ">Grand</textarea>"] {
         assert!(text(&page).contains(part), "{part}: {}", text(&page));
     }
     ann.submit(&page, &review, &[("stars", "5"), ("text", "Grander")]).await;

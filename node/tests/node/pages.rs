@@ -133,8 +133,8 @@ async fn every_page_has_its_landmarks_and_its_policy() {
     check_page(&browser.get("/sign-in").await, 200, "Sign in");
     check_page(&browser.get("/sign-up").await, 200, "Create an account");
     check_page(&browser.get("/help").await, 200, "Help");
-    check_page(&browser.get("/nowhere").await, 404, "There is no such page");
-    check_page(&browser.get("/events/evt_1").await, 404, "This is not on any more");
+    check_page(&browser.get("/nowhere").await, 404, "Page not found");
+    check_page(&browser.get("/events/evt_1").await, 404, "This is no longer listed");
     check_page(
         &browser.get("/checkout/hld_01kc0000000000000000000000").await,
         410,
@@ -143,7 +143,7 @@ async fn every_page_has_its_landmarks_and_its_policy() {
     check_page(
         &browser.get("/bookings/ord_01kc0000000000000000000000").await,
         404,
-        "This booking is not yours to see",
+        "We cannot show you this booking",
     );
     let account = browser.get("/account").await;
     assert_eq!((account.status.as_u16(), account.header("location")), (303, "/sign-in?then=%2Faccount"));
@@ -203,7 +203,7 @@ async fn a_filter_that_cannot_be_understood_is_told_beside_the_form() {
         ("place=123", "A zip code has five digits"),
         ("place=00000", "This zip code is not known"),
         ("date=tomorrow", "Write the date as"),
-        ("kind=circus", "Choose one of the kinds"),
+        ("kind=circus", "Choose a category"),
     ] {
         let page = browser.get(&format!("/?{query}")).await;
         check_page(&page, 200, "What’s on");
@@ -261,14 +261,14 @@ async fn forms_that_are_not_ours_are_refused_and_nothing_is_done() {
     {
         for body in ["quantity=1", "quantity=1&csrf=", "quantity=1&csrf=AAAA"] {
             let refused = browser.send("POST", path, body).await;
-            check_page(&refused, 403, "This form is too old");
+            check_page(&refused, 403, "This form has expired");
         }
     }
     // Another browser's token is none.
     let mut other = Browser::new(&show.house);
     other.get("/").await;
     let stolen = other.submit(&page, &hold, &[("quantity", "1")]).await;
-    check_page(&stolen, 403, "This form is too old");
+    check_page(&stolen, 403, "This form has expired");
     assert!(show.statuses().await.0.bytes().all(|status| status == b'f'), "nothing is held");
     show.close().await;
 }
@@ -303,7 +303,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let booking = browser.follow(&paid).await;
     check_page(&booking, 200, "Your tickets");
     assert_eq!(text(&booking).matches("data-testid=\"qr\"").count(), 2);
-    check_page(&Browser::new(&show.house).get(&booking_at).await, 404, "This booking is not yours to see");
+    check_page(&Browser::new(&show.house).get(&booking_at).await, 404, "We cannot show you this booking");
 
     // The link leads there from another browser, and leaves no token in the address.
     let link = text(&booking).split_once(&format!("{booking_at}?key=")).unwrap().1;
@@ -324,7 +324,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     assert_eq!(text(&after).matches("data-status=\"cancelled\"").count(), 1, "{}", text(&after));
     assert!(text(&after).contains("data-testid=\"refund\""));
     let none = browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", "")]).await;
-    check_page(&none, 422, "Nothing was chosen");
+    check_page(&none, 422, "No tickets selected");
     show.close().await;
 }
 
@@ -414,7 +414,7 @@ async fn the_cluster_is_shown_to_operators_only() {
     );
     let support = signed_in(&show.house, "support@example.org", Some(Role::Support)).await;
     browser.cookies.insert("marquee_access".to_owned(), support);
-    check_page(&browser.get("/operator/cluster").await, 403, "You may not do this");
+    check_page(&browser.get("/operator/cluster").await, 403, "You do not have permission to do this");
     assert!(!text(&browser.get("/").await).contains("data-testid=\"cluster-link\""));
 
     let operator = signed_in(&show.house, "ops@example.org", Some(Role::Operator)).await;

@@ -140,7 +140,7 @@ async fn another_address_is_confirmed_there_and_stopped_from_the_first_one() {
         (&asked.json()["email"], &asked.json()["next_email"]),
         (&json!("ann@example.com"), &json!("eve@example.org"))
     );
-    let warned = link(&letter(&catcher, "ann@example.com", "Your account gets another address").await);
+    let warned = link(&letter(&catcher, "ann@example.com", "Your e-mail address is being changed").await);
     let proof = link(&letter(&catcher, "eve@example.org", "Confirm your address").await);
     let mut browser = signed_in(&show, "ann@example.com").await;
     assert!(text(&browser.get("/account").await).contains("eve@example.org"));
@@ -179,7 +179,7 @@ async fn the_account_page_asks_for_another_address_and_for_the_letter_again() {
     assert!(text(&refused).contains("data-code=\"password-wrong\""), "{}", text(&refused));
     let right = [wrong[0], wrong[1], ("current_password", PASSWORD)];
     let asked = ann.submit(&page, "/account/address", &right).await;
-    assert!(text(&ann.follow(&asked).await).contains("It becomes ann@example.org"));
+    assert!(text(&ann.follow(&asked).await).contains("It will change to ann@example.org"));
     letter(&catcher, "ann@example.org", "Confirm your address").await;
     assert_eq!(count(&catcher, "Confirm your address"), 2, "within minutes it is the same letter");
     show.close().await;

@@ -99,7 +99,7 @@ async fn a_letter_that_came_back_is_known_to_the_organizer() {
         assert_eq!(tell(&show, "back again", &bounce(&back)).await.status, 204);
     }
     let page = page_with(&mut organizer, &path, "bounced").await;
-    assert!(page.contains("Came back") && page.contains("550 5.1.1 no such user"), "{page}");
+    assert!(page.contains("Bounced") && page.contains("550 5.1.1 no such user"), "{page}");
     show.close().await;
 }
 

@@ -290,7 +290,7 @@ async fn who_asks_at_a_sold_out_date_is_written_to_until_they_refuse() {
         assert_eq!(held.status, 201, "{held:?}");
     }
     let form = browser.get(&page).await;
-    assert!(text(&form).contains("Tell me if tickets return"), "{}", text(&form));
+    assert!(text(&form).contains("Join the waiting list"), "{}", text(&form));
     let path = format!("{page}/returns");
     assert_eq!(browser.submit(&form, &path, &[("email", "nobody")]).await.status, 422);
     let asked = led_on(&browser.submit(&form, &path, &[("email", "bob@example.com")]).await);

@@ -75,16 +75,16 @@ async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them()
     let moved = show.post(&format!("{performance}/reschedule"), &asks, &json!({ "starts_at": later })).await;
     assert_eq!(moved.status, 200, "{moved:?}");
     let told = letter(&catcher, "ada@example.com", "New time: Harbour Lights").await;
-    assert!(told.contains("It was to begin on"), "{told}");
+    assert!(told.contains("It was originally scheduled for"), "{told}");
 
     let cancel = format!("/v1/bookings/{}/cancellation", booked["id"].as_str().unwrap());
     let first = json!({"tickets": [booked["tickets"][0]["id"]], "reason": "A lamp stands there"});
     assert_eq!(show.post(&cancel, &asks, &first).await.status, 200);
     let told = letter(&catcher, "ada@example.com", "Cancelled: Harbour Lights").await;
-    assert!(told.contains("$45.00 goes back"), "{told}");
+    assert!(told.contains("refunding $45.00"), "{told}");
     let off = show.post(&format!("{performance}/cancellation"), &asks, &json!({"reason": "Storm"})).await;
     assert_eq!(off.status, 200, "{off:?}");
-    let told = letter(&catcher, "ada@example.com", "Called off: Harbour Lights").await;
+    let told = letter(&catcher, "ada@example.com", "Performance cancelled: Harbour Lights").await;
     assert!(told.contains("Storm"), "{told}");
     assert_eq!(catcher.messages().len(), 4, "nobody is told twice");
 
@@ -205,7 +205,9 @@ async fn what_people_type_stays_text_in_letters() {
     assert!(letter(&catcher, "gus@example.com", "A ticket for you: Harbour Lights").await.contains(markup));
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     show.post(&show.path("cancellation"), &[("authorization", &organizer)], &json!({"reason": markup})).await;
-    assert!(letter(&catcher, "ada@example.com", "Called off: Harbour Lights").await.contains(markup));
+    assert!(
+        letter(&catcher, "ada@example.com", "Performance cancelled: Harbour Lights").await.contains(markup)
+    );
     assert!(catcher.messages().iter().all(|letter| !letter.html.contains("<img src=x")));
     show.close().await;
 }

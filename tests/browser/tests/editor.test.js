@@ -253,7 +253,7 @@ test("what is done before a tool has arrived is done when it is there, and one t
 
   await page.route("**/editor/tool-seats.js", (route) => route.abort());
   await page.locator("[data-tool=seats]").click();
-  await page.getByTestId("notice").getByText("could not be fetched").waitFor();
+  await page.getByTestId("notice").getByText("could not be loaded").waitFor();
   await page.unroute("**/editor/tool-seats.js");
   await drag([0.35, 0.35], [0.5, 0.5]);
   await page.getByTestId("seat-accessible").waitFor();
@@ -388,7 +388,7 @@ test("a plan of pretix is opened as a step, and what is wrong with one is said",
   await page.locator("summary", { hasText: "Import from pretix" }).click();
   const open = (text) => page.getByTestId("pretix-file").setInputFiles({ name: "plan.json", mimeType: "application/json", buffer: Buffer.from(text) });
   await open("no plan");
-  await page.getByTestId("notice").getByText("it is no JSON").waitFor();
+  await page.getByTestId("notice").getByText("it is not valid JSON").waitFor();
   await open(JSON.stringify({ ...plan, zones: [{ ...plan.zones[0], rows: "none" }] }));
   await page.getByTestId("notice").getByText("The plan cannot be read").waitFor();
   await open(JSON.stringify(plan));
@@ -429,7 +429,7 @@ test("seats are taken out of sale by dragging and put back by their names", asyn
   await page.getByTestId("names-seats").press("Enter");
   await page.getByTestId("selected").filter({ hasText: "6" }).waitFor();
   await page.getByTestId("kill").click();
-  await page.getByTestId("notice").getByText("Say why first").waitFor();
+  await page.getByTestId("notice").getByText("enter a reason first").waitFor();
   await page.getByTestId("reason").fill("Behind the sound desk");
   await page.getByTestId("reason").press("Enter");
   await page.getByTestId("killed-item").filter({ hasText: "Behind the sound desk" }).waitFor();

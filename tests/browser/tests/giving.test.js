@@ -54,7 +54,7 @@ test("a ticket goes from one browser to the other, once", async () => {
   const grace = await newPerson(browser, node.url);
   await grace.page.goto(link);
   assert.ok(!grace.page.url().includes("key="), "no token stays in the address");
-  await grace.page.getByRole("heading", { name: "Ada gives you a ticket" }).waitFor();
+  await grace.page.getByRole("heading", { name: "Ada has sent you a ticket" }).waitFor();
   assert.equal(await grace.page.getByLabel("Name").inputValue(), "Grace");
   await grace.page.getByLabel("E-mail").fill("grace@example.com");
   await grace.page.getByTestId("accept").press("Enter");
@@ -71,7 +71,7 @@ test("a ticket goes from one browser to the other, once", async () => {
   // The link is spent for others, and shows Grace her ticket still.
   const eve = await newPerson(browser, node.url);
   assert.equal((await eve.page.goto(link)).status(), 410);
-  await eve.page.getByRole("heading", { name: "This link does not work any more" }).waitFor();
+  await eve.page.getByRole("heading", { name: "This link is no longer valid" }).waitFor();
   await grace.page.goto(link);
   await grace.page.getByTestId("qr").waitFor();
   await ada.page.reload();
@@ -116,7 +116,7 @@ test("what was offered is taken back, and what was accepted into an account is i
   // What its buyer cancels, its holder loses, and both are told before and after.
   await ada.page.reload();
   await ada.page.getByTestId("cancel-link").click();
-  await ada.page.getByText(/has this ticket and loses it/).waitFor();
+  await ada.page.getByText(/has this ticket and will lose it/).waitFor();
   // What was given away is not chosen beforehand.
   for (const box of await ada.page.getByRole("main").getByRole("checkbox").all()) await box.check();
   await ada.page.getByTestId("cancel-review").click();

@@ -28,10 +28,10 @@ for (const javaScriptEnabled of [true, false]) {
     }, { prefer: "wait=30" });
     const ada = await newPerson(browser, node.url, { javaScriptEnabled });
     await ada.page.goto("/help");
-    await ada.page.getByTestId("help-search").fill("I paid and have no ticket");
+    await ada.page.getByTestId("help-search").fill("I paid but have no ticket");
     await ada.page.getByTestId("help-search").press("Enter");
     await ada.page.getByTestId("help-articles").getByRole("link").first().click();
-    await ada.page.getByRole("heading", { name: "I paid and have no ticket" }).waitFor();
+    await ada.page.getByRole("heading", { name: "I paid but have no ticket" }).waitFor();
     await ada.page.getByTestId("ask").click();
     const ask = async () => {
       await ada.page.getByLabel("E-mail").fill("ada@example.com");

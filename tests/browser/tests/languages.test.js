@@ -54,7 +54,7 @@ test("buy and cancel in German, with the whole way in German", async () => {
   await page.getByLabel("E-Mail-Adresse").fill("ada@example.org");
   await page.getByLabel("Name").fill("Ada of the West");
   await chooseCard(page, "card_ok");
-  await page.getByRole("button", { name: /^124,00\s\$ bezahlen$/ }).click();
+  await page.getByRole("button", { name: /^Zahlungspflichtig bestellen · 124,00\s\$$/ }).click();
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();
   await assertGerman(page);
 
@@ -76,7 +76,7 @@ test("buy and cancel in German, with the whole way in German", async () => {
   await page.getByTestId("seat-list").locator("details details summary").first().click();
   await page.getByTestId("seat-list").locator("input[data-seat-id]:enabled").first().check();
   await page.getByTestId("basket-continue").click();
-  await page.getByTestId("notices").getByText("mehr Tickets, als eine Person haben darf").waitFor();
+  await page.getByTestId("notices").getByText("Ticketlimit erreicht").waitFor();
   await assertGerman(page);
   assert.deepEqual(wrong, []);
 });

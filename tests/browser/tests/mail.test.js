@@ -62,7 +62,7 @@ test("who bought before the date was moved comes, or gets everything back, by a 
   const reader = await newPerson(browser, node.url);
   const coming = await newPerson(browser, node.url);
   await coming.page.goto(await linkOf(reader.page, /^New time: /, /#moved$/, "cora@example.com"));
-  await coming.page.getByRole("button", { name: "I will come" }).click();
+  await coming.page.getByRole("button", { name: "Keep my tickets" }).click();
   await coming.page.getByTestId("comes").waitFor();
 
   const away = await newPerson(browser, node.url);
@@ -91,7 +91,7 @@ test("who forgot a password chooses another by a link, once", async () => {
   await late.page.goto(link);
   await late.page.getByLabel("New password").fill("a third staple");
   await late.page.getByRole("button", { name: "Save" }).click();
-  await late.page.getByRole("link", { name: "Ask for another link" }).waitFor();
+  await late.page.getByRole("link", { name: "Request a new link" }).waitFor();
   assert.deepEqual(dana.wrong, []);
 });
 

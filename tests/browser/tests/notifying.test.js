@@ -96,9 +96,9 @@ test("an organizer sets the time of a message for a date, changes it and deletes
   assert.match(await message.getByTestId("next-time").textContent(), /^Next: .*as things stand$/);
   await olga.page.getByTestId("timed-change").click();
   assert.equal(await olga.page.getByLabel("Your message").inputValue(), "See you soon.");
-  await olga.page.getByLabel("Who bought them").check();
+  await olga.page.getByLabel("Buyers").check();
   await olga.page.getByTestId("timed-save").click();
-  await message.getByText("Who bought them").waitFor();
+  await message.getByText("Buyers").waitFor();
   await olga.page.getByTestId("timed-delete").click();
   await olga.page.getByTestId("saved").waitFor();
   assert.equal(await message.count(), 0);

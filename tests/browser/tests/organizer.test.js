@@ -90,7 +90,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
 
   // A series: another concession, then its prices, then every date.
   await press(page, "series-new");
-  await type(page, "Concessions", "adult, child");
+  await type(page, "Ticket types", "adult, child");
   await page.getByRole("button", { name: "Update the table" }).press("Enter");
   for (const [label, day] of [["First day", "2099-05-01"], ["Last day", "2099-05-31"]]) await labelled(page, label).fill(day);
   for (const day of ["Fri", "Sat"]) await page.getByRole("checkbox", { name: day }).press("Space");
@@ -104,7 +104,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await type(page, "Rear, Adult", "38");
   await press(page, "series-preview");
   await page.getByTestId("preview-count").waitFor();
-  assert.equal(await page.getByTestId("preview-count").innerText(), "20 performances would be made");
+  assert.equal(await page.getByTestId("preview-count").innerText(), "20 performances will be created");
   await press(page, "series-create");
   await page.getByTestId("made").waitFor();
   assert.equal(await page.getByTestId("date").count(), 20);
@@ -166,7 +166,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await cora.page.reload();
   await cora.page.getByText(/8:15/).first().waitFor();
 
-  // Called off: everybody gets everything back, and the page says when.
+  // Performance cancelled: everybody gets everything back, and the page says when.
   await press(page, "cancellation-link");
   assert.equal(await page.getByTestId("affected-money").innerText(), "$38.00");
   await type(page, "Reason", "The lead is ill");

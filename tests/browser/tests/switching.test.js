@@ -61,7 +61,7 @@ test("a customer picks seats while their node dies: the map stays live, the seat
 
   await page.getByTestId("basket-continue").click();
   await page.waitForURL(`${second.url}/checkout/**`);
-  await page.getByTestId("moved").getByText("so you go on at this one").waitFor();
+  await page.getByTestId("moved").getByText("so we moved you to this one").waitFor();
   assert.equal(new URL(page.url()).hash, "", "the address is a clean one");
   await pay(page);
   await page.locator("[data-testid=order-status][data-status=booked]").waitFor();

@@ -175,12 +175,12 @@ async fn a_series_is_seen_before_it_is_made_and_made_once() {
     let american =
         [("from", "3/1/2099"), ("until", "3/31/2099"), ("times", "2:30 AM, 7:30 PM"), ("except", "3/8/2099")];
     let seen = browser.submit(&form, &path, &filled(&base, &american)).await;
-    assert_eq!(told(&seen, "preview-count"), "16 performances would be made");
+    assert_eq!(told(&seen, "preview-count"), "16 performances will be created");
 
     let good = filled(&base, &[("except", "2099-03-08")]);
     let seen = browser.submit(&form, &path, &good).await;
     check_page(&seen, 200, "New series");
-    assert_eq!(told(&seen, "preview-count"), "16 performances would be made");
+    assert_eq!(told(&seen, "preview-count"), "16 performances will be created");
     assert!(!text(&seen).contains("Mar 8, 2099"));
     let count = async || {
         let dates = show.get(&format!("/v1/events/{}/performances?limit=200", show.event), &[]).await.json();
@@ -195,7 +195,7 @@ async fn a_series_is_seen_before_it_is_made_and_made_once() {
     // What was not seen is not made: it is shown first.
     let other = filled(&good, &[("times", "20:00"), ("create", &create)]);
     let shown = browser.submit(&seen, &path, &other).await;
-    assert_eq!(told(&shown, "preview-count"), "8 performances would be made");
+    assert_eq!(told(&shown, "preview-count"), "8 performances will be created");
     assert_eq!(count().await, 2);
 
     let confirmed = filled(&good, &[("create", &create)]);
@@ -205,7 +205,7 @@ async fn a_series_is_seen_before_it_is_made_and_made_once() {
     assert_eq!(again.header("location"), made.header("location"));
     assert_eq!(count().await, 18, "sent twice, made once");
     let page = browser.follow(&made).await;
-    assert_eq!(told(&page, "made"), "16 performances were made.");
+    assert_eq!(told(&page, "made"), "16 performances were created.");
     let dates =
         show.get(&format!("/v1/events/{}/performances?from=2099-01-01", show.event), &[]).await.json();
     let first = &dates["items"][0];

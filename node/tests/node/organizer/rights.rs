@@ -43,7 +43,7 @@ async fn only_organizers_come_in_and_only_to_what_is_theirs() {
         assert!(guest.header("location").starts_with("/sign-in?then=%2Forganizer"), "{path}");
         let mut browser = Browser::new(&show.house);
         browser.cookies.insert("marquee_access".to_owned(), customer.clone());
-        check_page(&browser.get(&path).await, 403, "You may not do this");
+        check_page(&browser.get(&path).await, 403, "You do not have permission to do this");
         let page = organizer(&show.house).get(&path).await;
         assert_eq!(page.status, 200, "{path}: {}", text(&page));
         assert!(path.ends_with(".csv") || text(&page).contains("data-testid=\"organize-link\""));
@@ -52,7 +52,7 @@ async fn only_organizers_come_in_and_only_to_what_is_theirs() {
     }
     for path in own {
         let mut stranger = signed(&show.house, STRANGER, &[Role::Organizer]);
-        check_page(&stranger.get(&path).await, 403, "You may not do this");
+        check_page(&stranger.get(&path).await, 403, "You do not have permission to do this");
         // A form of one's own does not help.
         let form = stranger.get("/organizer/venues/new").await;
         let sent = stranger.submit(&form, &path, &[("reason", "mine"), ("hall", "hal_1")]).await;

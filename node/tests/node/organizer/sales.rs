@@ -86,13 +86,13 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     let link = link.split_once("/bookings/").unwrap().1;
     let guest = Browser::new(&show.house).get(&format!("/bookings/{link}")).await;
     assert_eq!(led_on(&guest), format!("/bookings/{ada}"));
-    assert!(text(&order).contains("$90.00 were paid."));
+    assert!(text(&order).contains("$90.00 was paid."));
 
     // An amount: too much is told at its field; the sum is shown; sent twice, it goes back once.
     let refund = format!("{at}/refund");
     let much = browser.get(&format!("{refund}?review=yes&what=amount&amount=90.01&reason=Late")).await;
     assert_eq!(much.status, 422);
-    assert!(text(&much).contains("At most $90.00 can be paid back."), "{}", text(&much));
+    assert!(text(&much).contains("Up to $90.00 can be refunded."), "{}", text(&much));
     for (amount, words) in [("-1", "below zero"), ("1.0012", "At most 2 digits"), ("", "Write an amount")] {
         let wrong =
             browser.get(&format!("{refund}?review=yes&what=amount&amount={amount}&reason=Late")).await;

@@ -75,7 +75,7 @@ async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
     assert_eq!(venues["items"][0]["point"], json!({"lat": 37.8096, "lon": -122.2686}));
 
     // The page says what is there by now; sent again, the form is written.
-    assert!(text(&stale).contains("By now it says: The Paramount"));
+    assert!(text(&stale).contains("Current value: The Paramount"));
     let version = field(&stale, "version");
     let again = filled(&renamed, &[("name", "Old"), ("version", &version)]);
     led_on(&browser.submit(&stale, &here, &again).await);

@@ -26,7 +26,7 @@ async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() 
         browser.get(&format!("{at}?review=yes&starts_at={start}&doors_at=&on_sale_until=")).await
     };
     for (start, words) in [
-        ("2021-01-01T20%3A00", "lies in the past"),
+        ("2021-01-01T20%3A00", "is in the past"),
         ("2027-03-14T02%3A30", "the clocks go forward"),
         ("soon", "Write a day and a time"),
         ("", "Write a day and a time"),

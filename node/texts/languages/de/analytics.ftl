@@ -18,7 +18,7 @@ sales-uncounted = { $count ->
    *[other] Die Verkäufe von { $count } Terminen fehlen hier: Sie werden noch gezählt, oder ihre Spielorte sind nicht erreichbar.
 }
 
-sales-sold = Verkauft für
+sales-sold = Bruttoumsatz
 sales-net = Nach Erstattungen
 sales-tickets = Verkaufte Tickets
 sales-cancelled = Davon storniert

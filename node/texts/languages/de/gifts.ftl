@@ -26,7 +26,7 @@ cancel-offered = Angeboten: { $name } kann es dann nicht mehr annehmen.
 # Für die, denen ein Ticket angeboten wird.
 somebody = Jemand
 ticket-from = Ein Ticket von { $name }
-gives-you-a-ticket = { $name } gibt Ihnen ein Ticket
+gives-you-a-ticket = { $name } hat Ihnen ein Ticket geschickt
 accept-into-account = Das Ticket kommt in Ihr Konto:
 accept-sign-in = [Melden Sie sich an], um das Ticket in Ihrem Konto zu haben, oder nehmen Sie es als Gast an.
 email-hint-holder = Dorthin schreiben wir, wenn sich etwas ändert.
@@ -45,8 +45,8 @@ ticket-valid = Gültig
 ticket-on-offer = Noch nicht angenommen
 given-to-you = Für Sie
 given-to-you-by = Von { $name } für Sie
-have-as-guest = Sie haben dieses Ticket als Gast angenommen. Dieser Browser merkt es sich; von anderen führt [dieser Link] hierher. Geben Sie ihn nicht weiter.
-given-ticket-cancelled = Wer es gekauft hat oder der Veranstalter hat es storniert. Es gilt nicht mehr; das Geld geht an die Person zurück, die bezahlt hat.
+have-as-guest = Sie haben dieses Ticket als Gast angenommen. Dieser Browser merkt es sich. Auf einem anderen Gerät nutzen Sie [diesen Link]. Geben Sie ihn nicht weiter.
+given-ticket-cancelled = Das Ticket wurde vom Käufer oder Veranstalter storniert und gilt nicht mehr. Eine Erstattung geht an den Käufer.
 given-terms = Stornieren kann nur, wer das Ticket gekauft hat; dorthin geht auch das Geld zurück. Weitergeben können Sie es.
 print-receipt = Auf Bonrolle drucken
 printed-given = Stornieren kann nur, wer dieses Ticket gekauft hat.
@@ -54,6 +54,6 @@ printed-given-by = Dieses Ticket kommt von { $name }. Stornieren kann nur, wer e
 
 # Was Menschen geschrieben wird, die ein Ticket angeboten bekommen oder haben. $title: der Veranstaltung.
 letter-offered = Ein Ticket für Sie: { $title }
-letter-offered-words = { $name } gibt Ihnen ein Ticket. Es gehört Ihnen, sobald Sie es annehmen.
+letter-offered-words = { $name } hat Ihnen ein Ticket geschickt. Es gehört Ihnen, sobald Sie es annehmen.
 letter-offered-foot = Sie bekommen diese E-Mail, weil jemand diese Adresse für das Ticket angegeben hat. Wenn Sie es nicht möchten, müssen Sie nichts tun.
 letter-given = Ihr Ticket: { $title }

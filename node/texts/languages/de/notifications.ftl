@@ -17,13 +17,13 @@ notification-gone = ein Termin, den es nicht mehr gibt
 # $title: der Veranstaltung, hier und unten.
 notification-reminder = Erinnerung: { $title }
 
-letters-heading = E-Mails an Sie
+letters-heading = E-Mail-Einstellungen
 letters-hint = E-Mails zu Ihren eigenen Käufen kommen immer.
 letters-reminders = Erinnerungen vor dem Termin
-letters-news = Neue Termine von allem, dem Sie folgen
+letters-news = Neue Termine Ihrer Favoriten
 letters-announcements = Nachrichten von Veranstaltern an ihre Gäste
 # $topic: eines von denen oben.
-letters-stop-words = Die E-Mail, aus der Sie kommen, gehört zu „{ $topic }“. Möchten Sie keine solchen mehr?
+letters-stop-words = Möchten Sie „{ $topic }“ abbestellen?
 letters-stopped = Diese E-Mails bekommen Sie nicht mehr: „{ $topic }“.
 
 letter-stop = Solche E-Mails abbestellen
@@ -36,22 +36,22 @@ letter-announcement = Zu Ihrem Besuch: { $title }
 letter-announcement-words = Der Veranstalter schreibt:
 letter-see-tickets = Zu den Tickets
 letter-holder-foot = Sie bekommen diese E-Mail, weil Sie Tickets haben.
-letter-news = Neue Termine von allem, dem Sie folgen
+letter-news = Neue Termine Ihrer Favoriten
 letter-news-words = Diese Termine stehen jetzt fest.
 letter-news-foot = Sie bekommen diese E-Mail, weil Sie diesen Veranstaltungen, Häusern oder Künstlern folgen.
 
 org-announce = An Gäste schreiben
 org-announced = Ihre Nachricht ist unterwegs.
-org-announcements = Was Sie geschrieben haben
+org-announcements = Gesendete Nachrichten
 org-announcement-text = Ihre Nachricht
 org-announcement-hint = Reiner Text. Er kommt in einer E-Mail mit Termin, Ort und Plätzen, jeweils in der Sprache des Gastes; Ihre Worte bleiben, wie sie sind.
 org-announcement-reply = Antworten gehen an
-org-announcement-who = Wer sie bekommt
+org-announcement-who = Empfänger
 org-announcement-this = Alle mit Tickets für diesen Termin
 org-announcement-all = Alle mit Tickets für diesen oder einen kommenden Termin der Veranstaltung
 org-announcement-preview = Vorschau
 org-announcement-answers = Antworten gehen an { $address }.
-org-announcement-nobody = Niemand, dem man schreiben könnte, hat Tickets.
+org-announcement-nobody = Es gibt keine Gäste, die per E-Mail erreichbar sind.
 org-announcement-send = { $count ->
     [one] An eine Person schicken
    *[other] An { $count } Personen schicken
@@ -63,9 +63,9 @@ org-announcement-sent = { $count ->
 org-announcement-change = Ändern
 org-letter-reminder = Erinnerung
 org-letter-announcement = Ihre Nachricht
-org-letter-unwanted = Nicht gewünscht
+org-letter-unwanted = Abbestellt
 
-problem-announced-enough = Genug für heute
+problem-announced-enough = Tageslimit erreicht
 problem-announced-enough-words = Dieselben Gäste bekommen höchstens drei Nachrichten am Tag. Schreiben Sie morgen wieder.
 
 preferences = Weitere Benachrichtigungen

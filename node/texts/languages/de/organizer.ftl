@@ -22,13 +22,13 @@ org-as-customers-see = So sehen es Kunden
 org-not-known = Noch nicht bekannt
 org-counting = Wird gezählt …
 org-key = Kennung
-org-key-hint = Für Importe: Zweimal importiert, entsteht es nur einmal.
+org-key-hint = Für Importe: verhindert Duplikate beim erneuten Import.
 org-kind = Art
 
 org-steps-title = In vier Schritten zum ersten Ticket
 org-steps-lead = Danach beginnt Ihr Verkauf.
 org-step-venue = Eine Spielstätte
-org-step-venue-words = Wo es stattfindet: Adresse, Ort und die Uhr, nach der die Zeiten gelten.
+org-step-venue-words = Wo es stattfindet: Adresse, Ort und Zeitzone.
 org-step-hall = Ein Saal mit Saalplan
 org-step-hall-words = Reihen, Bereiche und Preiskategorien, in Minuten gezeichnet.
 org-step-event = Eine Veranstaltung
@@ -145,7 +145,7 @@ org-free = Frei
 org-killed = Gesperrt
 org-revenue = Einnahmen
 org-refunded = Erstattet
-org-waiting = Zahlungen unterwegs
+org-waiting = Offene Zahlungen
 org-tickets = { $count ->
     [one] Ein Ticket
    *[other] { $count } Tickets
@@ -165,8 +165,8 @@ org-performances-made = { $count ->
     [one] Ein Termin wurde angelegt.
    *[other] { $count } Termine wurden angelegt.
 }
-org-hall-hint = Die Preistabelle unten gehört zum Saal. Erneuern Sie sie, wenn Sie einen anderen wählen.
-org-when-hint = Nach der Uhr der Spielstätte, { $zone }.
+org-hall-hint = Die Preistabelle unten gehört zum Saal. Aktualisieren Sie sie, wenn Sie einen anderen wählen.
+org-when-hint = In der Zeitzone der Spielstätte, { $zone }.
 org-starts-at = Beginn
 org-doors-at = Einlass
 org-on-sale-from = Verkauf ab
@@ -176,28 +176,28 @@ org-on-sale-until-hint = Bis zum Beginn, wenn leer.
 org-on-sale-span = Im Verkauf von { $from } bis { $until }
 org-currency = Währung
 org-currency-hint = Drei Buchstaben, etwa EUR.
-org-concessions = Ermäßigungen
-org-concessions-hint = Durch Kommas getrennt, der Normalpreis zuerst: adult, child, senior. Danach die Tabelle erneuern.
+org-concessions = Tarife
+org-concessions-hint = Durch Kommas getrennt, der Normalpreis zuerst: adult, child, senior. Danach die Tabelle aktualisieren.
 org-prices-hint = Was ein Ticket kostet. Ein leeres Feld wird nicht verkauft.
-org-table-update = Tabelle erneuern
-org-refund-policy = Wenn Käufer stornieren
+org-table-update = Tabelle aktualisieren
+org-refund-policy = Stornobedingungen
 org-refund-policy-hint = Was Sie selbst absagen, wird immer ganz erstattet.
 org-refund-hours = Stornierbar bis (Stunden vor Beginn)
 org-refund-hours-hint = 24 heißt: bis einen Tag davor.
 org-fee = Gebühr in Prozent des Preises
 org-fee-hint = Was Sie behalten. 100 heißt, dass nichts zurückgeht.
-org-limits = Grenzen
+org-limits = Limits
 org-ticket-limit = Tickets pro Kunde
-org-ticket-limit-hint = 0 für keine Grenze.
-org-hold-minutes = Minuten, die Plätze reserviert bleiben
+org-ticket-limit-hint = 0 für unbegrenzt.
+org-hold-minutes = Reservierungsdauer (Minuten)
 org-hold-minutes-hint = Während sich jemand entscheidet.
-org-extension-minutes = Minuten Verlängerung, einmal
-org-payment-minutes = Minuten zum Bezahlen, mindestens
+org-extension-minutes = Einmalige Verlängerung (Minuten)
+org-payment-minutes = Mindestzeit zum Bezahlen (Minuten)
 org-note-prices = Preise und Grenzen gelten für alles, was danach verkauft wird. Verkaufte Tickets behalten ihren Preis.
 org-note-refunds = Auch die Stornoregel gilt für spätere Bestellungen: Jede behält die Regel, unter der sie gekauft wurde.
 org-note-times = Es wurden Tickets bestellt. Sehen Sie zuerst, wen ein anderer Beginn betrifft:
 org-seat-map = Saalplan
-org-seat-map-current = Der verkaufte (Version { $version })
+org-seat-map-current = Aktueller (Version { $version })
 org-seat-map-latest = Der neueste des Saals (Version { $version })
 org-seat-map-hint = Wird abgelehnt, wenn vergebene Plätze verloren gingen.
 org-kill-seats = Plätze sperren
@@ -227,7 +227,7 @@ org-series-until = Letzter Tag
 org-weekdays = Wochentage
 org-series-times = Uhrzeiten
 org-series-times-hint = Durch Kommas getrennt: 15:00, 19:30
-org-series-except = Aber nicht am
+org-series-except = Außer am
 org-series-except-hint = Tage, durch Kommas getrennt: 2026-12-24, 2026-12-25
 org-sale = Verkauf
 org-doors-before = Einlass, Minuten davor
@@ -245,7 +245,7 @@ org-refunds-failed = { $count ->
 # $before: Datum und Uhrzeit.
 org-moved-from = Verlegt, ursprünglich { $before }.
 org-coming = { $count ->
-    [0] Noch niemand hat gesagt, dass er kommt.
+    [0] Bisher gibt es keine Zusagen.
     [one] Für { $count } Ticket wurde zugesagt.
    *[other] Für { $count } Tickets wurde zugesagt.
 }
@@ -260,7 +260,7 @@ org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurü
 org-call-off-reason-hint = Das lesen die Käufer.
 org-affected = Wen es betrifft
 org-nobody-affected = Niemand hat etwas bestellt oder reserviert.
-org-goes-back = Geht zurück
+org-goes-back = Erstattungsbetrag
 org-reason = Grund
 org-reschedule = Verlegen
 org-reschedule-see = Zeigen, wen es betrifft
@@ -320,7 +320,7 @@ org-refund-requested = Unterwegs
 org-refund-settled = Erstattet
 org-refund-at-gateway = Beim Zahlungsdienst
 org-refund-failed = Abgelehnt
-org-history = Was geschah
+org-history = Verlauf
 org-history-placed = Die Bestellung wurde aufgegeben.
 org-history-paid = { $amount } wurden bezahlt.
 org-history-paid-late = { $amount } kamen zu spät und gehen zurück.
@@ -332,23 +332,23 @@ org-history-came-back = Eine Erstattung von { $amount } kam zurück.
 org-history-failed = Eine Erstattung von { $amount } wurde abgelehnt.
 org-receipt = Belegt durch Eintrag { $index } des Hauptbuchs.
 org-refund = Erstatten
-org-refund-what = Was geht zurück?
+org-refund-what = Was möchten Sie erstatten?
 org-refund-all = Die ganze Bestellung
-org-refund-all-words = Alle Tickets werden storniert, ihr Preis geht zurück.
+org-refund-all-words = Alle Tickets werden storniert und erstattet.
 org-refund-tickets = Einzelne Tickets
-org-refund-tickets-words = Sie werden storniert, ihr Preis geht zurück.
+org-refund-tickets-words = Sie werden storniert und erstattet.
 org-refund-amount = Ein Betrag
 org-refund-amount-words = Die Tickets bleiben gültig.
 org-amount = Betrag
 org-refund-most = Höchstens { $amount } können erstattet werden.
 org-refund-reason-hint = Das liest der Käufer.
-org-refund-see = Zeigen, was zurückgeht
+org-refund-see = Erstattung prüfen
 org-refund-review-amount = Diesen Betrag erstatten?
 org-refund-review-tickets = { $count ->
     [one] Ein Ticket stornieren?
    *[other] { $count } Tickets stornieren?
 }
-org-refund-goes-back = Geht zurück
+org-refund-goes-back = Erstattungsbetrag
 org-refund-reason = Grund: { $reason }
 org-refund-confirm = { $amount } erstatten
 
@@ -386,8 +386,8 @@ org-fault-no-cents = Diese Währung hat keine kleinere Einheit: Schreiben Sie ei
 org-fault-too-much = Das ist zu viel.
 org-fault-thousands = Das können Tausender sein: Schreiben Sie es ohne Zeichen dazwischen, zum Beispiel 1500 oder 1500,50.
 org-fault-other-currency = Das ist eine andere Währung als die gewählte.
-org-fault-nothing = Es muss mehr als nichts sein.
-org-fault-reason = Sagen Sie, warum: Die Käufer lesen es.
+org-fault-nothing = Der Betrag muss größer als null sein.
+org-fault-reason = Geben Sie einen Grund an. Die Käufer sehen ihn.
 org-fault-day = Schreiben Sie einen Tag wie 2026-12-01.
 org-fault-no-day = { $word } ist kein Tag. Schreiben Sie Tage wie 2026-12-24.
 org-fault-no-time = { $word } ist keine Uhrzeit. Schreiben Sie Uhrzeiten wie 19:30.
@@ -431,7 +431,7 @@ org-buyer-stays-words = Das Konto, mit dem gekauft wurde, behält die Buchung.
 org-buyer-leaves-words = Das Konto, mit dem gekauft wurde, sieht die Buchung nicht mehr.
 org-buyer-confirm = Ändern und Tickets schicken
 org-remains = Nach Erstattungen
-org-history-buyer = Die Bestellung bekam einen anderen Namen oder eine andere Adresse.
+org-history-buyer = Name oder Adresse wurde geändert.
 org-history-given-back = { $count ->
     [one] Ein Ticket wurde storniert, für das nichts zurückging.
    *[other] { $count } Tickets wurden storniert, für die nichts zurückging.

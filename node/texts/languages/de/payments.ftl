@@ -3,12 +3,12 @@
 # $title: of the event, here and below.
 letter-disputed = Zahlung strittig: { $title }
 # $amount: with its currency, here and below.
-letter-disputed-words = Ein Käufer hat seiner Bank gesagt, dass eine Zahlung von { $amount } nicht stimmt. Die Bank hat das Geld zurückgeholt, bis sie entscheidet. Bis dahin lassen die Tickets der Buchung niemanden ein.
+letter-disputed-words = Ein Käufer hat einer Zahlung von { $amount } widersprochen. Die Bank behält das Geld bis zu ihrer Entscheidung ein; so lange sind die Tickets gesperrt.
 letter-disputed-answer = Sie können widersprechen: Wer sich um die Zahlungen kümmert, antwortet der Bank beim Zahlungsdienst. Dort steht auch, bis wann.
 letter-dispute-won = Für Sie entschieden: { $title }
 letter-dispute-won-words = Die Bank hat festgestellt, dass die Zahlung von { $amount } stimmt. Das Geld bleibt bei Ihnen, und die Tickets gelten wieder.
 letter-dispute-lost = Für den Käufer entschieden: { $title }
-letter-dispute-lost-words = Die Bank hat dem Käufer { $amount } zurückgegeben. Die Tickets lassen niemanden mehr ein.
+letter-dispute-lost-words = Die Bank hat dem Käufer { $amount } zurückgegeben. Die Tickets gelten nicht mehr.
 letter-see-order = Zur Bestellung
 letter-organizer-foot = Sie bekommen diese E-Mail, weil es Ihre Veranstaltung ist.
 

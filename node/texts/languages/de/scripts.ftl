@@ -27,7 +27,7 @@ go-on-there = Beim nächsten Server weitermachen
 no-connection = Keine Verbindung
 no-connection-words = Der Server ist nicht erreichbar. Prüfen Sie Ihre Verbindung und versuchen Sie es noch einmal.
 did-not-work = Das hat nicht geklappt
-answer-not-understood = Die Antwort ist nicht zu verstehen. Laden Sie die Seite neu.
+answer-not-understood = Unerwartete Antwort vom Server. Bitte laden Sie die Seite neu.
 
 dismiss = Schließen
 seat-not-sold-online = nicht online erhältlich
@@ -56,9 +56,9 @@ map-changed = Geändert
 load-again = Neu laden
 continue-with-rest = Machen Sie mit den übrigen weiter, oder wählen Sie andere.
 choose-others = Wählen Sie andere.
-still-held = Für diese Vorstellung sind noch { $left } Minuten lang Plätze für Sie reserviert.
+still-held = Für Sie reserviert: noch { $left }
 go-to-checkout = Zur Kasse
-give-back = Zurückgeben
+give-back = Plätze freigeben
 ticket-for = Ticket für { $place }
 remove = Entfernen
 remove-place = { $place } entfernen
@@ -92,7 +92,7 @@ seats-fit = { $count ->
     [one] { $count } freier Platz passt.
    *[other] { $count } freie Plätze passen.
 }
-list-none-fit = Kein freier Platz passt. Zeigen Sie alle Plätze, oder suchen Sie weniger streng.
+list-none-fit = Kein freier Platz passt. Ändern Sie die Filter.
 map-not-shown = Der Saalplan lässt sich hier nicht anzeigen. „Beste freie Plätze“ funktioniert auch ohne ihn.
 map-did-not-arrive = Der Saalplan konnte nicht geladen werden
 try-again = Noch einmal versuchen
@@ -117,7 +117,7 @@ seats-free = { $count ->
 section-sold-out = ausverkauft
 map-filtered = Der Plan zeigt nur, was Sie ausgewählt haben.
 map-unfiltered = Der Plan zeigt alle Plätze.
-none-like-these = Andere wie diese gibt es nicht.
+none-like-these = Es gibt keine weiteren passenden Plätze.
 ask-for-fewer = Nehmen Sie weniger Tickets, oder suchen Sie überall statt an einer Stelle.
 no-seats-found = { $count ->
     [one] Kein freier Platz gefunden.
@@ -137,15 +137,15 @@ some-apart = Diese liegen nicht alle nebeneinander: { $places }.
 find-together = { $seats } Plätze nebeneinander in der Nähe suchen
 seat-in-row = Platz { $seat } in Reihe { $row }
 leaves-single = { $count ->
-    [one] So bleibt { $places } allein, und kaum jemand sitzt gern allein. Rücken Sie, wenn es geht, um einen Platz weiter.
-   *[other] So bleiben { $places } allein, und kaum jemand sitzt gern allein. Rücken Sie, wenn es geht, um einen Platz weiter.
+    [one] So bleibt { $places } einzeln frei. Bitte rücken Sie nach Möglichkeit um einen Platz weiter.
+   *[other] So bleiben { $places } einzeln frei. Bitte rücken Sie nach Möglichkeit um einen Platz weiter.
 }
 map-live-again = Der Saalplan ist wieder aktuell.
 map-changed-words = Der Veranstalter hat den Saalplan geändert.
 you-are-offline = Sie sind offline.
 line-is-broken = Die Verbindung zu uns ist unterbrochen.
-map-shows-state-of = Der Plan zeigt, was um { $time } frei war; er macht von selbst weiter, sobald die Verbindung wieder steht.
-map-may-be-old = Der Plan ist vielleicht veraltet; er macht von selbst weiter, sobald die Verbindung wieder steht.
+map-shows-state-of = Der Plan zeigt, was um { $time } frei war; er wird aktualisiert, sobald die Verbindung wieder steht.
+map-may-be-old = Der Plan ist vielleicht veraltet; er wird aktualisiert, sobald die Verbindung wieder steht.
 sketch-of-view = Skizze der Sicht. { $words }
 payment-incomplete = Bitte vervollständigen Sie die Angaben zur Zahlung.
 gateway-silent = Der Zahlungsdienst antwortet nicht. Bitte versuchen Sie es noch einmal.

@@ -1,6 +1,6 @@
 # Was Gäste zu festen Zeiten geschrieben bekommen, und Tickets, die zu einem ausverkauften Termin zurückkommen.
 
-org-timed = Nachrichten zu festen Zeiten
+org-timed = Geplante Nachrichten
 org-timed-written = Was verschickt wird
 # Dahinter steht eine Zeit.
 org-timed-next = Das nächste Mal:
@@ -33,8 +33,8 @@ org-timed-days-after = { $count ->
 }
 org-timed-for = Für welche Termine
 org-timed-all-dates = Für alle Termine der Veranstaltung, auch für spätere
-org-timed-holders = Wer die Tickets hat
-org-timed-buyers = Wer sie gekauft hat
+org-timed-holders = Ticketinhaber
+org-timed-buyers = Käufer
 org-timed-categories = Preiskategorien
 org-timed-categories-hint = Ohne Auswahl gilt sie für alle.
 org-reminder = Erinnerung, Stunden vorher
@@ -52,12 +52,12 @@ box-office-only = Nur an der Kasse
 box-office-only-words = Das Haus ist gerade offline, deshalb gibt es Tickets nur an seiner Kasse. Der Plan zeigt den letzten bekannten Stand.
 box-office-only-tell = Bescheid geben, wenn ich online buchen kann
 returns-words = Vielleicht gibt jemand Tickets zurück. Dann schreiben wir Ihnen, in der Reihenfolge der Anfragen.
-returns-tell = Bei zurückgegebenen Tickets Bescheid geben
+returns-tell = Auf die Warteliste
 returns-asked = Wir schreiben Ihnen, wenn Tickets zurückkommen. Haben Sie solche E-Mails abbestellt, erlauben Sie sie über den Link am Ende einer davon.
 
-problem-messages-enough = Es sind genug Nachrichten
+problem-messages-enough = Zu viele Nachrichten an diesem Tag
 problem-messages-enough-words = Höchstens drei Nachrichten gehen am selben Tag vor oder nach einem Termin hinaus. Ändern Sie eine davon, oder wählen Sie einen anderen Tag.
 problem-not-sold-out = Es gibt Tickets
 problem-not-sold-out-words = Dieser Termin ist nicht ausverkauft: Wählen Sie Ihre Plätze.
-problem-line-full = Zu viele warten auf diese Tickets
+problem-line-full = Die Warteliste ist voll
 problem-line-full-words = Schauen Sie ab und zu wieder vorbei, oder wählen Sie einen anderen Termin.

@@ -7,4 +7,4 @@ aid-wheelchair = Wheelchair spaces
 search-accessibility = Accessibility
 search-accessibility-any = Any
 org-accessibility = Accessibility
-org-accessibility-hint = What this performance has for those who need it. Wheelchair spaces are part of the hall.
+org-accessibility-hint = The access services at this performance. Wheelchair spaces are set in the seat map.

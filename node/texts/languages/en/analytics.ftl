@@ -1,7 +1,7 @@
 # How sales went, for organizers.
 
 sales-title = Sales
-sales-about = How your events sell. Days are those of each venue.
+sales-about = How your events are selling. Days follow each venue’s time zone.
 sales-download = Download as a table (CSV)
 sales-period = Period
 sales-days = { $count ->
@@ -18,24 +18,24 @@ sales-uncounted = { $count ->
    *[other] The sales of { $count } dates are missing here: they are still being counted, or their venues cannot be reached.
 }
 
-sales-sold = Sold for
+sales-sold = Gross sales
 sales-net = After refunds
 sales-tickets = Tickets sold
 sales-cancelled = Cancelled since
 sales-views = Seat map views
 sales-views-words = in all; then held: { $holds }, bought: { $bought }
-sales-conversion = Held seats that were bought
+sales-conversion = Reservations completed
 sales-conversion-words = { $bought } of { $holds } in all
 
 sales-by-day = Sales by day
 sales-by-week = Sales by week
 sales-by-month = Sales by 30 days
-sales-best = The best: { $when }, { $amount }
+sales-best = Highest: { $when }, { $amount }
 sales-as-table = Show as a table
 sales-when = When
 sales-day = Day
-sales-nothing = Nothing was sold in this time
-sales-nothing-words = As soon as somebody buys a ticket, it shows here.
+sales-nothing = No sales in this period
+sales-nothing-words = Sales will appear here as soon as somebody buys a ticket.
 
 sales-pace = Pace
 sales-pace-words = { $own } tickets sold. On average, earlier dates in this hall had sold { $earlier } by this point.

@@ -3,7 +3,7 @@
 print-tickets = Download PDF
 print-at-home = Fold-up ticket
 booking-to-calendar = Add to calendar
-download-everything = Download everything we keep about you
+download-everything = Download your data
 # $title: of the event.
 printed-title = { $title }: tickets
 # $time: of day.
@@ -14,15 +14,15 @@ printed-section = Section
 printed-row = Row
 printed-seat = Seat
 printed-area = Area
-printed-free-choice = Free choice
-printed-kind = Kind
+printed-free-choice = Unreserved
+printed-kind = Type
 printed-price = Price
 printed-name = Name
 printed-booking = Booking
 # $place: section, row and seat.
 printed-code = QR code of the ticket: { $place }
 printed-terms = Good to know
-printed-admits = This ticket admits one person, once. Show its code on paper or on a screen: whoever comes with it first is let in, so keep it to yourself.
-printed-changes = If the time or the place changes, we write to the address of your booking. Your ticket stays valid.
+printed-admits = This ticket admits one person, once. Show the code on paper or on a screen. Only the first scan is accepted, so do not share it.
+printed-changes = If the time or venue changes, we will e-mail the address on your booking. Your ticket stays valid.
 printed-fold-hint = Fold the page twice, with the code outside, and bring it along.
 printed-fold = Fold here

@@ -14,7 +14,7 @@ editor-unnamed = Unnamed
 editor-automatic = automatic
 editor-several = several
 editor-dismiss = Dismiss
-editor-part-lost = This part of the page could not be fetched: the connection broke. Try again in a moment; what you have drawn is still here.
+editor-part-lost = This part of the page could not be loaded. Check your connection and try again; your drawing is still here.
 
 editor-a-block = Block
 editor-a-tables = Tables
@@ -31,8 +31,8 @@ editor-name-block = Rows { $first } – { $last }
 editor-name-row = Row { $label }
 editor-seat-name = Row { $row }, seat { $number }
 editor-things = { $count ->
-    [one] { $count } thing
-   *[other] { $count } things
+    [one] { $count } item
+   *[other] { $count } items
 }
 editor-seats = { $count ->
     [one] { $count } seat
@@ -57,12 +57,12 @@ editor-said-undone = Undone: { $words }
 editor-said-redone = Redone: { $words }
 editor-said-drawn = { $what } added, { $count } places
 editor-said-removed = { $count ->
-    [one] { $count } thing removed
-   *[other] { $count } things removed
+    [one] { $count } item removed
+   *[other] { $count } items removed
 }
 editor-said-copied = { $count ->
-    [one] { $count } thing copied
-   *[other] { $count } things copied
+    [one] { $count } item copied
+   *[other] { $count } items copied
 }
 editor-said-copies = { $count ->
     [one] { $count } copy added
@@ -112,26 +112,26 @@ editor-align-middle = Align middles, top to bottom
 editor-align-bottom = Align lower edges
 editor-distribute-x = Equal gaps from left to right
 editor-distribute-y = Equal gaps from top to bottom
-editor-act-duplicate = Duplicate; labels go on (Ctrl D)
+editor-act-duplicate = Duplicate and continue labels (Ctrl D)
 editor-act-mirror = Mirror
 editor-act-turn-left = Turn left by 15°
 editor-act-turn-right = Turn right by 15°
 editor-act-remove = Remove (Delete)
-editor-act-rows = Make single rows
+editor-act-rows = Split into rows
 editor-act-gaps = Put removed seats back
 editor-act-gap = Remove seats
 editor-act-straighten = Straighten
-editor-act-select-section = Select all in it
-editor-act-remove-section = Remove with all in it
+editor-act-select-section = Select its contents
+editor-act-remove-section = Remove section and contents
 editor-act-edit-section = Edit section
 editor-act-draw-here = Draw here
-editor-draws-here = You draw here
+editor-draws-here = Drawing here
 
 editor-nothing-selected = Nothing is selected
-editor-nothing-hint = Press a block, row or area to change it, or draw a new one with the tools above.
+editor-nothing-hint = Select a block, row or area to edit it, or draw a new one with the tools above.
 editor-part-rows = Rows and seats
 editor-part-shape = Shape
-editor-part-place = Place
+editor-part-place = Position
 editor-part-tables = Tables
 editor-part-row = Row
 editor-part-area = Area
@@ -142,10 +142,10 @@ editor-part-pick = Single seats
 editor-label-section = Section
 editor-label-price = Price category
 editor-label-name = Name
-editor-label-section-price = Price category of what says nothing else
+editor-label-section-price = Default price category
 editor-label-section-rank = Rank
-editor-hint-rank = The best seats are looked for in sections of a lower rank first.
-editor-price-of-section = As the section
+editor-hint-rank = Sections with a lower rank are offered first, unless the hall has a focal point for its best seats.
+editor-price-of-section = Same as section
 editor-no-price = None
 editor-label-rows = Rows
 editor-label-seats = Seats per row
@@ -153,7 +153,7 @@ editor-label-first-row = First row
 editor-label-first = First number
 editor-label-skip = Leave out I and O
 editor-label-labels = Row labels
-editor-hint-labels = As A-H,J-N or 1-20 or AA-DD
+editor-hint-labels = For example A-H,J-N or 1-20 or AA-DD
 editor-label-numbering = Numbering
 editor-numbering-own = As it is
 editor-numbering-left = 1, 2, 3 from the left
@@ -165,7 +165,7 @@ editor-label-growth = More seats per row
 editor-label-curve = Curve
 editor-hint-curve = Distance to its centre; 0 is straight
 editor-label-aisles = Aisle after seat
-editor-hint-aisles = As 7, -7; from the right below 0
+editor-hint-aisles = For example 7, -7; negative numbers count from the right
 editor-label-aisle = Aisle width
 editor-label-rowGap = Row gap
 editor-label-seatGap = Seat gap
@@ -180,15 +180,15 @@ editor-label-height = Height
 editor-label-chairs = Chairs each
 editor-label-columns = Side by side
 editor-label-lines = Lines
-editor-label-prefix = In front of the label
+editor-label-prefix = Label prefix
 editor-label-gapX = Gap across
 editor-label-gapY = Gap down
 editor-label-radius = Radius
 editor-label-tables-labels = Table labels
 editor-label-tables-accessible = Tables with a wheelchair space
 editor-label-row-label = Label
-editor-label-capacity = Admits
-editor-label-stage-label = What is written on it
+editor-label-capacity = Capacity
+editor-label-stage-label = Label
 editor-label-shape = Kind
 editor-label-number = Number
 editor-shape-stage = Stage
@@ -204,19 +204,19 @@ editor-paint-accessible = Wheelchair space
 editor-paint-companion = Companion seat
 editor-paint-restricted = Restricted view
 editor-label-color = Colour
-editor-hint-color = The tint of the ground of its seats on the map.
+editor-hint-color = The background colour of this section on the map.
 editor-no-color = No colour
 editor-paint-gap = No seat
 
-editor-no-problems = Nothing is wrong
+editor-no-problems = No problems
 editor-problems = { $count ->
     [one] { $count } problem
    *[other] { $count } problems
 }
 editor-labels-many = A list has at most { $most } labels
 editor-labels-strange = A label has 1 to { $most } characters
-editor-labels-twice = The label { $label } comes twice
-editor-labels-range = { $range } is no range: write two numbers, two letters, or two doubled letters as in AA-DD
+editor-labels-twice = The label { $label } is used twice
+editor-labels-range = { $range } is not a valid range: use two numbers, two letters, or two doubled letters as in AA-DD
 editor-fault-section-empty = A section has no name
 editor-fault-section-twice = Two sections are called { $name }
 editor-fault-category-empty = A price category has no name
@@ -225,14 +225,14 @@ editor-fault-no-categories = There is no price category
 editor-fault-outline = An outline needs 3 to 500 corners
 editor-fault-counts = A row has no seats, or more than 2,000
 editor-fault-chairs = A table has 1 to 30 chairs
-editor-fault-far = It stands too far away
+editor-fault-far = This is too far from the rest of the hall
 editor-fault-row-label = A row needs a label of up to 40 characters
 editor-fault-seat-number = A seat of row { $row } has no number, or too long a one
 editor-fault-row-empty = A row has no seats
 editor-fault-area-name = An area has no name
 editor-fault-capacity = An area admits 1 to 500,000 people
 editor-fault-area-key = Two areas are called { $name }
-editor-fault-no-section = It stands in no section
+editor-fault-no-section = This is not in a section
 editor-fault-area-price = { $name } has no price category
 editor-fault-price = { $count ->
     [one] { $count } seat has no price category
@@ -243,7 +243,7 @@ editor-fault-overlap = { $count ->
     [one] { $count } pair of seats overlaps
    *[other] { $count } pairs of seats overlap
 }
-editor-fault-nothing = There is no seat and no area yet
+editor-fault-nothing = There are no seats or areas yet
 editor-fault-many = A hall has at most { $seats } seats in { $rows } rows
 editor-fault-server = { $field }: { $detail }
 
@@ -259,16 +259,16 @@ editor-refused-faults = { $count ->
     [one] The hall was not saved: one thing is wrong with it. It is in the list of problems.
    *[other] The hall was not saved: { $count } things are wrong with it. They are in the list of problems.
 }
-editor-conflict = Somebody else saved this hall while you were drawing. Nothing is lost: choose which of the two goes on.
+editor-conflict = Somebody else saved this hall while you were editing. Nothing is lost: choose which version to keep.
 editor-conflict-theirs = Load theirs; undo brings yours back
 editor-conflict-mine = Save mine over theirs
 editor-conflict-later = Not yet
-editor-theirs-taken = You see what is saved. Undo brings back what you had drawn.
-editor-draft-found = This browser has changes of { $when } that were not saved.
-editor-draft-old = This browser has unsaved changes of { $when }, made before the hall was saved by somebody else.
+editor-theirs-taken = This is the saved version. Undo brings back your drawing.
+editor-draft-found = This browser has unsaved changes from { $when }.
+editor-draft-old = This browser has unsaved changes from { $when }, made before somebody else saved the hall.
 editor-draft-restore = Restore them
 editor-draft-discard = Discard them
-editor-plan-unreadable = This file is no picture that the browser can show.
+editor-plan-unreadable = Your browser cannot open this file as an image.
 
 editor-new-hall = New hall
 editor-tool-select = Select and move
@@ -281,14 +281,14 @@ editor-tool-row = Single row
 editor-tool-tables = Tables
 editor-tool-area = Area without seats
 editor-tool-stage = Stage
-editor-heading = Draw a hall of { $venue }
+editor-heading = Draw a hall for { $venue }
 editor-name-placeholder = Name of the hall
 editor-save-key = Ctrl S
 editor-tools = Tools
 editor-undo-tool = Undo
 editor-redo-tool = Redo
 editor-grid = Grid and guides
-editor-grid-hint = Grid and guides (Alt lets go for a moment)
+editor-grid-hint = Grid and guides (hold Alt to turn off snapping)
 editor-contents = What is in the hall
 editor-sheet = Sheet
 editor-brush = Brush
@@ -307,30 +307,30 @@ editor-add-what = What
 editor-plan = Trace an image
 editor-plan-picture = Picture
 editor-plan-stays = It stays in your browser.
-editor-plan-strength = Strength
+editor-plan-strength = Opacity
 editor-plan-width = Width in seats
-editor-plan-hold = Hold it in its place
+editor-plan-hold = Lock in place
 editor-plan-move = Move it
-editor-plan-remove = Take it away
+editor-plan-remove = Remove image
 editor-loading = Loading the hall
 editor-brush-on = on
 editor-brush-seats = seats
 editor-brush-rows = rows
 editor-brush-blocks = whole blocks
-editor-brush-breadth = Breadth
+editor-brush-breadth = Width
 editor-problems-heading = Problems
 editor-keys = What is selected is moved by the arrow keys, ten times as far with the shift key. Delete removes it, Control D duplicates it. The list beside the sheet and the form “Add by numbers” do the same as drawing.
-editor-noscript = Drawing a hall needs JavaScript. Without it, a hall can be written down by the API; see “For developers”.
+editor-noscript = Drawing a hall needs JavaScript. You can also create halls through the API; see “For developers”.
 editor-pretix = Import from pretix
 editor-pretix-open = Open a seating plan
-editor-pretix-hint = It becomes a step that can be undone, and is saved when you save.
+editor-pretix-hint = You can undo the import. Nothing changes until you save.
 editor-pretix-download = Download the saved hall as a plan
 editor-pretix-download-hint = It does not say which places are for wheelchairs and companions, or have a restricted view; standing areas are only drawn in it.
-editor-pretix-no-json = This file is no seating plan: it is no JSON.
+editor-pretix-no-json = This file is not a seating plan: it is not valid JSON.
 editor-pretix-unreadable = The plan cannot be read: { $why }
 editor-pretix-left-out = { $count ->
-    [one] One thing of the plan was left out: { $what }
-   *[other] { $count } things of the plan were left out, among them: { $what }
+    [one] One item in the plan was left out: { $what }
+   *[other] { $count } items in the plan were left out, among them: { $what }
 }
 editor-pretix-unsaid = Mark the places for wheelchairs and companions, and those with a restricted view: a plan does not say which they are.
 editor-pretix-note = Please note: { $what }
@@ -338,41 +338,41 @@ editor-pretix-large = A plan has at most { $most } MB.
 editor-did-open-plan = open a plan
 
 # Where an organizer takes seats of a performance out of sale.
-kills-title = Seats out of sale: { $title }
-kills-heading = Seats out of sale
-kills-sheet-keys = The form “By names” selects the same seats as pointing.
+kills-title = Blocked seats: { $title }
+kills-heading = Blocked seats
+kills-sheet-keys = You can also select seats with the form “By row and seat”.
 kills-map = Seat map
-kills-by-names = By names
+kills-by-names = By row and seat
 kills-section = Section
 kills-rows = Rows
-kills-rows-hint = As A-C; empty for all
+kills-rows-hint = For example A-C; blank for all
 kills-seats = Seats
-kills-seats-hint = As 1-4,9; empty for all
+kills-seats-hint = For example 1-4,9; blank for all
 kills-do-select = Select them
 kills-clear = Select none
-kills-reason = Why, for your own people
-kills-kill = Take out of sale
+kills-reason = Reason (internal)
+kills-kill = Block seats
 kills-revive = Put back on sale
-kills-list = What is out of sale
+kills-list = Currently blocked
 kills-none = Every seat is on sale, held or sold.
 kills-loading = Loading the seats
-kills-no-such = No seat has these names.
-kills-reason-missing = Say why first: your people will ask.
-kills-label-failed = These are no names: { $why }
-kills-killed = Out of sale
+kills-no-such = No seats match.
+kills-reason-missing = Please enter a reason first.
+kills-label-failed = These labels are not valid: { $why }
+kills-killed = Blocked
 kills-taken = Held or sold
 kills-selected = { $count ->
     [one] { $count } seat selected
    *[other] { $count } seats selected
 }
-kills-of-them = { $free } on sale, { $killed } out of sale, { $taken } held or sold
-kills-nothing-selected = Select seats on the map: drag over them, or press one. With the Alt key a whole row, with the Shift key more.
+kills-of-them = { $free } on sale, { $killed } blocked, { $taken } held or sold
+kills-nothing-selected = Click a seat or drag across several. Hold Alt to select a whole row, or Shift to add to the selection.
 kills-done = { $count ->
-    [one] { $count } seat is out of sale
-   *[other] { $count } seats are out of sale
+    [one] { $count } seat is blocked
+   *[other] { $count } seats are blocked
 }
 kills-revived = { $count ->
     [one] { $count } seat is back on sale
    *[other] { $count } seats are back on sale
 }
-kills-taken-meanwhile = Somebody took some of these seats meanwhile. Nothing was changed; look again.
+kills-taken-meanwhile = Some of these seats have just been taken. Nothing was changed; please check your selection.

@@ -51,7 +51,7 @@ only-hours = { $hours } h
 only-minutes = { $minutes } min
 choose-seats = Choose seats
 cancelled = Cancelled
-sale-is-over = Sale is over
+sale-is-over = Sales have ended
 on-sale-from = On sale { $when }
 follow-heading = Follow
 follow-hint = What you follow comes first in your feed.
@@ -59,23 +59,23 @@ follow-event = Follow this event
 following-event = Following this event
 follow = Follow { $name }
 following = Following { $name }
-reviews-heading = What people who were there say
+reviews-heading = Audience reviews
 from-reviews = { $count ->
     [one] from { $count } review
    *[other] from { $count } reviews
 }
-organizer-answers = The organizer answers
-were-you-there = Were you there? Say how it was
+organizer-answers = Reply from the organizer
+were-you-there = Were you there? Write a review
 stars = Stars
 in-a-few-words = In a few words
 send = Send
 review-hint = For ticket holders, after the show. Readers see your first name.
-change-your-review = You said how it was. Change it
+change-your-review = Edit your review
 save-review = Save
 # $because: what support wrote.
-review-hidden = Others do not see what you wrote: { $because }
-review-too-long = At most { $max } characters; these are { $count }.
-review-unreadable = There are signs in it that cannot be shown. Write it anew without them.
+review-hidden = Your review is hidden from others: { $because }
+review-too-long = Use at most { $max } characters; you have { $count }.
+review-unreadable = Some characters cannot be displayed. Please remove them.
 
 # A venue.
 on-here = What’s on here

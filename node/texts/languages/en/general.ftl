@@ -10,9 +10,9 @@ cluster = Cluster
 help = Help
 refunds = Refunds
 for-developers = For developers
-promise = Marquee sells every seat once. Prices are what you pay.
+promise = Marquee never sells a seat twice. The price you see is the price you pay.
 # $age: how long ago, such as "12 seconds".
-stale = You see what this place knew { $age } ago. What is free may have changed; buying works again in a moment.
+stale = Last updated { $age } ago. Availability may have changed; booking will be back in a moment.
 site-description = Tickets for theatre, concerts, movies and sport. Pick your seats on a live map, and pay what you see.
 search = Search
 search-everything = Everything
@@ -42,7 +42,6 @@ days = { $count ->
     [one] { $count } day
    *[other] { $count } days
 }
-# The time zone of a place, where it has no short name that people know.
 metres-away = { $distance }{ "\u00A0" }m
 kilometres-away = { $distance }{ "\u00A0" }km
 miles-away = { $distance }{ "\u00A0" }mi

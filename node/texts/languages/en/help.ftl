@@ -1,14 +1,14 @@
 # The page of help. Parts in brackets are links.
 
-help-lead = How buying, cancelling and entering work here.
+help-lead = How booking, cancelling and getting in work.
 help-seats = Choosing seats
-help-seats-live = Every seat on the map is live: what turns grey was just taken by somebody else. When you continue to the checkout, your seats are kept for you alone for some minutes. You can ask for more time once.
-help-seats-keys = The map works with a mouse, fingers or keys; the list below it has the same seats by section and row. Wheelchair spaces are square, with the companion’s seats beside them.
+help-seats-live = The map is live: a seat that turns grey has just been taken. When you continue to checkout, your seats are reserved for a few minutes. You can add more time once.
+help-seats-keys = The map works with mouse, touch or keyboard; the list below it has the same seats by section and row. Wheelchair spaces are square, with companion seats beside them.
 help-paying = Paying
-help-paying-words = Your card’s details go to the payment gateway only. If your bank wants to ask you first, you go to its page and come back. If a payment takes longer than your seats were kept, you get the same seats if they are still free, and all your money back if they are not: without asking.
+help-paying-words = Your card details go only to the payment provider. Your bank may ask you to confirm the payment on its own page. If your reservation expires while you are paying, you get the same seats if they are still available, or else an automatic full refund.
 help-tickets-words = Your tickets are in [My bookings]. Show the QR code at the door, on your phone or on paper. You can give a ticket to somebody else: send them the link that you get. When they accept, the ticket gets a code that only they see; until then you can take it back.
 help-refunds = Cancelling and refunds
-help-refunds-words = Until when you can cancel and what share comes back stands beside the Pay button, and stays as it was when you bought. You can cancel some tickets or all; you see what comes back before you agree. If a performance is called off, everyone gets everything back without asking.
+help-refunds-words = The cancellation deadline and the share you get back are shown at checkout, and do not change after you buy. You can cancel some or all of your tickets, and see the refund before you confirm. If a performance is cancelled, everyone is refunded in full automatically.
 help-account = Your account
 help-account-words = You can buy without one. With one, all your bookings are in one place. [Delete it] whenever you like: your name and addresses are removed.
-help-number = If you ask for help, tell this number:
+help-number = If you contact us, please quote this reference:

@@ -7,51 +7,51 @@ notifications-unread = { $count ->
 }
 notifications-mark = Mark as read
 notifications-none = Nothing yet
-notifications-none-words = What happens to your bookings, reminders and news of what you follow stand here.
+notifications-none-words = Booking updates, reminders and news about what you follow will appear here.
 notifications-new = New
 # $age: such as "3 hours".
 notifications-ago = { $age } ago
-notifications-older = Older ones
+notifications-older = Show older
 # In the place of a title.
 notification-gone = a date that is no longer listed
 # $title: of the event, here and below.
 notification-reminder = Reminder: { $title }
 
-letters-heading = E-mails to you
-letters-hint = E-mails about your own purchases always come.
+letters-heading = E-mail preferences
+letters-hint = We always send e-mails about your own purchases.
 letters-reminders = Reminders before the event
-letters-news = New dates of what you follow
+letters-news = New dates for what you follow
 letters-announcements = Messages from organizers to ticket holders
 # $topic: one of those above.
-letters-stop-words = The e-mail that you come from is one of these: “{ $topic }”. Do you want no more of them?
-letters-stopped = You get no more of these e-mails: “{ $topic }”.
+letters-stop-words = Do you want to unsubscribe from “{ $topic }”?
+letters-stopped = You have unsubscribed from “{ $topic }”.
 
 letter-stop = Stop these e-mails
 letter-today = Today: { $title }
 letter-tomorrow = Tomorrow: { $title }
 # $time: of day.
 letter-doors = Doors open at { $time }.
-letter-reminder-words = Have the codes of your tickets at hand when you come, on your phone or on paper.
+letter-reminder-words = Have your tickets ready when you arrive, on your phone or on paper.
 letter-announcement = About your visit: { $title }
 letter-announcement-words = The organizer writes:
 letter-see-tickets = See your tickets
-letter-holder-foot = You get this e-mail since you have tickets.
-letter-news = New dates of what you follow
-letter-news-words = These dates were announced.
-letter-news-foot = You get this e-mail since you follow these events, places or people.
+letter-holder-foot = You are receiving this e-mail because you have tickets.
+letter-news = New dates for what you follow
+letter-news-words = These dates have just been announced.
+letter-news-foot = You are receiving this e-mail because you follow these events, places or people.
 
 org-announce = Write to ticket holders
 org-announced = Your message is on its way.
-org-announcements = What you wrote
+org-announcements = Sent messages
 org-announcement-text = Your message
-org-announcement-hint = Plain text. It comes in an e-mail with date, place and seats, each in the language of its reader; your words stay as they are.
-org-announcement-reply = Answers go to
-org-announcement-who = Who gets it
+org-announcement-hint = Plain text. The e-mail adds the date, venue and seats in each recipient’s language. Your message is not translated.
+org-announcement-reply = Replies go to
+org-announcement-who = Recipients
 org-announcement-this = Everybody with tickets for this date
 org-announcement-all = Everybody with tickets for this or any coming date of the event
-org-announcement-preview = See how it looks
-org-announcement-answers = Answers go to { $address }.
-org-announcement-nobody = Nobody who could be written to has tickets.
+org-announcement-preview = Preview
+org-announcement-answers = Replies go to { $address }.
+org-announcement-nobody = There are no ticket holders we can e-mail.
 org-announcement-send = { $count ->
     [one] Send to one person
    *[other] Send to { $count } people
@@ -60,13 +60,13 @@ org-announcement-sent = { $count ->
     [one] Sent to one person
    *[other] Sent to { $count } people
 }
-org-announcement-change = Change it
+org-announcement-change = Edit
 org-letter-reminder = Reminder
 org-letter-announcement = Your message
-org-letter-unwanted = Not wanted
+org-letter-unwanted = Unsubscribed
 
-problem-announced-enough = Enough for today
-problem-announced-enough-words = Three messages a day go to the same ticket holders. Write again tomorrow.
+problem-announced-enough = Daily limit reached
+problem-announced-enough-words = You can send the same ticket holders three messages a day. Try again tomorrow.
 
 preferences = More ways to be notified
 remind-also = Extra reminders
@@ -90,7 +90,7 @@ phone-push-hint = On devices where you are signed in to our app.
 phone-changes = Changed dates and cancellations
 phone-bookings = Bookings and refunds
 phone-support = Answers to your questions
-wrong-number = Write the number with its country code, such as +1 202 555 0143.
+wrong-number = Enter the number with its country code, such as +1 202 555 0143.
 problem-number-unreached = We cannot text this number
 problem-number-unreached-words = Check the country code, and leave out a 0 after it. Your e-mails come as before.
 problem-address-unproved = Confirm your e-mail address first

@@ -3,18 +3,18 @@
 # $title: of the event, here and below.
 letter-disputed = Payment disputed: { $title }
 # $amount: with its currency, here and below.
-letter-disputed-words = A buyer told their bank that a payment of { $amount } is not right. The bank has taken the money back until it decides. Until then, the tickets of the booking admit nobody.
-letter-disputed-answer = You can object: whoever looks after the payments answers the bank at the payment gateway, which says until when.
-letter-dispute-won = Dispute decided for you: { $title }
-letter-dispute-won-words = The bank found that the payment of { $amount } is right. The money stays with you, and the tickets admit again.
+letter-disputed-words = A buyer has disputed a payment of { $amount }. Their bank is withholding the money until it decides, and the tickets are suspended until then.
+letter-disputed-answer = To contest it, whoever manages your payments can respond through the payment provider, which also shows the deadline.
+letter-dispute-won = Dispute decided in your favour: { $title }
+letter-dispute-won-words = The bank upheld the payment of { $amount }. You keep the money, and the tickets are valid again.
 letter-dispute-lost = Dispute decided for the buyer: { $title }
-letter-dispute-lost-words = The bank gave { $amount } back to the buyer. The tickets admit nobody any more.
+letter-dispute-lost-words = The bank returned { $amount } to the buyer. The tickets are no longer valid.
 letter-see-order = See the order
-letter-organizer-foot = You get this e-mail since the event is yours.
+letter-organizer-foot = You are receiving this e-mail because you organize this event.
 
 # $count: how often. $said: the gateway's answer, in its own words.
 org-history-asked-payment = The payment gateway was asked { $count } times for the payment. Its last answer: { $said }
 org-history-asked-refund = The payment gateway was asked { $count } times for a refund. Its last answer: { $said }
 # $said: the gateway's word for it.
-org-history-told-payment = The payment gateway told of the payment by itself: { $said }
-org-history-told-refund = The payment gateway told of a refund by itself: { $said }
+org-history-told-payment = The payment gateway reported on the payment: { $said }
+org-history-told-refund = The payment gateway reported on a refund: { $said }

@@ -25,13 +25,13 @@ fifteen-seconds-left = Fifteen seconds left.
 one-moment = One moment…
 
 # When the server does not answer, or not as expected.
-moved-here = The server that you were with does not answer, so you go on at this one.
-moved-on = The server that you were with does not answer, so another one goes on for you.
-go-on-there = Go on at the next server
+moved-here = The server stopped responding, so we moved you to this one.
+moved-on = The server stopped responding, so another one has taken over.
+go-on-there = Continue on another server
 no-connection = No connection
 no-connection-words = The server cannot be reached. Check your connection and try again.
 did-not-work = That did not work
-answer-not-understood = The answer cannot be understood. Reload the page.
+answer-not-understood = We got an unexpected response. Please reload the page.
 
 # The seat map.
 dismiss = Dismiss
@@ -58,12 +58,12 @@ area-shrank = { $count ->
 live = Live
 reconnecting = Reconnecting…
 map-changed = Changed
-load-again = Load it again
+load-again = Reload
 continue-with-rest = Continue with the rest, or choose others.
 choose-others = Choose others.
-still-held = You still hold seats for this performance, for { $left } minutes.
+still-held = Reserved for you: { $left } left
 go-to-checkout = Go to checkout
-give-back = Give them back
+give-back = Release seats
 ticket-for = Ticket for { $place }
 remove = Remove
 remove-place = Remove { $place }
@@ -80,26 +80,26 @@ free-count = { $count ->
     [one] { $count } free
    *[other] { $count } free
 }
-not-for-sale = { $place } is not for sale any more.
+not-for-sale = { $place } is no longer available.
 place-not-sold-online = { $place } is not sold online.
 area-has-left = { $count ->
     [one] { $area } has { $count } place left.
    *[other] { $area } has { $count } places left.
 }
 one-customer-limit = { $count ->
-    [one] One customer can have { $count } ticket for this performance.
-   *[other] One customer can have { $count } tickets for this performance.
+    [one] The limit for this performance is { $count } ticket per customer.
+   *[other] The limit for this performance is { $count } tickets per customer.
 }
 seat-is-wheelchair = wheelchair space
 seat-is-companion = companion seat
 seat-is-restricted = restricted view
 seats-fit = { $count ->
-    [one] { $count } free seat fits.
-   *[other] { $count } free seats fit.
+    [one] { $count } available seat matches.
+   *[other] { $count } available seats match.
 }
-list-none-fit = No free seat fits. Show all seats, or look for less.
+list-none-fit = No available seats match. Try changing the filters.
 map-not-shown = The seat map cannot be shown here. “Best available” works without it.
-map-did-not-arrive = The seat map did not arrive
+map-did-not-arrive = The seat map could not be loaded
 try-again = Try again
 seats-place = { $section }, row { $row }, seats { $seats }
 just-taken = { $count ->
@@ -107,12 +107,12 @@ just-taken = { $count ->
    *[other] { $places } were just taken by somebody else, and were removed from your selection.
 }
 find-nearest = { $count ->
-    [one] Find me the nearest
-   *[other] Find me the nearest ones
+    [one] Find the nearest seat
+   *[other] Find the nearest seats
 }
 taken-before-hold = { $count ->
-    [one] { $places } was taken by somebody else a moment ago, so nothing was held.
-   *[other] { $places } were taken by somebody else a moment ago, so nothing was held.
+    [one] { $places } was taken by somebody else a moment ago, so nothing was reserved.
+   *[other] { $places } were taken by somebody else a moment ago, so nothing was reserved.
 }
 from-amount = from { $price }
 seats-free = { $count ->
@@ -120,38 +120,38 @@ seats-free = { $count ->
    *[other] { $count } seats free
 }
 section-sold-out = sold out
-map-filtered = The map shows only what you pressed.
+map-filtered = The map shows only seats that match your filters.
 map-unfiltered = The map shows all seats.
-none-like-these = There are no others like these.
-ask-for-fewer = Ask for fewer tickets, or look anywhere instead of in one place.
+none-like-these = There are no other matching seats.
+ask-for-fewer = Try fewer tickets or another part of the hall.
 no-seats-found = { $count ->
-    [one] No { $count } seat found.
-   *[other] No { $count } seats found.
+    [one] We could not find a seat.
+   *[other] We could not find { $count } seats.
 }
-best-for-you = The best for you: { $places }, { $total } in all.
-not-side-by-side = Not side by side, but near each other: { $places }, { $total } in all.
-take-them = Take them
+best-for-you = Best available: { $places }. Total { $total }.
+not-side-by-side = Not side by side, but close together: { $places }. Total { $total }.
+take-them = Take these seats
 show-others = Show others
-none-together = There are no { $seats } seats side by side any more.
+none-together = We could not find { $seats } seats together.
 places-selected = { $places } selected.
-nothing-like-it = There is nothing like it left.
+nothing-like-it = No similar seats are left.
 row-and-seat = row { $row }, seat { $seats }
 row-and-seats = row { $row }, seats { $seats }
-two-apart = These two are apart: { $places }.
+two-apart = These seats are not next to each other: { $places }.
 some-apart = These are not all side by side: { $places }.
 find-together = Find { $seats } together nearby
 seat-in-row = seat { $seat } in row { $row }
 leaves-single = { $count ->
-    [one] This leaves { $places } single, and few want to sit alone. If you can, move over by one and leave it a neighbour.
-   *[other] This leaves { $places } single, and few want to sit alone. If you can, move over by one and leave them a neighbour.
+    [one] This leaves { $places } on its own. If you can, please move over by one seat.
+   *[other] This leaves { $places } on their own. If you can, please move over by one seat.
 }
 map-live-again = The seat map is live again.
 map-changed-words = The organizer changed the seat map.
 you-are-offline = You are offline.
-line-is-broken = The line to us is broken.
-map-shows-state-of = The map shows what was free at { $time }; it goes on by itself as soon as the line is back.
-map-may-be-old = The map may be old; it goes on by itself as soon as the line is back.
+line-is-broken = The connection was lost.
+map-shows-state-of = The map shows availability as of { $time }. It will update when you are back online.
+map-may-be-old = The map may be out of date. It will update when you are back online.
 sketch-of-view = Sketch of the view. { $words }
 payment-incomplete = Please complete your payment details.
-gateway-silent = The payment provider does not answer. Please try again.
-kept-ticket = There is no connection. This is your ticket as it was when you opened it last.
+gateway-silent = The payment provider is not responding. Please try again.
+kept-ticket = You are offline. This is your ticket as you last opened it.

@@ -18,7 +18,7 @@ sales-uncounted = { $count ->
    *[other] Faltan las ventas de { $count } fechas: todavía se están contando, o no se puede contactar con sus recintos.
 }
 
-sales-sold = Importe vendido
+sales-sold = Ventas brutas
 sales-net = Tras reembolsos
 sales-tickets = Entradas vendidas
 sales-cancelled = Canceladas después

@@ -55,7 +55,7 @@ follow-event = Seguir este evento
 following-event = Sigue este evento
 follow = Seguir a { $name }
 following = Sigue a { $name }
-reviews-heading = Lo que dicen quienes estuvieron
+reviews-heading = Opiniones del público
 from-reviews = { $count ->
     [one] de { $count } opinión
    *[other] de { $count } opiniones
@@ -66,12 +66,12 @@ stars = Estrellas
 in-a-few-words = En pocas palabras
 send = Enviar
 review-hint = Para quienes tuvieron entrada, una vez terminada la función. Se mostrará su nombre de pila.
-change-your-review = Ya contó cómo fue. Cambiarlo
+change-your-review = Editar su opinión
 save-review = Guardar
 # $because: lo que escribió el equipo de ayuda.
 review-hidden = Los demás no ven lo que escribió: { $because }
 review-too-long = Como máximo { $max } caracteres; aquí hay { $count }.
-review-unreadable = Contiene signos que no se pueden mostrar. Escríbalo sin ellos.
+review-unreadable = Contiene caracteres que no se pueden mostrar. Escríbalo sin ellos.
 
 on-here = Qué hay aquí
 nothing-planned = Aquí aún no hay nada programado.

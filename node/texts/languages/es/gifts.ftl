@@ -45,7 +45,7 @@ ticket-valid = Válida
 ticket-on-offer = Pendiente de aceptar
 given-to-you = Para usted
 given-to-you-by = De { $name } para usted
-have-as-guest = Aceptó esta entrada como invitado. Este navegador la recuerda; desde otros, [este enlace] le trae aquí. No lo comparta.
+have-as-guest = Aceptó esta entrada como invitado. Este navegador la recuerda. En otro dispositivo, use [este enlace]. No lo comparta.
 given-ticket-cancelled = La canceló quien la compró o el organizador. Ya no sirve para entrar; el dinero vuelve a quien pagó.
 given-terms = Solo quien compró la entrada puede cancelarla; a esa persona vuelve el dinero. Usted puede cederla a otra.
 print-receipt = Imprimir en rollo de recibos
@@ -55,5 +55,5 @@ printed-given-by = Esta entrada la cedió { $name }. Solo quien la compró puede
 # Lo que se escribe a quien se le ofrece una entrada o la tiene. $title: del evento.
 letter-offered = Una entrada para usted: { $title }
 letter-offered-words = { $name } le cede una entrada. Será suya cuando la acepte.
-letter-offered-foot = Recibe este correo porque alguien indicó esta dirección para la entrada. Si no la quiere, no haga nada.
+letter-offered-foot = Recibe este correo porque alguien indicó esta dirección para la entrada. Si no la quiere, puede ignorar este correo.
 letter-given = Su entrada: { $title }

@@ -17,13 +17,13 @@ notification-gone = una fecha que ya no está en cartelera
 # $title: del evento, aquí y abajo.
 notification-reminder = Recordatorio: { $title }
 
-letters-heading = Correos para usted
+letters-heading = Preferencias de correo
 letters-hint = Los correos sobre sus propias compras llegan siempre.
 letters-reminders = Recordatorios antes del evento
 letters-news = Nuevas fechas de lo que sigue
 letters-announcements = Mensajes de los organizadores a quienes tienen entradas
 # $topic: uno de los de arriba.
-letters-stop-words = El correo desde el que llega es de estos: «{ $topic }». ¿No quiere recibir más?
+letters-stop-words = ¿Quiere darse de baja de «{ $topic }»?
 letters-stopped = Ya no recibirá estos correos: «{ $topic }».
 
 letter-stop = Dejar de recibir estos correos
@@ -42,16 +42,16 @@ letter-news-foot = Recibe este correo porque sigue estos eventos, lugares o arti
 
 org-announce = Escribir a quienes tienen entradas
 org-announced = Su mensaje está en camino.
-org-announcements = Lo que escribió
+org-announcements = Mensajes enviados
 org-announcement-text = Su mensaje
 org-announcement-hint = Solo texto. Llega en un correo con fecha, lugar y asientos en el idioma de cada lector; sus palabras quedan tal cual.
 org-announcement-reply = Las respuestas van a
-org-announcement-who = Quién lo recibe
+org-announcement-who = Destinatarios
 org-announcement-this = Todos los que tienen entradas para esta fecha
 org-announcement-all = Todos los que tienen entradas para esta fecha o para cualquier otra próxima del evento
-org-announcement-preview = Ver cómo queda
+org-announcement-preview = Vista previa
 org-announcement-answers = Las respuestas van a { $address }.
-org-announcement-nobody = Nadie a quien se pueda escribir tiene entradas.
+org-announcement-nobody = No hay asistentes a los que podamos escribir.
 org-announcement-send = { $count ->
     [one] Enviar a una persona
    *[other] Enviar a { $count } personas
@@ -65,7 +65,7 @@ org-letter-reminder = Recordatorio
 org-letter-announcement = Su mensaje
 org-letter-unwanted = No deseado
 
-problem-announced-enough = Suficiente por hoy
+problem-announced-enough = Límite diario alcanzado
 problem-announced-enough-words = Las mismas personas reciben como mucho tres mensajes al día. Escriba de nuevo mañana.
 
 preferences = Más avisos

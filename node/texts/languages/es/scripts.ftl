@@ -27,7 +27,7 @@ go-on-there = Continuar en el siguiente servidor
 no-connection = Sin conexión
 no-connection-words = No se puede contactar con el servidor. Compruebe su conexión y vuelva a intentarlo.
 did-not-work = No ha funcionado
-answer-not-understood = No se entiende la respuesta. Vuelva a cargar la página.
+answer-not-understood = Respuesta inesperada del servidor. Vuelva a cargar la página.
 
 dismiss = Cerrar
 seat-not-sold-online = no se vende en línea
@@ -56,9 +56,9 @@ map-changed = Cambiado
 load-again = Volver a cargarlo
 continue-with-rest = Continúe con el resto o elija otras.
 choose-others = Elija otras.
-still-held = Aún tiene butacas reservadas para esta función, durante { $left } minutos.
+still-held = Reserva activa: quedan { $left }
 go-to-checkout = Ir al pago
-give-back = Devolverlas
+give-back = Liberar las butacas
 ticket-for = Entrada para { $place }
 remove = Quitar
 remove-place = Quitar { $place }
@@ -89,25 +89,25 @@ seat-is-wheelchair = plaza para silla de ruedas
 seat-is-companion = butaca de acompañante
 seat-is-restricted = visibilidad reducida
 seats-fit = { $count ->
-    [one] Encaja { $count } butaca libre.
-   *[other] Encajan { $count } butacas libres.
+    [one] Coincide { $count } butaca libre.
+   *[other] Coinciden { $count } butacas libres.
 }
-list-none-fit = No encaja ninguna butaca libre. Muestre todas las butacas o busque con menos condiciones.
+list-none-fit = Ninguna butaca libre coincide. Pruebe a cambiar los filtros.
 map-not-shown = El plano no se puede mostrar aquí. «Las mejores disponibles» funciona sin él.
-map-did-not-arrive = El plano no ha llegado
+map-did-not-arrive = No se ha podido cargar el plano
 try-again = Reintentar
 seats-place = { $section }, fila { $row }, butacas { $seats }
 just-taken = { $count ->
-    [one] Otra persona acaba de tomar { $places }; se ha quitado de su selección.
-   *[other] Otra persona acaba de tomar { $places }; se han quitado de su selección.
+    [one] Otra persona acaba de reservar { $places }; se ha quitado de su selección.
+   *[other] Otra persona acaba de reservar { $places }; se han quitado de su selección.
 }
 find-nearest = { $count ->
     [one] Buscar la más cercana
    *[other] Buscar las más cercanas
 }
 taken-before-hold = { $count ->
-    [one] Otra persona acaba de tomar { $places }, así que no se ha reservado nada.
-   *[other] Otra persona acaba de tomar { $places }, así que no se ha reservado nada.
+    [one] Otra persona acaba de reservar { $places }, así que no se ha reservado nada.
+   *[other] Otra persona acaba de reservar { $places }, así que no se ha reservado nada.
 }
 from-amount = desde { $price }
 seats-free = { $count ->
@@ -115,7 +115,7 @@ seats-free = { $count ->
    *[other] { $count } butacas libres
 }
 section-sold-out = agotado
-map-filtered = El plano muestra solo lo que ha pulsado.
+map-filtered = El plano muestra solo las butacas que coinciden con sus filtros.
 map-unfiltered = El plano muestra todas las butacas.
 none-like-these = No hay otras como estas.
 ask-for-fewer = Pida menos entradas o busque en cualquier lugar.
@@ -125,7 +125,7 @@ no-seats-found = { $count ->
 }
 best-for-you = Las mejores para usted: { $places }, { $total } en total.
 not-side-by-side = No juntas, pero cerca: { $places }, { $total } en total.
-take-them = Elegirlas
+take-them = Elegir estas butacas
 show-others = Mostrar otras
 none-together = Ya no hay { $seats } butacas juntas.
 places-selected = { $places } seleccionadas.
@@ -137,15 +137,15 @@ some-apart = Estas no están todas juntas: { $places }.
 find-together = Buscar { $seats } juntas cerca
 seat-in-row = la butaca { $seat } de la fila { $row }
 leaves-single = { $count ->
-    [one] Así queda suelta { $places }, y a pocos les gusta sentarse solos. Si puede, córrase una butaca.
-   *[other] Así quedan sueltas { $places }, y a pocos les gusta sentarse solos. Si puede, córrase una butaca.
+    [one] Así queda suelta { $places }. Si puede, desplace su selección una butaca.
+   *[other] Así quedan sueltas { $places }. Si puede, desplace su selección una butaca.
 }
 map-live-again = El plano vuelve a estar en directo.
 map-changed-words = El organizador ha cambiado el plano.
 you-are-offline = No tiene conexión.
-line-is-broken = Se ha cortado la conexión con nosotros.
-map-shows-state-of = El plano muestra lo que estaba libre a las { $time }; seguirá por sí solo en cuanto vuelva la conexión.
-map-may-be-old = El plano puede estar desactualizado; seguirá por sí solo en cuanto vuelva la conexión.
+line-is-broken = Se ha perdido la conexión.
+map-shows-state-of = El plano muestra lo que estaba libre a las { $time }; se actualizará en cuanto vuelva la conexión.
+map-may-be-old = El plano puede estar desactualizado; se actualizará en cuanto vuelva la conexión.
 sketch-of-view = Boceto de la vista. { $words }
 payment-incomplete = Complete los datos del pago, por favor.
 gateway-silent = El proveedor de pagos no responde. Inténtelo de nuevo, por favor.

@@ -41,13 +41,13 @@ problem-unknown-conversation = No puede ver esta conversación
 problem-unknown-conversation-words = Inicie sesión con la cuenta que la empezó o abra el enlace de nuestro correo.
 problem-conversation-full = Esta conversación está llena
 problem-conversation-full-words = Empiece otra.
-problem-too-many-conversations = Hoy ha preguntado mucho
+problem-too-many-conversations = Ha alcanzado el límite diario de consultas
 problem-too-many-conversations-words = Escriba en una de sus conversaciones. Mañana podrá empezar otras.
-problem-written-enough = Hoy ha escrito mucho
+problem-written-enough = Ha alcanzado el límite diario de mensajes
 problem-written-enough-words = Lo leeremos todo. Siga escribiendo mañana.
 problem-sent-enough = Hoy ya hemos enviado estas entradas varias veces
 problem-sent-enough-words = Mire en la carpeta de correo no deseado o abra su reserva: allí también están las entradas.
-problem-asked-meanwhile = Hay algo más reciente
+problem-asked-meanwhile = Hay un mensaje nuevo
 problem-asked-meanwhile-words = Mientras tanto ha llegado otro mensaje. Léalo y decida de nuevo.
 
 # Las páginas de quienes ayudan.
@@ -84,7 +84,7 @@ support-leave = Dejarla
 support-close = Cerrar
 support-reopen = Reabrir
 support-remove = Eliminar
-support-remove-words = Todos los mensajes y las notas se eliminan para siempre.
+support-remove-words = Todos los mensajes y las notas se eliminarán definitivamente.
 support-remove-this = Eliminar esta conversación
 support-order = Reserva
 support-others-order = Por lo que sabemos, esto lo compró otra persona. No cuente más de lo que ya sabe quien pregunta.

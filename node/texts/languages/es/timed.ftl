@@ -1,6 +1,6 @@
 # Lo que reciben a horas fijas quienes tienen entradas, y las entradas que vuelven a una fecha agotada.
 
-org-timed = Mensajes a horas fijas
+org-timed = Mensajes programados
 org-timed-written = Lo que se envía
 # Sigue una hora.
 org-timed-next = Próximo envío:
@@ -33,8 +33,8 @@ org-timed-days-after = { $count ->
 }
 org-timed-for = Para qué fechas
 org-timed-all-dates = Para todas las fechas del evento, también las que se añadan más tarde
-org-timed-holders = Quienes tienen las entradas
-org-timed-buyers = Quienes las compraron
+org-timed-holders = Titulares de entradas
+org-timed-buyers = Compradores
 org-timed-categories = Categorías de precio
 org-timed-categories-hint = No marque ninguna para incluirlas todas.
 org-reminder = Recordatorio, horas antes
@@ -52,12 +52,12 @@ box-office-only = Solo en taquilla
 box-office-only-words = El recinto está sin conexión, así que las entradas solo se venden en su taquilla. El plano muestra el último estado conocido.
 box-office-only-tell = Avisarme cuando pueda reservar en línea
 returns-words = Puede que alguien devuelva entradas. Entonces le escribimos, por orden de solicitud.
-returns-tell = Avisarme si se devuelven entradas
+returns-tell = Apuntarme a la lista de espera
 returns-asked = Le escribimos si vuelven entradas. Si rechazó estos correos, permítalos con el enlace al final de uno de ellos.
 
-problem-messages-enough = Ya hay suficientes mensajes
+problem-messages-enough = Demasiados mensajes para ese día
 problem-messages-enough-words = Como mucho se envían tres mensajes el mismo día antes o después de una fecha. Cambie uno de ellos o elija otro día.
 problem-not-sold-out = Hay entradas
 problem-not-sold-out-words = Esta fecha no está agotada: elija sus asientos.
-problem-line-full = Demasiada gente espera estas entradas
+problem-line-full = La lista de espera está llena
 problem-line-full-words = Vuelva a mirar de vez en cuando o elija otra fecha.
