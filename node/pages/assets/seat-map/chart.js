@@ -149,7 +149,7 @@ export class Chart {
   }
 
   #showTip(seat, px, py) {
-    this.tip.hidden = seat < 0;
+    this.tip.toggleAttribute("hidden", seat < 0);
     if (seat < 0) return;
     const describe = this.picture.pitch() < PITCH_SECTIONS ? this.describe.section : this.describe.seat;
     const [heading, ...lines] = describe(seat);

@@ -35,7 +35,8 @@ export function listen(canvas, view, on) {
     if (moved < STILL && pointers.size === 1) {
       return;
     }
-    canvas.dataset.over = "drag";
+    // Setting it again would have styles computed in every frame.
+    if (canvas.dataset.over !== "drag") canvas.dataset.over = "drag";
     if (pointers.size === 1) {
       view.pan(now.x - before.x, now.y - before.y);
     } else {

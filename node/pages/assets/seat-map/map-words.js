@@ -12,6 +12,7 @@ export class MapWords {
     this.sections = measureSections(hall);
     this.areas = hall.areas.map((area) => roomiest(area.outline));
     this.tables = new Map(hall.rows.filter((row) => row.table).map((row) => [row, tableTop(hall, row)]).filter(([, top]) => top));
+    this.labels = hall.rows.filter((row) => !this.tables.has(row) && row.label !== hall.sections[row.section].name).flatMap((row) => labelsOf(hall, row));
     this.prefix = commonPrefix(hall.sections.map((section) => section.name));
     this.widths = new Map();
   }
@@ -25,6 +26,9 @@ export class MapWords {
   draw(context) {
     const { hall, view, colours } = this;
     this.context = context;
+    context.textAlign = "center";
+    context.textBaseline = "middle";
+    this.fontSet = 0;
     const pitch = view.scale * 100;
     if (hall.stage?.label) {
       const { x, y, width, height } = extent(hall.stage.outline);
@@ -33,7 +37,7 @@ export class MapWords {
     for (const [index, area] of hall.areas.entries()) {
       const { x, y, width } = this.areas[index];
       const room = width * view.scale - 12;
-      const size = Math.min(18, Math.max(12, 130 * view.scale));
+      const size = Math.round(Math.min(18, Math.max(12, 130 * view.scale)));
       this.#word(area.name, x, y, { weight: 650, size, colour: colours.ink, room, up: size * 0.65 });
       const left = area.free > 0 ? t("places-left-in-area", { count: area.free }) : t("section-sold-out");
       this.#word(left, x, y, { weight: 500, size: size * 0.85, colour: colours.soft, room, up: -size * 0.65 });
@@ -59,28 +63,24 @@ export class MapWords {
   }
 
   #rowLabels(pitch) {
-    const { hall, view, colours } = this;
-    const size = Math.round(Math.min(14, pitch * 0.5));
-    for (const row of hall.rows) {
-      if (this.tables.has(row)) continue;
-      const [first, second, last, before] = [row.seats[0], row.seats[1] ?? row.seats[0], row.seats.at(-1), row.seats.at(-2) ?? row.seats[0]];
-      for (const [end, next] of [[first, second], [last, before]]) {
-        const [endX, endY] = [hall.x[end], hall.y[end]];
-        const [px, py] = [(endX - view.left) * view.scale, (endY - view.top) * view.scale];
-        if (px < -100 || py < -100 || px > view.width + 100 || py > view.height + 100) continue;
-        const away = Math.hypot(endX - hall.x[next], endY - hall.y[next]);
-        // Single seats and rows that are told apart by wide gaps have their label on the left.
-        const [dx, dy] = away > 0 ? [(endX - hall.x[next]) / away, (endY - hall.y[next]) / away] : [-1, 0];
-        this.#word(row.label, endX + dx * 88, endY + dy * 88, { weight: 600, size, colour: colours.soft, room: Infinity });
-      }
-    }
+    const { view, colours } = this;
+    const look = { weight: 600, size: Math.round(Math.min(14, pitch * 0.5)), colour: colours.soft, room: Infinity };
+    const [[left, top], [right, bottom]] = [view.toMap(-60, -20), view.toMap(view.width + 60, view.height + 20)];
+    for (const { text, x, y } of this.labels) if (x > left && x < right && y > top && y < bottom) this.#word(text, x, y, look);
+  }
+
+  /** Setting a font has the browser look at styles, also when it is the same. */
+  #setFont(weight, size) {
+    if (this.fontSet === weight * 100 + size) return;
+    this.fontSet = weight * 100 + size;
+    this.context.font = `${weight} ${size}px ${this.font}`;
   }
 
   #width(text, { weight, size }) {
     const key = `${weight}/${size}/${text}`;
     let width = this.widths.get(key);
     if (width === undefined) {
-      this.context.font = `${weight} ${size}px ${this.font}`;
+      this.#setFont(weight, size);
       width = this.context.measureText(text).width;
       this.widths.set(key, width);
     }
@@ -94,18 +94,26 @@ export class MapWords {
     if (width > room || size > tall) return;
     const [px, py] = view.toFrame(x, y);
     if (px < -width || py < -40 || px > view.width + width || py > view.height + 40) return;
-    context.textAlign = "center";
-    context.textBaseline = "middle";
     if (pill) {
       context.fillStyle = colours.label;
       context.beginPath();
       context.roundRect(px - width / 2 - 6, py - size * 0.8 - up, width + 12, size * 1.6, size * 0.8);
       context.fill();
     }
-    context.font = `${weight} ${size}px ${this.font}`;
+    this.#setFont(weight, size);
     context.fillStyle = colour;
     context.fillText(text, px, py - up + 0.5);
   }
+}
+
+/** A row's label beyond each of its ends; that of a single seat on its left. */
+function labelsOf(hall, { label, seats }) {
+  return [[seats[0], seats[1]], [seats.at(-1), seats.at(-2)]].map(([end, next = end]) => {
+    const [x, y] = [hall.x[end], hall.y[end]];
+    const away = Math.hypot(x - hall.x[next], y - hall.y[next]);
+    const [dx, dy] = away > 0 ? [(x - hall.x[next]) / away, (y - hall.y[next]) / away] : [-1, 0];
+    return { text: label, x: x + dx * 88, y: y + dy * 88 };
+  });
 }
 
 function measureSections(hall) {

@@ -102,6 +102,8 @@ export class Tiles {
     const seen = this.#seen(step, view);
     const wanted = seen.filter(({ key }) => this.#tile(step, key)?.isStale !== false);
     this.#paint(step, wanted, isCopied, until);
+    // Smoothing is most of a frame's cost where there is no graphics card, and is not missed on what grows or shrinks.
+    context.imageSmoothingEnabled = !isZooming;
     for (const place of seen) {
       const tile = this.#tile(step, place.key);
       const side = SIDE / scaleOf(step);
@@ -111,7 +113,7 @@ export class Tiles {
     }
     if (wanted.length === 0) this.shown = step;
     this.#forget(step, seen.length);
-    return wanted.length > 0 || step !== wantedStep || this.overview.painted < this.hall.length;
+    return isZooming || wanted.length > 0 || step !== wantedStep || this.overview.painted < this.hall.length;
   }
 
   #isZooming(scale, now) {
