@@ -75,7 +75,7 @@ for (const [size, pages] of [["a4", 2], ["home", 3], ["receipt", 3]]) {
     const { stdout } = await run("pdftotext", ["-enc", "UTF-8", pdf, "-"]);
     const text = stdout.replace(/\s+/g, " ");
     for (const words of [
-      "The Understudy", "Friday, May 1, 2099", "7:30", "CDT", "America/Chicago", "Main stage, Playhouse, Chicago",
+      "The Understudy", "Friday, May 1, 2099", "7:30", "CDT", "Local time in Chicago", "Main stage, Playhouse, Chicago",
       "1 Side Street, Chicago, IL, 60601", "Stalls", "Zoë Ångström-Ødegård", order.number, "$62.00", "Ticket 1 of 3", "Ticket 3 of 3",
     ]) {
       assert.ok(text.includes(words), `${words}: ${text}`);

@@ -25,6 +25,7 @@ export function focalPart(editor, selected) {
     state.textContent = stateWords(editor.doc);
     reset.hidden = !editor.doc.focalPoint;
   };
+  for (const element of [here, reset]) element.classList.add("wide");
   refresh();
   return { fields: [{ refresh }], element: group(t("editor-focal"), [state, here, reset]) };
 }

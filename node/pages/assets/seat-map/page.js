@@ -2,6 +2,7 @@
 
 import { call, Refused, visit } from "../api.js";
 import { announcer, make } from "../elements.js";
+import { holds, watch as watchHolds } from "../hold/own.js";
 import { learn, t } from "../texts.js";
 import { money, tickets } from "../words.js";
 import { Basket, bindSheet } from "./basket.js";
@@ -11,7 +12,6 @@ import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
 import { Line } from "./line.js";
 import { Neighbours } from "./neighbours.js";
-import { OwnSeats } from "./own-seats.js";
 import { SeatList } from "./seat-list.js";
 
 const root = document.querySelector("[data-testid=seat-page]");
@@ -47,9 +47,8 @@ async function start() {
   const filter = new Filter(hall);
   const neighbours = new Neighbours(hall);
   const basket = new Basket(root, hall, choice, (words) => notice("warn", words));
-  const own = new OwnSeats(root.dataset.performance, hall, choice);
   const pick = picker(hall, choice);
-  const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice, own), (seat) => filter.fits(seat), {
+  const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice, (seat) => chart.picture.own.has(seat)), (seat) => filter.fits(seat), {
     pick,
     say,
     // Without a line there is no sketch, and nothing else is missing.
@@ -77,7 +76,7 @@ async function start() {
   watch(hall, neighbours, choice, basket, find);
   for (const button of root.querySelectorAll("[data-continue]")) button.addEventListener("click", go);
   root.querySelector("[data-clear]").addEventListener("click", () => choice.clear());
-  own.start(chart);
+  bindOwn(hall, choice, chart);
   root.querySelector(".map-loading").remove();
   root.dataset.ready = "true";
 }
@@ -113,6 +112,16 @@ function hint(hall, neighbours, choice, find) {
   );
 }
 
+/** What shows one's own seats comes when there are any. Without a line they look taken; the hold is the same. */
+function bindOwn(hall, choice, chart) {
+  const { performance } = root.dataset;
+  let coming;
+  watchHolds(() => {
+    if (!holds().some((hold) => hold.performance === performance)) return;
+    coming ??= import("./own-seats.js").then(({ OwnSeats }) => new OwnSeats(performance, hall, choice).start(chart), () => {});
+  });
+}
+
 /** There is no map: says why, and what works without. */
 function failed(error) {
   const words = error instanceof Refused ? error.message : t("map-not-shown");
@@ -123,14 +132,14 @@ function failed(error) {
 }
 
 /** The lines of the tip beside a seat, and from afar beside a section. */
-function describer(hall, choice, own) {
+function describer(hall, choice, isOwn) {
   const seat = (seat) => {
     const category = hall.category[seat];
     const [first] = hall.concessionsOf(category);
     const concession = choice.seats.get(seat) ?? first;
     const isTaken = !hall.isFree(seat) && !choice.seats.has(seat);
     const price = isTaken ? "" : concession === undefined ? t("seat-not-sold-online") : `${hall.categories[category].name}, ${money(hall.price(category, concession), hall.currency)}`;
-    const state = choice.seats.has(seat) ? t("seat-selected") : !isTaken ? "" : own.held.has(seat) ? t("seat-is-own") : t("seat-taken");
+    const state = choice.seats.has(seat) ? t("seat-selected") : !isTaken ? "" : isOwn(seat) ? t("seat-is-own") : t("seat-taken");
     const row = hall.row(seat);
     return [hall.say("seat-name", row, { seat: hall.numbers[seat] }), hall.sections[row.section].name, price, hall.particular(seat), state].filter(Boolean);
   };

@@ -93,7 +93,9 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     let much = browser.get(&format!("{refund}?review=yes&what=amount&amount=90.01&reason=Late")).await;
     assert_eq!(much.status, 422);
     assert!(text(&much).contains("Up to $90.00 can be refunded."), "{}", text(&much));
-    for (amount, words) in [("-1", "below zero"), ("1.0012", "At most 2 digits"), ("", "Write an amount")] {
+    for (amount, words) in
+        [("-1", "below zero"), ("1.0012", "at most 2 decimal places"), ("", "Write an amount")]
+    {
         let wrong =
             browser.get(&format!("{refund}?review=yes&what=amount&amount={amount}&reason=Late")).await;
         assert!(wrong.status == 422 && text(&wrong).contains(words), "{amount}: {}", text(&wrong));
