@@ -16,7 +16,8 @@
 //!
 //! In a hall with a *focal point*, nearness to it takes the place of the rank and of the row's centre. Of the first
 //! [`ROWS_COMPARED`] rows that seat the party, the one with the nearest window wins: the middle of the next row goes before
-//! the end of the best one.
+//! the end of the best one. And a row with just one seat more than the party is exempt from the orphan rule: three friends get
+//! a table for four.
 //!
 //! **Speed**: each row keeps a bit set of the lengths of its vacant runs, so a row that cannot seat the party costs one
 //! `AND`; only a row that can is looked at seat by seat.
@@ -59,9 +60,15 @@ fn best_of(search: &Search<'_>) -> Option<SeatIndex> {
             let runs = inventory.runs()[start..].iter();
             runs.zip(start..).filter(move |(run, _row)| fits(run)).map(|(_run, row)| row).filter(has_view)
         };
-        search
-            .first_of(rows(no_orphan), Orphans::Avoid)
-            .or_else(|| search.first_of(rows(lengths), Orphans::Accept))
+        let tidy = if inventory.plan.remoteness.is_empty() {
+            search.first_of(rows(no_orphan), Orphans::Avoid)
+        } else {
+            let may_be_tidy = |row: &usize| {
+                inventory.runs()[*row] & no_orphan != 0 || search.is_exempt(&inventory.plan.rows[*row])
+            };
+            search.first_of(rows(lengths).filter(may_be_tidy), Orphans::Avoid)
+        };
+        tidy.or_else(|| search.first_of(rows(lengths), Orphans::Accept))
     }
 }
 
@@ -139,6 +146,11 @@ impl Search<'_> {
         Some(of(first)? + of(last)?)
     }
 
+    /// Whether the orphan rule spares this row.
+    fn is_exempt(&self, row: &PlanRow) -> bool {
+        row.len == self.wish.quantity + 1 && !self.inventory.plan.remoteness.is_empty()
+    }
+
     fn row_fits(&self, row: &PlanRow) -> bool {
         self.wish.section.is_none_or(|section| section == row.section)
             && row.category.is_none_or(|category| self.wish.categories[usize::from(category)])
@@ -154,6 +166,7 @@ impl Search<'_> {
     /// The best window of a row.
     fn in_row(&self, row: &PlanRow, orphans: Orphans) -> Option<SeatIndex> {
         let quantity = self.wish.quantity;
+        let orphans = if self.is_exempt(row) { Orphans::Accept } else { orphans };
         // Twice the row's centre and twice a window's centre, so that both are whole.
         let row_centre = 2 * row.first + row.len - 1;
         let mut best = None;

@@ -51,7 +51,11 @@ async fn parties_sit_around_the_focal_point_also_when_the_hall_is_read_and_sent_
     let mut ranked = auditorium("screen", json!({"rank": 5}), none());
     ranked["sections"][0]["rows"] =
         json!([{"label": "Z", "rank": 0, "seats": [{"number": "1", "x": 0, "y": 20}]}]);
-    let halls: [(&str, Value, &[u32], &str); 7] = [
+    let mut club = auditorium("stage", none(), json!({"focal_point": [-21, 5]}));
+    club["sections"][0]["tables"] =
+        json!([{"labels": "1", "prefix": "T", "chairs": 4, "at": [-20, 5], "columns": 1}]);
+    let halls: [(&str, Value, &[u32], &str); 8] = [
+        ("three at a table for four", club, &[3], "T11"),
         (
             "a cinema fills from the middle",
             auditorium("screen", none(), none()),

@@ -51,12 +51,14 @@ function bestIn(hall, { first, end }, wish, leavesNone) {
   const { quantity } = wish;
   let [found, least] = [-1, Infinity];
   let length = 0;
+  // Three friends get a table for four.
+  const isExempt = hall.remoteness && end - first === quantity + 1;
   for (let seat = first; seat < end; seat++) {
     const isOpen = (wish.accessible ? hall.isFree(seat) : hall.isVacant(seat)) && wish.fits(seat);
     length = !isOpen ? 0 : hall.isApart(seat) ? 1 : length + 1;
     if (length < quantity) continue;
     const from = seat + 1 - quantity;
-    if (leavesNone && leavesOne(hall, from, seat)) continue;
+    if (leavesNone && !isExempt && leavesOne(hall, from, seat)) continue;
     const seats = window(from, quantity);
     if (!isPossible(hall, seats, wish)) continue;
     const off = hall.remoteness ? hall.remoteness[from] + hall.remoteness[seat] : Math.abs(from + seat - (first + end - 1));
