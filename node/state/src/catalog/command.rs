@@ -392,6 +392,11 @@ impl Action {
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
             Self::EditPictures { .. } => crate::levels::SHOWCASE,
+            Self::CreateHall { seat_map, .. } | Self::PutSeatMap { seat_map, .. }
+                if seat_map.best.is_some() =>
+            {
+                crate::levels::FOCAL_POINTS
+            }
             Self::CreateVenue { .. }
             | Self::UpdateVenue { .. }
             | Self::DeleteVenue { .. }
