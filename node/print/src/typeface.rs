@@ -179,7 +179,12 @@ mod tests {
         assert_eq!(legible("ﬁne ①\tCafe\u{301}\n"), "fine 1 Café");
         assert_eq!(legible("東京 2 王小明 김민준 ليلى שירה ไทย"), "東京 2 王小明 김민준 ليلى שירה ไทย");
         assert_eq!(legible("नेहा क्\u{200d}ष a\u{200d}b"), "नेहा क्\u{200d}ष ab");
-        assert_eq!(legible("ꯃꯅꯤ 2"), "□□□ 2");
+        for name in
+            ["Әлия Ҷӯра", "Ɗanjuma Ɛsi", "ଓଡିଆ", "བསྟན", "ދިވެހި", "ᐃᓄᒃ", "ⵜⴰⵎ", "ᏣᎳᎩ", "ߒߞߏ", "ᱥᱟᱱ", "ꯃꯅꯤ"]
+        {
+            assert_eq!(legible(name), name);
+        }
+        assert_eq!(legible("ᠮᠣᠩ 2"), "□□□ 2");
         assert_eq!(legible("a\u{202e}b\u{0}c"), "abc");
     }
 }
