@@ -52,13 +52,14 @@ impl FromStr for ByteSize {
 
     fn from_str(text: &str) -> Result<Self, NotAByteSize> {
         let refused = || NotAByteSize(text.to_owned());
+        let text = text.trim();
         let digits = text.find(|c: char| !c.is_ascii_digit()).ok_or_else(refused)?;
         let (number, unit) = text.split_at(digits);
-        let unit_bytes = match unit {
-            "B" => 1_u64,
-            "KiB" => 1 << 10,
-            "MiB" => 1 << 20,
-            "GiB" => 1 << 30,
+        let unit_bytes = match unit.trim_start().to_ascii_lowercase().as_str() {
+            "b" => 1_u64,
+            "kib" => 1 << 10,
+            "mib" => 1 << 20,
+            "gib" => 1 << 30,
             _ => return Err(refused()),
         };
         let count: u64 = number.parse().map_err(|_number| refused())?;
@@ -105,7 +106,8 @@ mod tests {
             assert_eq!(size.as_u64(), bytes);
             assert_eq!(size.to_string(), text);
         }
-        for text in ["", "1", "MiB", "1MB", "1.5MiB", "1 MiB", "-1B", "99999999999GiB"] {
+        assert_eq!(" 3 mib ".parse(), Ok(ByteSize::mib(3)));
+        for text in ["", "1", "MiB", "1MB", "1.5MiB", "-1B", "99999999999GiB"] {
             assert_eq!(text.parse::<ByteSize>(), Err(NotAByteSize(text.to_owned())));
         }
     }

@@ -7,8 +7,14 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, Unexpected, Visitor};
 
-/// The units, the longest name of those that end alike first.
-const UNITS: [(&str, u64); 5] = [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
+/// The names of each unit, and its milliseconds.
+const UNITS: [(&str, u64); 5] = [
+    ("ms millisecond milliseconds", 1),
+    ("s sec secs second seconds", 1_000),
+    ("m min mins minute minutes", 60_000),
+    ("h hr hrs hour hours", 3_600_000),
+    ("d day days", 86_400_000),
+];
 
 /// Reads a duration from text.
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
@@ -41,9 +47,13 @@ where
 }
 
 fn parse(text: &str) -> Option<Duration> {
+    let text = text.trim();
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let (number, unit) = text.split_at(digits);
-    let (_, unit_ms) = UNITS.iter().find(|(name, _)| *name == unit)?;
+    // A capital M is a month to some.
+    let unit = Some(unit.trim_start()).filter(|unit| *unit != "M")?;
+    let (_, unit_ms) =
+        UNITS.iter().find(|(names, _)| names.split(' ').any(|name| name.eq_ignore_ascii_case(unit)))?;
     Some(Duration::from_millis(number.parse::<u64>().ok()?.checked_mul(*unit_ms)?))
 }
 
@@ -64,7 +74,8 @@ mod tests {
             ("m", None),
             ("-1s", None),
             ("1.5s", None),
-            ("1 s", None),
+            ("1 s", Some(Duration::from_secs(1))),
+            (" 10\u{a0}Minutes ", Some(Duration::from_secs(600))),
             ("1M", None),
             ("18446744073709551615d", None),
             ("99999999999999999999s", None),

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use ipnet::IpNet;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 
 use crate::mistake::{Rule, rule};
 
@@ -63,9 +63,8 @@ impl Http {
     }
 }
 
-/// An IP address and a port.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(try_from = "String")]
+/// An IP address and a port. `localhost:8080` and `8080` are `127.0.0.1:8080`: nothing is opened to the network unasked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ListenAddress(SocketAddr);
 
 /// Text that is no address to listen on.
@@ -97,7 +96,36 @@ impl FromStr for ListenAddress {
     type Err = NotAListenAddress;
 
     fn from_str(text: &str) -> Result<Self, NotAListenAddress> {
-        text.parse().map(Self).map_err(|_parse| NotAListenAddress(text.to_owned()))
+        let address = text.trim().to_ascii_lowercase();
+        let address =
+            address.strip_prefix("http://").map_or(address.as_str(), |rest| rest.trim_end_matches('/'));
+        let port = address.strip_prefix("localhost:").unwrap_or(address).parse::<u16>();
+        let address = port
+            .map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)))
+            .or_else(|_no_port| address.parse());
+        address.map(Self).map_err(|_parse| NotAListenAddress(text.to_owned()))
+    }
+}
+
+impl<'de> Deserialize<'de> for ListenAddress {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct TextOrPort;
+        impl de::Visitor<'_> for TextOrPort {
+            type Value = ListenAddress;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an IP address and a port, such as \"0.0.0.0:8080\"")
+            }
+
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<ListenAddress, E> {
+                text.parse().map_err(E::custom)
+            }
+
+            fn visit_i64<E: de::Error>(self, port: i64) -> Result<ListenAddress, E> {
+                self.visit_str(&port.to_string())
+            }
+        }
+        deserializer.deserialize_any(TextOrPort)
     }
 }
 
@@ -244,6 +272,21 @@ impl TryFrom<String> for Network {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_port_alone_is_one_of_this_machine_only() {
+        let read = |value: &str| {
+            let settings = crate::Settings::parse(&format!("http.listen = {value}"), "x.toml");
+            settings.map(|settings| settings.http.listen.to_string()).ok()
+        };
+        for value in ["9000", "'9000'", "'Localhost:9000 '", "'http://127.0.0.1:9000/'"] {
+            assert_eq!(read(value).as_deref(), Some("127.0.0.1:9000"), "{value}");
+        }
+        assert_eq!(read("'[::1]:9000'").as_deref(), Some("[::1]:9000"));
+        for value in ["70000", "-1", "':9000'", "'example.com:9000'", "'https://localhost:9000'"] {
+            assert_eq!(read(value), None, "{value}");
+        }
+    }
 
     #[test]
     fn a_public_url_is_scheme_and_host_only() {
