@@ -40,6 +40,29 @@ pub fn clear(text: &mut String) {
     *text = visible(text);
 }
 
+/// A number, day or code as a plain keyboard types it: ASCII for full-width forms, dashes and the digits of other scripts, single
+/// blanks, and none at its ends. Not for names. Unlike NFKC, it does not make `4550` of `45⁵⁰`.
+#[must_use]
+pub fn plain(text: &str) -> String {
+    let text: String = visible(text).chars().map(plain_letter).collect();
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn plain_letter(letter: char) -> char {
+    /// Arabic, Persian, Devanagari, Bengali, Thai, Myanmar.
+    const ZEROS: [u32; 6] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0x1040];
+    let code = u32::from(letter);
+    match letter {
+        ascii if ascii.is_ascii() => ascii,
+        '！'..='～' => char::from_u32(code - u32::from('！') + u32::from('!')).unwrap_or(letter),
+        '\u{2010}'..='\u{2015}' | '−' | 'ー' => '-',
+        '￥' => '¥',
+        '￦' => '₩',
+        '。' | '\u{66b}' => '.',
+        _ => ZEROS.iter().find_map(|zero| char::from_digit(code.checked_sub(*zero)?, 10)).unwrap_or(letter),
+    }
+}
+
 const NON_JOINER: char = '\u{200c}';
 const JOINER: char = '\u{200d}';
 
@@ -110,6 +133,23 @@ const fn is_format(letter: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn what_is_typed_in_full_width_or_other_digits_is_the_same() {
+        use crate::accounts::{EmailAddress, ZipCode};
+        use crate::messages::phone::PhoneNumber;
+
+        assert_eq!(plain("\u{200e} ７：３０\u{202f}ＰＭ\u{3000} ۴۵⁵⁰ "), "7:30 PM 45⁵⁰");
+        assert_eq!(
+            "ａｎｎ＠ｅｘａｍｐｌｅ．ｊｐ".parse::<EmailAddress>().unwrap(),
+            "ann@example.jp".parse().unwrap()
+        );
+        assert_eq!("１０７ー８４０３".parse::<ZipCode>().unwrap(), "107-8403".parse().unwrap());
+        assert_eq!(
+            "＋８１ ３－００００－００００".parse::<PhoneNumber>().unwrap(),
+            "+81300000000".parse().unwrap()
+        );
+    }
 
     #[test]
     fn what_nobody_sees_is_left_out() {

@@ -143,7 +143,7 @@ impl Texts {
 
     /// A text whose key is made of a word of the domain, such as `kind-concert`. A word that nobody foresaw is shown as it is.
     pub fn word(self, prefix: &str, word: &str) -> String {
-        let key = format!("{prefix}-{}", word.replace('_', "-"));
+        let key = format!("{prefix}-{}", word.to_ascii_lowercase().replace(['_', ' '], "-"));
         self.known(&key).unwrap_or_else(|| sentence(word))
     }
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::directory::SHARDS;
-use crate::visible::visible;
+use crate::visible::{plain, visible};
 
 /// RFC 5321, 4.5.3.1.3: a path has 256 octets, its two brackets among them.
 pub const BYTES_MAX: usize = 254;
@@ -100,7 +100,9 @@ impl FromStr for EmailAddress {
     type Err = NotAnEmailAddress;
 
     fn from_str(text: &str) -> Result<Self, NotAnEmailAddress> {
-        Self::as_written(&visible(text)).map(Self::plain)
+        // A keyboard in full width writes no `@` that mail knows.
+        let text = if text.contains('@') { visible(text) } else { plain(text) };
+        Self::as_written(&text).map(Self::plain)
     }
 }
 

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::visible::visible;
+use crate::visible::{plain, visible};
 
 /// The longest name.
 pub const NAME_CHARS_MAX: usize = 200;
@@ -63,8 +63,7 @@ impl FromStr for ZipCode {
     type Err = NotAZipCode;
 
     fn from_str(text: &str) -> Result<Self, NotAZipCode> {
-        let text = visible(text);
-        let text = text.trim();
+        let text = plain(text);
         let is_fit = |letter: char| letter.is_ascii_alphanumeric() || letter == ' ' || letter == '-';
         let fit = (1..=ZIP_CHARS_MAX).contains(&text.len()) && text.chars().all(is_fit);
         if fit { Ok(Self(text.to_ascii_uppercase())) } else { Err(NotAZipCode) }

@@ -426,10 +426,10 @@ macro_rules! words {
             type Err = UnknownWord;
 
             fn from_str(text: &str) -> Result<Self, UnknownWord> {
-                match text {
-                    $($word => Ok(Self::$variant),)+
-                    _ => Err(UnknownWord { allowed: concat!($($word, " "),+).trim_ascii_end() }),
-                }
+                // Capitals, and blanks between two words, make no difference.
+                let text = crate::visible::plain(text).replace(' ', "_");
+                let found = Self::ALL.iter().find(|known| known.word().eq_ignore_ascii_case(&text));
+                found.copied().ok_or(UnknownWord { allowed: concat!($($word, " "),+).trim_ascii_end() })
             }
         }
     };

@@ -35,8 +35,8 @@ impl FromStr for PhoneNumber {
 
     fn from_str(text: &str) -> Result<Self, NotAPhoneNumber> {
         // A zero in brackets is dialled within the country only.
-        let mut text = crate::visible::visible(text).replace("(0)", "");
-        text.retain(|sign| !sign.is_whitespace() && !"-‐‑–./()".contains(sign));
+        let mut text = crate::visible::plain(text).replace("(0)", "");
+        text.retain(|sign| !sign.is_whitespace() && !"-./()".contains(sign));
         let digits = text.strip_prefix('+').or_else(|| text.strip_prefix("00")).ok_or(NotAPhoneNumber)?;
         let is_number = (7..=15).contains(&digits.len())
             && !digits.starts_with('0')
