@@ -56,7 +56,7 @@ mod tests {
         }
         assert_eq!(minor("45", "USD"), Ok(4_500));
         assert_eq!((minor("1500.00", "JPY"), minor("1.500", "KWD")), (Ok(1_500), Ok(1_500)));
-        for (text, code) in [("15.000", "CLP"), ("45.500", "USD"), ("45.005", "USD")] {
+        for (text, code) in [("15.000", "COP"), ("45.500", "USD"), ("45.005", "USD")] {
             assert!(minor(text, code).unwrap_err().contains("between thousands"), "{text}");
         }
         assert_eq!((minor("45,00", "USD"), minor("$45", "USD")), (Ok(4_500), Ok(4_500)));

@@ -25,6 +25,7 @@ use marquee_state::quoted::Quoted;
 use crate::forms::TermsForm;
 use crate::import::intake::{Intake, Reader, Spot, Wanted, local};
 use crate::import::{Checked, Mistake};
+use crate::status::NotSold;
 use crate::zones;
 
 /// The longest key that a performance can have.
@@ -199,18 +200,17 @@ impl Entry<'_> {
         let spot = |line: usize, field: &str| Spot { line, column: 1, field: field.to_owned() };
         let summary = self.line("SUMMARY").map_or("", |line| &*line.value);
         let title = Quoted(summary);
-        if programme.title.as_ref().is_some_and(|title| !(programme.is_it)(title, summary)) {
+        // Calendars have no status for what is postponed: people write it into the title.
+        let own = &intake.facts(programme.event).title;
+        let marked = NotSold::in_title(summary).filter(|_why| NotSold::in_title(own).is_none());
+        let is_it = if marked.is_some() { is_alike } else { programme.is_it };
+        if programme.title.as_ref().is_some_and(|title| !is_it(title, summary)) {
             return intake
                 .note(&spot(self.start, "SUMMARY"), format!("{title} is another event, and is left out"));
         }
         let key = self.key();
-        if self.line("STATUS").is_some_and(|line| line.value.eq_ignore_ascii_case("CANCELLED")) {
-            let words = match key.as_deref().and_then(|key| intake.on_sale(key)) {
-                Some(known) => format!(
-                    "{title} is cancelled here and still on sale as {known}: call it off on its page, and everyone is paid back"
-                ),
-                None => format!("{title} is cancelled, and is left out"),
-            };
+        if let Some(why) = self.line("STATUS").and_then(|line| NotSold::of(&line.value)).or(marked) {
+            let words = why.note(summary, key.as_deref().and_then(|key| intake.on_sale(key)));
             return intake.note(&spot(self.start, "STATUS"), words);
         }
         let Some(line) = self.line("DTSTART") else {

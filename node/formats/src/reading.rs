@@ -35,30 +35,37 @@ impl FromStr for Format {
     type Err = UnknownFormat;
 
     fn from_str(text: &str) -> Result<Self, UnknownFormat> {
-        match text {
+        match text.trim().to_ascii_lowercase().as_str() {
             "catalog" => Ok(Self::Catalog),
             "pretix" => Ok(Self::Pretix),
-            "jsonld" => Ok(Self::JsonLd),
-            "csv" => Ok(Self::Csv),
-            "ics" => Ok(Self::Calendar),
+            "jsonld" | "json-ld" => Ok(Self::JsonLd),
+            "csv" | "tsv" => Ok(Self::Csv),
+            "ics" | "ical" => Ok(Self::Calendar),
             _ => Err(UnknownFormat),
         }
     }
 }
 
 impl Format {
-    /// What a file is by the end of its name; of JSON, by what it says of itself.
+    /// What a file is by the end of its name, or else by what it begins with; JSON by what it says of itself.
     #[must_use]
     pub fn of(source: &Source) -> Self {
         let extension = Path::new(&source.name).extension().and_then(|extension| extension.to_str());
         match extension.unwrap_or_default().to_ascii_lowercase().as_str() {
-            "csv" => return Self::Csv,
+            "csv" | "tsv" => return Self::Csv,
             "ics" | "ical" => return Self::Calendar,
             "jsonld" | "html" | "htm" => return Self::JsonLd,
             _ => {}
         }
         if jsonld::is_page(&source.text) {
             return Self::JsonLd;
+        }
+        let text = source.text.trim_start();
+        if text.starts_with("BEGIN:VCALENDAR") {
+            return Self::Calendar;
+        }
+        if !text.starts_with(['{', '[']) && table::is_table(text) {
+            return Self::Csv;
         }
         // What is no JSON, or says nothing, is told so as a catalog document.
         let value: Value = serde_json::from_str(&source.text).unwrap_or_default();

@@ -6,6 +6,7 @@
 //! | `hall` | a hall of yours: its key, id or name, or that of a venue with one hall | yes |
 //! | `starts_at` | by the clock of the venue: `2026-12-05T19:30`; where that comes twice with its offset | yes |
 //! | `date`, `time` | the same in two columns | |
+//! | `status` | a date that is `cancelled`, `postponed` or `sold out` is left out | |
 //! | `currency` | ISO 4217 code | |
 //! | `prices` | `stalls=45.00; stalls/child=20.00; floor=30.00`: price category, concession if it is not `adult`, amount; or one amount for all | |
 //! | `key` | your own name for the performance; made of event, hall and start unless it is said | |
@@ -19,28 +20,37 @@
 //! | `on_sale_from` | when the sale begins, by the clock of the venue; counts more than `on_sale_days` | |
 //!
 //! Columns stand in any order, under names of whatever case; some go by other names as well ([`ALIASES`]), and the rest is left out,
-//! which is told. Fields are parted by commas, or by semicolons or tabs if the line with the names has more of them. That line may
+//! which is told. Fields are parted by commas, or by semicolons, tabs or bars if the line with the names has more of them. That line may
 //! stand below a title, and empty lines anywhere, as spreadsheets write them. Times are read as people write them
 //! ([`moments`]): which number of `2/6/2027` is the month is known from another line, else from the country of the venue, and told.
 //!
 //! What the table has no column for is what who imports it gives; without prices it is sold as the event was sold last in the hall.
 
+mod header;
+
 use std::collections::BTreeSet;
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 use marquee_ledger::PerformanceId;
+use marquee_search::fold::fold;
 use marquee_state::catalog::checks::Fault;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::quoted::Quoted;
 
+pub use self::header::ALIASES;
+pub(crate) use self::header::is_table;
+use self::header::{DATE, STATUS, TIME, begins, check_header, columns, priced_in};
 use super::amount::{decimal, minor};
+use crate::counts;
 use crate::forms::TermsForm;
+use crate::forms::amount::currency_code;
 use crate::forms::terms::{PriceForm, RefundPolicyForm};
 use crate::import::intake::{Intake, Reader, Spot, Wanted, local};
 use crate::import::{Checked, Mistake};
-use crate::moments::{self, Hand};
+use crate::moments::{self, Habits, Hand};
 use crate::reading::Given;
+use crate::status::NotSold;
 
 /// The names of the columns, in the order in which they are written.
 pub const COLUMNS: [&str; 15] = [
@@ -60,37 +70,10 @@ pub const COLUMNS: [&str; 15] = [
     "shares_hall",
     "on_sale_from",
 ];
-/// What is read instead of the start.
-const DATE: &str = "date";
-const TIME: &str = "time";
-/// What others call columns, as calendar plug-ins and ticket shops write them.
-pub const ALIASES: [(&str, &str); 21] = [
-    ("event name", "event"),
-    ("event title", "event"),
-    ("title", "event"),
-    ("subject", "event"),
-    ("event venue name", "hall"),
-    ("venue name", "hall"),
-    ("venue", "hall"),
-    ("location", "hall"),
-    ("start", "starts_at"),
-    ("starts at", "starts_at"),
-    ("event start date", DATE),
-    ("start date", DATE),
-    (DATE, DATE),
-    ("event start time", TIME),
-    ("start time", TIME),
-    (TIME, TIME),
-    ("event cost", "prices"),
-    ("cost", "prices"),
-    ("price", "prices"),
-    ("event currency code", "currency"),
-    ("currency code", "currency"),
-];
 /// The concession of a price that names none.
 const USUAL: &str = "adult";
-/// Within so many lines stand the names of the columns.
-const LINES_ABOVE_MAX: usize = 10;
+/// What a line of sums begins with, folded.
+const SUMS: [&str; 6] = ["total", "totals", "sum", "summe", "gesamt", "suma"];
 
 /// Reads performances.
 ///
@@ -99,30 +82,35 @@ const LINES_ABOVE_MAX: usize = 10;
 pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result<Checked, Vec<Mistake>> {
     let mut intake = Intake::new(reader, file);
     let (skipped, separator) = begins(text);
-    let table: String = text.split_inclusive('\n').skip(skipped).collect();
+    let text = &text[text.split_inclusive('\n').take(skipped).map(str::len).sum::<usize>()..];
     let above = skipped as u64;
     let lines = || {
         let mut lines = ReaderBuilder::new();
-        lines.delimiter(separator).trim(Trim::All).flexible(true).from_reader(table.as_bytes())
+        lines.delimiter(separator).trim(Trim::All).flexible(true).from_reader(text.as_bytes())
     };
-    let header = match lines().headers() {
-        Ok(header) => columns(header, above, &mut intake),
+    let names = match lines().headers() {
+        Ok(names) => names.clone(),
         Err(error) => {
             intake.mistake(&spot(1, ""), format!("this is no table: {error}"));
             return intake.finish();
         }
     };
+    let header = columns(&names, above, &mut intake);
     if !check_header(&header, above, given, &mut intake) {
         return intake.finish();
     }
+    let prices = names.iter().zip(&header).find(|(_name, ours)| *ours == "prices");
+    let currency = prices.and_then(|(name, _ours)| priced_in(name)).map(|(_name, code)| code);
+    // Long tables repeat their names on every page.
+    let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
     let mut table =
-        Table { given, header, above, hand: Hand::default(), only: [None, None], told: BTreeSet::new() };
-    table.look_through(lines().records().filter_map(Result::ok));
+        Table { given, header, currency, hand: Hand::default(), only: [None, None], told: BTreeSet::new() };
+    table.look_through(lines().records().filter_map(Result::ok).filter(is_performance));
     let mut is_empty = true;
     for line in lines().records() {
         match line {
-            Ok(record) if record.iter().all(str::is_empty) => continue,
-            Ok(record) => table.read(&record, &mut intake),
+            Ok(record) if !is_performance(&record) => continue,
+            Ok(record) => table.read(&record, above + line_of(&record, text), &mut intake),
             Err(error) => {
                 let at = error.position().map_or(1, csv::Position::line);
                 intake.mistake(&spot(above + at, ""), format!("this is no line of a table: {error}"));
@@ -139,91 +127,24 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     intake.finish()
 }
 
-/// How many lines stand above the one with the names of the columns, and what parts its fields.
-fn begins(text: &str) -> (usize, u8) {
-    let count = |line: &str, separator: u8| line.bytes().filter(|byte| *byte == separator).count();
-    let separator = |line: &str| {
-        let each = [b',', b';', b'\t'];
-        // Of several that are there as often, the first.
-        each.into_iter().rev().max_by_key(|separator| count(line, *separator)).unwrap_or(b',')
-    };
-    let has_names = |line: &&str| {
-        let names = line.split([',', ';', '\t']).map(|name| column(name.trim().trim_matches('"')));
-        let names: BTreeSet<String> = names.collect();
-        ["event", "hall", "starts_at", DATE].iter().filter(|name| names.contains(**name)).count() >= 2
-    };
-    let found = text.lines().take(LINES_ABOVE_MAX).enumerate().find(|(_nth, line)| has_names(line));
-    let (nth, line) = found.unwrap_or((0, text.lines().next().unwrap_or_default()));
-    (nth, separator(line))
-}
-
-/// What a column is called here.
-fn column(name: &str) -> String {
-    let name = name.to_lowercase();
-    let ours = ALIASES.iter().find(|(alias, _ours)| *alias == name);
-    ours.map_or(name, |(_alias, ours)| (*ours).to_owned())
-}
-
-/// The names of the columns as they are called here; empty for those that are left out.
-fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>) -> Vec<String> {
-    let written: Vec<String> = header.iter().map(str::to_lowercase).collect();
-    let mut named: Vec<String> = Vec::with_capacity(written.len());
-    for name in &written {
-        let ours = column(name);
-        // What has our own name counts, whatever else may mean the same.
-        let is_taken = ours != *name && (written.contains(&ours) || named.contains(&ours));
-        let is_known = COLUMNS.contains(&ours.as_str()) || ours == DATE || ours == TIME;
-        if is_known && !is_taken {
-            named.push(ours);
-            continue;
-        }
-        if !name.is_empty() {
-            let words = format!("the column {} is not known, and is left out", Quoted(name));
-            intake.note(&spot(above + 1, name), words);
-        }
-        named.push(String::new());
-    }
-    named
+/// The line on which a record begins. Its position is where the one before ended, which is before any empty lines.
+fn line_of(record: &StringRecord, text: &str) -> u64 {
+    let Some(position) = record.position() else { return 1 };
+    let rest = usize::try_from(position.byte()).ok().and_then(|at| text.get(at..)).unwrap_or_default();
+    let ends = rest.bytes().take_while(|byte| matches!(byte, b'\r' | b'\n'));
+    position.line() + ends.filter(|byte| *byte == b'\n').count() as u64
 }
 
 fn spot(line: u64, field: &str) -> Spot {
     Spot { line: usize::try_from(line).unwrap_or(usize::MAX), column: 1, field: field.to_owned() }
 }
 
-fn check_header(header: &[String], above: u64, given: &Given, intake: &mut Intake<'_>) -> bool {
-    let mut is_sound = true;
-    for (nth, name) in header.iter().enumerate().filter(|(_nth, name)| !name.is_empty()) {
-        if header[..nth].contains(name) {
-            is_sound = false;
-            intake.mistake(&spot(above + 1, name), format!("the column {name} is there twice"));
-        }
-    }
-    let has = |name: &str| header.iter().any(|column| column == name);
-    let needed = [
-        ("event", has("event") || given.event.is_some()),
-        ("hall", has("hall") || given.hall.is_some()),
-        ("starts_at", has("starts_at") || has(DATE)),
-    ];
-    let missing: Vec<&str> =
-        needed.iter().filter(|(_name, is_there)| !is_there).map(|(name, _)| *name).collect();
-    if !missing.is_empty() {
-        is_sound = false;
-        let words = format!(
-            "the first line must name the columns {}; there are: {}",
-            missing.join(", "),
-            COLUMNS.join(", ")
-        );
-        intake.mistake(&spot(above + 1, ""), words);
-    }
-    is_sound
-}
-
 /// A table, and what its lines tell of each other.
 struct Table<'t> {
     given: &'t Given,
     header: Vec<String>,
-    /// How many lines stand above the table.
-    above: u64,
+    /// The currency that the name of the column of prices has.
+    currency: Option<String>,
     /// How its days are written.
     hand: Hand,
     /// The only event and the only hall that it names, if all lines name the same.
@@ -236,6 +157,9 @@ impl Table<'_> {
     fn look_through(&mut self, records: impl Iterator<Item = StringRecord>) {
         let mut named = [BTreeSet::new(), BTreeSet::new()];
         for record in records {
+            if self.is_sum(&record) {
+                continue;
+            }
             for (names, column) in named.iter_mut().zip(["event", "hall"]) {
                 let name = self.field(&record, column);
                 // Whether there is more than one is enough to know.
@@ -243,19 +167,75 @@ impl Table<'_> {
                     names.insert(name.to_owned());
                 }
             }
-            for column in ["starts_at", DATE, "on_sale_from"] {
-                self.hand.look_at(self.field(&record, column));
-            }
+            self.hand.look_at(&self.start(&record));
+            self.hand.look_at(self.field(&record, "on_sale_from"));
         }
         self.only = named.map(|names| if names.len() == 1 { names.into_iter().next() } else { None });
     }
 
-    fn read(&mut self, record: &StringRecord, intake: &mut Intake<'_>) {
-        let at = self.above + record.position().map_or(1, csv::Position::line);
-        if record.len() != self.header.len() {
-            let words = format!("has {} fields, and the first line {}", record.len(), self.header.len());
-            return intake.mistake(&spot(at, ""), words);
+    fn read(&mut self, record: &StringRecord, at: u64, intake: &mut Intake<'_>) {
+        let (fields, columns) = (record.len(), self.header.len());
+        let status = self.field(record, STATUS);
+        if self.is_sum(record) {
+            intake.note(&spot(at, ""), "a line of sums is left out");
+        } else if fields != columns {
+            let hint = if fields > columns {
+                ": put quotes around what has a comma or a semicolon in it"
+            } else {
+                ""
+            };
+            intake.mistake(&spot(at, ""), format!("has {fields} fields, and the first line {columns}{hint}"));
+        } else if let Some(why) = NotSold::of(status) {
+            self.leave_out(record, at, why, intake);
+        } else {
+            if !status.is_empty() {
+                let words = || {
+                    format!(
+                        "{} is imported, as is all that is not cancelled, postponed or sold out",
+                        Quoted(status)
+                    )
+                };
+                self.note(STATUS, at, words, intake);
+            }
+            self.performance(record, at, intake);
         }
+    }
+
+    fn is_sum(&self, record: &StringRecord) -> bool {
+        let first = record.iter().find(|field| !field.is_empty()).unwrap_or_default();
+        SUMS.contains(&fold(first).as_str()) && moments::leading_day(&self.start(record)).is_none()
+    }
+
+    fn leave_out(&mut self, record: &StringRecord, at: u64, why: NotSold, intake: &mut Intake<'_>) {
+        let (event, hall) = (self.event(record, at, intake).ok(), self.hall(record, at, intake).ok());
+        let named = ["id", "key"].into_iter().find_map(|name| intake.on_sale(self.field(record, name)));
+        let on_sale = named.or_else(|| {
+            let start = self.moment(&self.start(record), hall?, at, intake);
+            intake.performance_at(event?, hall?, &start)
+        });
+        let title = event.map_or(self.field(record, "event"), |event| &intake.facts(event).title);
+        let words = why.note(title, on_sale);
+        intake.note(&spot(at, STATUS), words);
+    }
+
+    /// Day and time of a line in one text. A column that is called "start" may have either, or both.
+    fn start(&self, record: &StringRecord) -> String {
+        let [start, date, time] = ["starts_at", DATE, TIME].map(|name| self.field(record, name));
+        let (day, time) = match start {
+            "" => (date, time),
+            _alone if date.is_empty() && time.is_empty() => return start.to_owned(),
+            _time if !date.is_empty() && moments::leading_day(start).is_none() => (date, start),
+            _day => (start, time),
+        };
+        match moments::leading_day(day) {
+            // Spreadsheets give a day its midnight.
+            Some((day, false)) if !time.is_empty() => format!("{day} {time}"),
+            Some((_day, true)) if day == start => day.to_owned(),
+            _other => format!("{day} {time}"),
+        }
+    }
+
+    fn performance(&mut self, record: &StringRecord, at: u64, intake: &mut Intake<'_>) {
         let mut wrong: Vec<(&str, String)> = Vec::new();
         let mut need = |name: &'static str, found: Result<usize, String>| {
             found.map_err(|words| wrong.push((name, words))).ok()
@@ -271,10 +251,7 @@ impl Table<'_> {
         let doors_minutes = self.number(record, "doors_minutes", &mut wrong);
         let on_sale_days = self.number(record, "on_sale_days", &mut wrong);
         if let (Some(event), Some(hall), Some(terms)) = (event, hall, terms) {
-            let starts = match self.field(record, "starts_at") {
-                "" => format!("{} {}", self.field(record, DATE), self.field(record, TIME)),
-                starts => starts.to_owned(),
-            };
+            let starts = self.start(record);
             let on_sale_from = Some(self.field(record, "on_sale_from")).filter(|from| !from.is_empty());
             let on_sale_from = on_sale_from.map(|from| self.moment(from, hall, at, intake));
             let wanted = Wanted {
@@ -345,20 +322,24 @@ impl Table<'_> {
         intake.hall(given)
     }
 
-    /// A time of a line as the checks read it.
+    /// A time of a line as ISO 8601, or as it stands if it is unclear. The first that only the table's habits make clear is told.
     fn moment(&mut self, text: &str, hall: usize, at: u64, intake: &mut Intake<'_>) -> String {
-        let order = self.hand.order(intake.country(hall));
-        let read = moments::moment(text, order);
-        if order.is_some() && moments::needs_order(text) {
-            let long = read.parse::<jiff::civil::DateTime>();
-            let long =
-                long.map_or_else(|_date| read.clone(), |at| at.strftime("%A, %-d %B %Y, %H:%M").to_string());
-            self.note(
-                "starts_at",
-                at,
-                || format!("{} is read as {long}, and others alike", Quoted(text)),
-                intake,
-            );
+        let text = text.trim();
+        if let Ok(read) = moments::read_moment(text, Habits::default()) {
+            return read;
+        }
+        let habits = self.hand.habits(intake.country(hall));
+        let Ok(read) = moments::read_moment(text, habits) else { return moments::moment(text, habits.order) };
+        let without = [
+            ("starts_at", Habits { order: None, ..habits }),
+            (TIME, Habits { counts_to_24: false, ..habits }),
+        ];
+        for (column, fewer) in without {
+            if moments::read_moment(text, fewer).is_err() {
+                let words =
+                    || format!("{} is read as {}, and others alike", Quoted(text), moments::in_words(&read));
+                self.note(column, at, words, intake);
+            }
         }
         read
     }
@@ -373,14 +354,11 @@ impl Table<'_> {
     }
 
     fn yes(&self, record: &StringRecord, name: &'static str, wrong: &mut Vec<(&str, String)>) -> bool {
-        match self.field(record, name).to_lowercase().as_str() {
-            "yes" | "true" | "1" => true,
-            "" | "no" | "false" | "0" => false,
-            other => {
-                wrong.push((name, format!("{} is neither yes nor no", Quoted(other))));
-                false
-            }
-        }
+        let text = self.field(record, name);
+        counts::yes(text).unwrap_or_else(|| {
+            wrong.push((name, format!("{} is neither yes nor no", Quoted(text))));
+            false
+        })
     }
 
     fn number(
@@ -393,8 +371,11 @@ impl Table<'_> {
         if text.is_empty() {
             return None;
         }
-        let number = text.parse();
-        number.map_err(|_none| wrong.push((name, format!("{} is no whole number", Quoted(text))))).ok()
+        let number = counts::whole(text, name);
+        if number.is_none() {
+            wrong.push((name, format!("{} is no whole number", Quoted(text))));
+        }
+        number
     }
 
     /// The terms of a line; none if it has no prices and nobody knows any.
@@ -411,13 +392,20 @@ impl Table<'_> {
             let currency = match self.field(record, "currency") {
                 "" if self.has("currency") => String::new(),
                 "" => self
-                    .given
                     .currency
                     .clone()
+                    .or_else(|| self.given.currency.clone())
                     .or_else(|| usual().map(|usual| usual.currency))
                     .unwrap_or_default(),
                 currency => currency.to_owned(),
             };
+            let currency = currency_code(&currency);
+            if currency.is_empty() {
+                let words =
+                    "the prices have no currency: fill in a column currency, or give --currency without one";
+                wrong.extend(of.map(|_known| ("currency", words.to_owned())));
+                return None;
+            }
             let text = self.field(record, "prices");
             let read = match (minor(text, &currency), of) {
                 // One amount is what every place costs.
@@ -430,6 +418,7 @@ impl Table<'_> {
                     Ok((Vec::new(), keys.into_iter().map(price).collect()))
                 }
                 (Ok(_amount), None) => Ok(Prices::default()),
+                (Err(words), _) if !text.is_empty() && !text.contains(['=', ':', ';']) => Err(words),
                 (Err(_several), _) => prices(text, &currency),
             };
             terms.currency = currency;
@@ -469,7 +458,7 @@ impl Table<'_> {
 
 /// Reads `captions; sign_language`.
 fn words(text: &str) -> Vec<String> {
-    text.split(';').map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    text.split([';', ',', '\n']).map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
 /// In which column something is wrong.
@@ -501,8 +490,8 @@ type Prices = (Vec<String>, Vec<PriceForm>);
 pub fn prices(text: &str, currency: &str) -> Result<Prices, String> {
     let mut concessions: Vec<String> = Vec::new();
     let mut prices = Vec::new();
-    for item in text.split(';').map(str::trim).filter(|item| !item.is_empty()) {
-        let (what, amount) = item.rsplit_once('=').ok_or_else(|| {
+    for item in text.split([';', '\n']).map(str::trim).filter(|item| !item.is_empty()) {
+        let (what, amount) = item.rsplit_once(['=', ':']).ok_or_else(|| {
             format!("{} is no price: write stalls=45.00, and a semicolon between two", Quoted(item))
         })?;
         let (category, concession) = match what.trim().rsplit_once('/') {
@@ -523,7 +512,7 @@ pub fn prices(text: &str, currency: &str) -> Result<Prices, String> {
 
 /// The first concession is what somebody gets who chooses none: a grown-up's, wherever it stands.
 pub fn usual_first(concessions: &mut [String]) {
-    if let Some(usual) = concessions.iter().position(|concession| concession == USUAL) {
+    if let Some(usual) = concessions.iter().position(|concession| concession.eq_ignore_ascii_case(USUAL)) {
         concessions[..=usual].rotate_right(1);
     }
 }

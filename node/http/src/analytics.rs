@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use jiff::civil::Date;
 use marquee_cluster::books::sales::Period;
+use marquee_formats::moments::{self, Unclear};
 use marquee_ledger::turnover::{Day, DaySales};
 use marquee_ledger::{AccountId, Currency, EventId};
 use marquee_services::selling::books::analysis::{Analysis, add_days, date_of, day_of};
@@ -229,9 +230,11 @@ async fn read(
 
 fn day(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> {
     let Some(text) = said(text) else { return Ok(None) };
-    // A date that has more to it is an instant.
-    let day = (text.len() == 10).then(|| text.parse().ok()).flatten();
-    day.map(Some).ok_or_else(|| strange(parameter, "write a day such as 2026-12-01"))
+    match moments::read_day(text, None) {
+        Ok(day) => Ok(Some(day)),
+        Err(Unclear::NoDay(_)) => Err(strange(parameter, "write a day such as 2026-12-01")),
+        Err(unclear) => Err(strange(parameter, &unclear.to_string())),
+    }
 }
 
 impl CurrencyBody {

@@ -5,8 +5,8 @@ use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
-use jiff::civil::Date;
 use marquee_formats::forms::EventForm;
+use marquee_formats::moments::{self, Unclear};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::matching;
 use marquee_state::catalog::command::{Action, EVENTS_MAX, Outcome};
@@ -233,9 +233,12 @@ fn moment(parameter: &str, text: &Option<String>) -> Result<Option<Moment>, Prob
         // Nothing was shown here before 1970.
         return Ok(Some(Moment::Instant(u64::try_from(at.as_millisecond()).unwrap_or(0))));
     }
-    // A date that has more to it is an instant that lacks its offset.
-    let day = (text.len() == 10).then(|| text.parse::<Date>().ok()).flatten();
-    day.map(|day| Some(Moment::Day(day))).ok_or_else(wrong)
+    match moments::read_day(text, None) {
+        Ok(day) => Ok(Some(Moment::Day(day))),
+        // Also an instant that lacks its offset.
+        Err(Unclear::NoDay(_)) => Err(wrong()),
+        Err(unclear) => Err(strange(parameter, &unclear.to_string())),
+    }
 }
 
 /// List what is on

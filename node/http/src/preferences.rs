@@ -8,6 +8,7 @@ use marquee_state::messages::phone::{CODES, PhoneNumber};
 use marquee_state::messages::preferences::{Channel, Kind, Lead, Preferences};
 use marquee_state::messages::short::{Content, Profile, ShortMessage};
 use marquee_state::messages::{self, Command, Outcome, Refusal};
+use marquee_state::visible::plain;
 use marquee_texts::Language;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -84,7 +85,7 @@ pub async fn send_code(app: &App, by: &Signed, typed: &str, language: Language) 
 /// # Errors
 /// `wrong-code`.
 pub async fn prove(app: &App, by: &Signed, typed: &str) -> Result<(), Problem> {
-    let digits: String = typed.split_whitespace().collect();
+    let digits = plain(typed).replace([' ', '-'], "");
     let code = digits.parse().map_err(|_no_number| Problem::new(kinds::WRONG_CODE))?;
     change(app, by, ProfileChange::Prove(code)).await
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use marquee_cluster::replica::Failure;
+use marquee_formats::moments;
 use marquee_ledger::{EventId, PerformanceId};
 use marquee_services::timing;
 use marquee_state::accounts::{EmailAddress, Role};
@@ -158,8 +159,7 @@ pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) ->
         let detail = format!("must be from {before} days before to {after} days after the date");
         return Err(Problem::invalid("/days", &detail));
     }
-    let minute =
-        minute_of(&form.time).ok_or_else(|| Problem::invalid("/time", "must be a time such as 10:00"))?;
+    let minute = minute_of(&form.time).map_err(|words| Problem::invalid("/time", &words))?;
     let readers = match form.readers.as_deref() {
         None | Some("holders") => Readers::Holders,
         Some("buyers") => Readers::Buyers,
@@ -201,13 +201,12 @@ fn check(catalog: &CatalogIndex, by: &Signed, event: EventId) -> Result<(), Prob
     Err(Problem::forbidden("this belongs to another organizer"))
 }
 
-fn minute_of(time: &str) -> Option<u16> {
-    let (hours, minutes) = time.split_once(':')?;
-    let number = |text: &str, below: u16| {
-        let is_plain = text.len() == 2 && text.bytes().all(|digit| digit.is_ascii_digit());
-        text.parse::<u16>().ok().filter(|number| is_plain && *number < below)
-    };
-    Some(number(hours, 24)? * 60 + number(minutes, 60)?)
+fn minute_of(text: &str) -> Result<u16, String> {
+    let time = moments::read_time(text).map_err(|unclear| unclear.to_string())?;
+    if time.second() != 0 {
+        return Err("must be a whole minute, such as 10:00".to_owned());
+    }
+    Ok(u16::from(time.hour().unsigned_abs()) * 60 + u16::from(time.minute().unsigned_abs()))
 }
 
 /// Keeps it, under the id of one that is there or of another one.
@@ -355,10 +354,11 @@ mod tests {
     #[test]
     fn a_time_is_written_as_it_is_read() {
         for (time, minute) in [("00:00", Some(0)), ("10:05", Some(605)), ("23:59", Some(1_439))] {
-            assert_eq!((minute_of(time), minute.map(clock).as_deref()), (minute, Some(time)));
+            assert_eq!((minute_of(time).ok(), minute.map(clock).as_deref()), (minute, Some(time)));
         }
-        for wrong in ["", "10", "24:00", "10:60", "1:30", "+1:30", "10:00:00"] {
-            assert_eq!(minute_of(wrong), None, "{wrong}");
+        assert_eq!(minute_of("7:30 PM"), Ok(1_170));
+        for wrong in ["", "10", "24:00", "10:60", "1:30", "+1:30", "10:00:30"] {
+            assert_eq!(minute_of(wrong).ok(), None, "{wrong}");
         }
     }
 }

@@ -8,7 +8,9 @@ use std::process::ExitCode;
 use clap::Args;
 use marquee_config::Settings;
 use marquee_formats::import::intake::Reader;
-use marquee_formats::import::{Checked, Counts, Mistake, Plan, Report, Source, Step, check};
+use marquee_formats::import::{
+    Checked, Counts, Encoding, Mistake, Plan, Report, Source, Step, Understood, check,
+};
 use marquee_formats::jsonld::given_terms;
 use marquee_formats::reading::{self, Format, Given};
 use marquee_ledger::AccountId;
@@ -26,6 +28,7 @@ const STEPS_TOLD_MAX: usize = 50;
 pub(super) struct Wanted {
     pub(super) file: PathBuf,
     pub(super) format: Option<Format>,
+    pub(super) encoding: Option<Encoding>,
     pub(super) given: Given,
     pub(super) owner: String,
     pub(super) update: bool,
@@ -71,6 +74,9 @@ struct Told {
     updated: ToldCounts,
     left: ToldCounts,
     unchanged: ToldCounts,
+    /// Of a dry run: every performance of the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    understood: Option<Vec<Understood>>,
 }
 
 #[derive(Serialize)]
@@ -82,7 +88,17 @@ struct ToldCounts {
 }
 
 pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
-    let sources = Source::read(&wanted.file)?;
+    let mut sources = Vec::new();
+    for (source, guess) in Source::read_as(&wanted.file, wanted.encoding)? {
+        // Said before any mistake, which a wrong guess may be the cause of.
+        if let Some(guess) = guess {
+            output::notice(&format!(
+                "{} is not UTF-8, and is read as {guess}; --encoding names another",
+                source.name
+            ));
+        }
+        sources.push(source);
+    }
     let format = wanted.format.or_else(|| sources.first().map(Format::of)).unwrap_or(Format::Catalog);
     // A catalog says everything itself: what is wrong with it is told before a node is opened.
     let own = (format == Format::Catalog).then(|| checked(&sources, &settings)).transpose()?;
@@ -158,7 +174,7 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
         if !wanted.json {
             list_steps(&plan);
         }
-        tell(&report, checked, wanted);
+        tell(&report, &plan, checked, wanted);
         return Ok(ExitCode::SUCCESS);
     }
     let bar = output::progress(0, "importing");
@@ -169,7 +185,7 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
         })
         .await;
     bar.finish_and_clear();
-    tell(&result?, checked, wanted);
+    tell(&result?, &plan, checked, wanted);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -193,6 +209,7 @@ pub(super) async fn owner_of(node: &Node, email: &str) -> Result<AccountId, Fail
 
 fn list_steps(plan: &Plan<'_>) {
     let steps = || plan.steps().filter(|(_kind, _key, step)| *step != Step::Nothing);
+    let mut understood = plan.understood();
     for (kind, key, step) in steps().take(STEPS_TOLD_MAX) {
         let word = match step {
             Step::Create => "create",
@@ -201,6 +218,11 @@ fn list_steps(plan: &Plan<'_>) {
             Step::Nothing => "keep",
         };
         output::line(&format!("  {word:<6} {kind:<11} {key}"));
+        if kind == "performance"
+            && let Some(found) = understood.find(|found| found.key == key)
+        {
+            found.to_string().lines().for_each(|line| output::line(&format!("         {line}")));
+        }
     }
     let more = steps().count().saturating_sub(STEPS_TOLD_MAX);
     if more > 0 {
@@ -208,7 +230,7 @@ fn list_steps(plan: &Plan<'_>) {
     }
 }
 
-fn tell(report: &Report, checked: &Checked, wanted: &Wanted) {
+fn tell(report: &Report, plan: &Plan<'_>, checked: &Checked, wanted: &Wanted) {
     let notes: Vec<String> = checked.notes().iter().map(Mistake::to_string).collect();
     if wanted.json {
         return output::json(&Told {
@@ -218,6 +240,7 @@ fn tell(report: &Report, checked: &Checked, wanted: &Wanted) {
             updated: report.updated.into(),
             left: report.left.into(),
             unchanged: report.unchanged.into(),
+            understood: wanted.dry_run.then(|| plan.understood().collect()),
         });
     }
     notes.iter().for_each(|note| output::line(note));

@@ -30,7 +30,8 @@ use std::process::ExitCode;
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use marquee_config::Settings;
+use marquee_config::{ListenAddress, NotAListenAddress, Settings};
+use marquee_formats::import::Encoding;
 use marquee_formats::reading::Format;
 
 /// A ticketing platform in one binary.
@@ -90,6 +91,9 @@ enum Command {
         /// What the file is: catalog, pretix, jsonld, csv or ics; by its name and content unless it is said.
         #[arg(long, value_name = "FORMAT")]
         format: Option<Format>,
+        /// How its text is encoded, such as windows-1252; found out unless it is said.
+        #[arg(long, value_name = "NAME")]
+        encoding: Option<Encoding>,
         #[command(flatten)]
         given: import::GivenArguments,
         #[command(flatten)]
@@ -100,7 +104,7 @@ enum Command {
         /// Writes anew what is there and differs, instead of leaving it as it is.
         #[arg(long)]
         update: bool,
-        /// Checks everything and says what would be done.
+        /// Checks everything and says what would be done, with each date and price as it was understood.
         #[arg(long)]
         dry_run: bool,
         /// Prints what was done as JSON.
@@ -176,7 +180,7 @@ enum Command {
     /// It has test cards, keeps everything in memory and moves no money.
     Gateway {
         /// Where it listens.
-        #[arg(long, default_value = "127.0.0.1:8081", value_name = "ADDRESS")]
+        #[arg(long, default_value = "127.0.0.1:8081", value_name = "ADDRESS", value_parser = address)]
         listen: SocketAddr,
         /// The node that its webhooks go to.
         #[arg(long, value_name = "URL")]
@@ -200,7 +204,7 @@ struct DemoArguments {
     data: PathBuf,
     /// Where the first node serves pages and the API. The gateway takes the next port, the other nodes those after it;
     /// port 0 lets the system choose all.
-    #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS")]
+    #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS", value_parser = address)]
     listen: SocketAddr,
     /// Prints one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
@@ -315,6 +319,11 @@ impl Folder {
     }
 }
 
+/// An address as the settings take it: also `8080` and `localhost:8080`.
+fn address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
+    text.parse().map(ListenAddress::socket_addr)
+}
+
 fn load(file: &std::path::Path) -> Result<Settings, Failed> {
     Settings::load(file).map_err(|error| Failed::usage(words(&error)))
 }
@@ -387,9 +396,9 @@ fn execute(command: Command) -> Result<ExitCode, Failed> {
     match command {
         Command::Demo(arguments) => demo::run(&arguments),
         Command::Serve { config, check, stop_with_input } => serve::run(&config, check, stop_with_input),
-        Command::Import { file, format, given, folder, owner, update, dry_run, json } => {
+        Command::Import { file, format, encoding, given, folder, owner, update, dry_run, json } => {
             let given = given.read()?;
-            let wanted = import::Wanted { file, format, given, owner, update, dry_run, json };
+            let wanted = import::Wanted { file, format, encoding, given, owner, update, dry_run, json };
             import::run(folder.settings()?, &wanted)
         }
         Command::Backup { to, key, folder, json } => backup::back_up(folder.settings()?, &to, key, json),

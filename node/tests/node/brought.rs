@@ -20,7 +20,7 @@ fn dates(show: &Show, name: &str, text: &str, given: &Given) -> (Vec<String>, Ve
     (starts.collect(), checked.notes().iter().map(ToString::to_string).collect())
 }
 
-async fn given(show: &Show) -> Given {
+pub(crate) async fn given(show: &Show) -> Given {
     let known = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let hall = known["hall"]["id"].as_str().unwrap().to_owned();
     Given { event: Some(show.event.to_string()), hall: Some(hall), ..Given::default() }
@@ -46,7 +46,8 @@ async fn tables_are_read_as_spreadsheets_write_them() {
     assert_eq!(dates(&show, "c.csv", &british, &none).0, ["2198-06-02T19:30", "2198-06-13T19:30"]);
     let both = format!("{british}{}", row("6/13/2199 19:30", "best=45"));
     assert!(
-        told(read(&show.house, "d.csv", &both, &none))[0].contains(":2:1: starts_at: must be a time such as")
+        told(read(&show.house, "d.csv", &both, &none))[0]
+            .contains(":2:1: starts_at: 2/6/2198 may be 2198-06-02 or")
     );
 
     // What others call columns, and what who brings the table adds.

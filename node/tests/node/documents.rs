@@ -284,7 +284,7 @@ async fn a_table_of_performances_is_imported_once_however_often_it_is_imported()
     let wrong = format!(
         "{header}\n{event},{hall},2019-12-05T19:30,USD,best=45.00,\n{event},{hall},2030-03-10T02:30,USD,best=45.00,\n\
          hamlet,{hall},2199-12-05T19:30,XXQ,best=45.00,\n{event},{hall},soon,USD,vip=45.00,\n\
-         {event},{hall},2199-12-07T19:30,USD,best=free,200\n{event},{hall}\n\
+         {event},{hall},2199-12-07T19:30,USD,best=cheap,200\n{event},{hall}\n\
          \"<b>🎭\",{hall},2199-12-07T19:30,USD,best=4,\n"
     );
     let told = told(read(&show.house, "dates.csv", &wrong, &Given::default()));
@@ -293,7 +293,7 @@ async fn a_table_of_performances_is_imported_once_however_often_it_is_imported()
         "dates.csv:4:1: event: there is no event \"hamlet\"",
         "dates.csv:5:1: starts_at: must be a time such as",
         "dates.csv:5:1: prices: \"vip\" is no price category of the hall",
-        "dates.csv:6:1: prices: \"free\" is no amount of USD: write one such as 12.50",
+        "dates.csv:6:1: prices: \"cheap\" is no amount of USD: write one such as 12.50",
         "dates.csv:6:1: refund_percent: must be between 0 and 100",
         "dates.csv:7:1: has 2 fields",
         "dates.csv:8:1: event: there is no event \"<b>🎭\"",
@@ -567,7 +567,7 @@ async fn what_would_sell_wrongly_is_refused_or_told() {
         },
         Case {
             name: "a.csv",
-            text: table("2199-05-01T19:30,CLP,best=15.000"),
+            text: table("2199-05-01T19:30,COP,best=15.000"),
             told: "between thousands",
             is_read: false,
         },

@@ -45,6 +45,7 @@ mod returning;
 mod routes;
 mod searching;
 mod show;
+mod spelled;
 mod timed;
 mod town;
 mod trio;

@@ -1,6 +1,7 @@
 //! Amounts of money as people write them.
 
 use marquee_ledger::Currency;
+use marquee_state::visible::plain;
 use marquee_texts::currency::exponent;
 
 /// More digits than any amount that something costs.
@@ -8,6 +9,19 @@ const DIGITS_MAX: usize = 15;
 /// What stands for a currency beside an amount.
 const SIGNS: [char; 17] =
     ['$', '€', '£', '¥', '₣', '₹', '₩', '₺', '₽', '₪', '₫', '฿', '₴', '₦', '₱', '₡', '₲'];
+
+/// What people call currencies beside their codes and signs, in capitals.
+const NAMES: [(&str, &str); 7] = [
+    ("EUR", "EURO EUROS"),
+    ("USD", "DOLLAR DOLLARS"),
+    ("GBP", "POUND POUNDS"),
+    ("CHF", "FR. FR SFR."),
+    ("JPY", "円 YEN"),
+    ("CNY", "元"),
+    ("KRW", "원"),
+];
+/// What costs nothing, in capitals.
+const FREE: [&str; 5] = ["FREE", "KOSTENLOS", "EINTRITT FREI", "GRATIS", "GRATUITO"];
 
 /// Why a text is no amount.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -39,7 +53,8 @@ pub enum NotAnAmount {
 }
 
 /// An amount in minor units of its currency, whose sign or code may stand beside it. What is behind the point may stand behind a
-/// comma as well. Thousands may be parted where that is clear: `1,234.50`, `1.234,50`, `1 234,50`, and not `1.234`.
+/// comma as well. Thousands may be parted where that is clear: `1,234.50`, `1.234,50`, `1 234,50`, and `1.234` only in a currency
+/// without a smaller unit.
 ///
 /// # Errors
 /// When it is no such amount.
@@ -47,18 +62,43 @@ pub fn minor_units(text: &str, currency: Currency) -> Result<i64, NotAnAmount> {
     units(text, currency.code())
 }
 
-/// The same by the code of a currency that may not exist.
-pub(crate) fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
-    let text = text.trim();
-    let digits = exponent(code);
-    if let Some(rest) = text.strip_prefix(['-', '−']) {
-        // What is no number without its sign is none with it.
-        return units(rest, code).and(Err(NotAnAmount::Negative));
+/// The code of a currency as people write it: `usd`, `€`. Whether it exists is not checked; `$` stays, since it names many.
+#[must_use]
+pub fn currency_code(text: &str) -> String {
+    match plain(text).to_uppercase().as_str() {
+        "€" | "EURO" | "EUROS" => "EUR",
+        "£" => "GBP",
+        "US$" => "USD",
+        code => code,
     }
-    let (whole, part) = parts(plain(text, code)?).ok_or(NotAnAmount::NoNumber)?;
-    // Where a currency has three digits, programs write them behind a point.
-    if part.len() == 3 && (digits < 3 || text.contains(',') && !text.contains('.')) {
-        return Err(NotAnAmount::Thousands);
+    .to_owned()
+}
+
+/// As [`minor_units`], by the code of a currency that may not exist.
+pub(crate) fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
+    let text = plain(text).to_uppercase();
+    match text.strip_prefix('-') {
+        // What is no number without its sign is none with it.
+        Some(rest) => unsigned(rest.trim_start(), code).and(Err(NotAnAmount::Negative)),
+        None if FREE.contains(&text.as_str()) => Ok(0),
+        None => unsigned(&text, code),
+    }
+}
+
+fn unsigned(text: &str, code: &str) -> Result<i64, NotAnAmount> {
+    let digits = exponent(code);
+    let text = without_currency(text, code)?;
+    // `25,-` has no cents.
+    let text =
+        [",-", ".-", ",--", ".--"].into_iter().find_map(|dash| text.strip_suffix(dash)).unwrap_or(text);
+    let (mut whole, mut part) = parts(text).ok_or(NotAnAmount::NoNumber)?;
+    if part.len() == 3 && whole.len() <= 3 && !whole.starts_with('0') {
+        match digits {
+            0 => whole.push_str(std::mem::take(&mut part)),
+            // Where a currency has three digits, programs write them behind a point.
+            3.. if text.contains('.') => {}
+            _ => return Err(NotAnAmount::Thousands),
+        }
     }
     let part = part.trim_end_matches('0');
     if part.len() > digits as usize {
@@ -71,20 +111,31 @@ pub(crate) fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     minor.parse().map_err(|_overflow| NotAnAmount::TooMuch)
 }
 
-/// The amount without its currency's code and sign.
-fn plain<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmount> {
-    let symbol = iso_currency::Currency::from_code(code).map(|known| known.symbol().to_string());
+/// An amount in capitals without the code, sign or name of its currency, which may stand on both sides: `$25 USD`.
+fn without_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmount> {
+    let symbol =
+        iso_currency::Currency::from_code(code).map(|known| known.symbol().to_string().to_uppercase());
     let symbol = symbol.unwrap_or_default();
-    let is_dollar = symbol.ends_with('$');
-    // `US$`, `CA$`.
-    let country = code.get(..2).filter(|_country| is_dollar).map(|country| format!("{country}$"));
-    let named = [code, country.as_deref().unwrap_or_default(), &symbol, if is_dollar { "$" } else { "" }];
-    let beside = |sign: &&str| !sign.is_empty() && (text.starts_with(*sign) || text.ends_with(*sign));
-    let bare = named.into_iter().find(beside).map_or(text, |sign| {
-        text.strip_prefix(sign).or_else(|| text.strip_suffix(sign)).unwrap_or(text).trim()
-    });
-    let is_other = bare.chars().any(|letter| SIGNS.contains(&letter) && !symbol.contains(letter));
-    if is_other { Err(NotAnAmount::OtherCurrency) } else { Ok(bare) }
+    let names = NAMES.iter().find(|(known, _names)| *known == code).map_or("", |(_code, names)| names);
+    let is_own = |word: &str| {
+        // `$`, `US$`, `CA$`.
+        let is_dollar =
+            symbol.ends_with('$') && word.strip_suffix('$').is_some_and(|land| code.starts_with(land));
+        word.is_empty()
+            || word == code
+            || word == symbol
+            || is_dollar
+            || names.split(' ').any(|name| name == word)
+    };
+    let (before, rest) =
+        text.split_at(text.find(|letter: char| letter.is_ascii_digit()).ok_or(NotAnAmount::NoNumber)?);
+    let after = rest.trim_start_matches(|letter: char| letter.is_ascii_digit() || " .,'’-".contains(letter));
+    let Some(other) = [before.trim(), after].into_iter().find(|word| !is_own(word)) else {
+        return Ok(rest[..rest.len() - after.len()].trim_end());
+    };
+    let is_currency = iso_currency::Currency::from_code(&currency_code(other)).is_some()
+        || other.chars().any(|letter| SIGNS.contains(&letter) && !symbol.contains(letter));
+    Err(if is_currency { NotAnAmount::OtherCurrency } else { NotAnAmount::NoNumber })
 }
 
 /// The digits before and behind the point; none if it is no number, or its thousands are parted in no way that there is.
@@ -101,7 +152,7 @@ fn parts(text: &str) -> Option<(String, &str)> {
     };
     let is_between = |sign: char| match between {
         Some(between) => sign == between,
-        None => [' ', '\u{a0}', '\u{202f}', '\'', '’'].contains(&sign),
+        None => [' ', '\'', '’'].contains(&sign),
     };
     let is_number = |text: &str| text.bytes().all(|digit| digit.is_ascii_digit());
     let groups: Vec<&str> = whole.split(is_between).collect();
@@ -149,13 +200,25 @@ mod tests {
             ("1.234,50", "EUR", 123_450),
             ("1 234,50", "PLN", 123_450),
             ("1’234.50", "CHF", 123_450),
+            ("１２．５０\u{3000}", "USD", 1_250),
+            ("٤٥", "USD", 4_500),
+            ("$25 usd", "USD", 2_500),
+            ("25,– Euro", "EUR", 2_500),
+            ("Fr. 25.-", "CHF", 2_500),
+            ("1\u{202f}234,50\u{a0}zł", "PLN", 123_450),
+            ("￥1,500", "JPY", 1_500),
+            ("1500円", "JPY", 1_500),
+            ("$15.000", "CLP", 15_000),
+            ("Free", "USD", 0),
             ("1,234,500", "JPY", 1_234_500),
         ] {
             assert_eq!(read(text, code), Ok(amount), "{text} {code}");
         }
         for (text, code, wrong) in [
             ("", "USD", NotAnAmount::NoNumber),
-            ("free", "USD", NotAnAmount::NoNumber),
+            ("20-30", "USD", NotAnAmount::NoNumber),
+            ("25 eur", "USD", NotAnAmount::OtherCurrency),
+            ("from $20", "USD", NotAnAmount::NoNumber),
             ("12,34.50", "USD", NotAnAmount::NoNumber),
             ("1,2345,678", "USD", NotAnAmount::NoNumber),
             ("20€, 16€", "EUR", NotAnAmount::NoNumber),
@@ -163,11 +226,11 @@ mod tests {
             ("€45", "USD", NotAnAmount::OtherCurrency),
             ("US45", "USD", NotAnAmount::NoNumber),
             ("1e3", "USD", NotAnAmount::NoNumber),
-            ("٤٥", "USD", NotAnAmount::NoNumber),
+            ("45⁵⁰", "USD", NotAnAmount::NoNumber),
             ("-5", "USD", NotAnAmount::Negative),
             ("-x", "USD", NotAnAmount::NoNumber),
             ("1.500", "EUR", NotAnAmount::Thousands),
-            ("15,000", "CLP", NotAnAmount::Thousands),
+            ("15,000", "COP", NotAnAmount::Thousands),
             ("1.0055", "USD", NotAnAmount::TooFine { digits: 2 }),
             ("1.5", "JPY", NotAnAmount::NotWhole),
             ("99999999999999999999", "USD", NotAnAmount::TooMuch),

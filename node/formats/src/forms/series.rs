@@ -7,6 +7,8 @@ use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::TimeZone;
 use marquee_state::catalog::checks::{self, Faults};
 
+use crate::moments::{self, Unclear};
+
 /// The most performances that are made at once.
 pub const SERIES_MAX: usize = 5_000;
 /// The longest series, in days.
@@ -87,19 +89,12 @@ impl SeriesForm {
 
     fn days(&self, faults: &mut Faults) -> Option<Vec<Date>> {
         let (from, until) = (day("/from", &self.from, faults), day("/until", &self.until, faults));
-        let weekdays: BTreeSet<i8> = self.weekdays.iter().filter_map(|word| weekday(word)).collect();
+        let weekdays: Vec<Weekday> = self.weekdays.iter().filter_map(|word| moments::weekday(word)).collect();
         if weekdays.is_empty() {
             faults.add("/weekdays", "choose at least one day of the week");
         }
-        let mut except = BTreeSet::new();
-        for word in words(&self.except) {
-            match word.parse::<Date>() {
-                Ok(day) => _ = except.insert(day),
-                Err(_no_day) => {
-                    faults.add("/except", format!("{word} is not a day: write days such as 2026-12-24"));
-                }
-            }
-        }
+        let except = moments::read_days(&self.except, None).into_iter();
+        let except: BTreeSet<Date> = except.filter_map(|day| faults.take("/except", day)).collect();
         let (from, until) = (from?, until?);
         if until < from {
             faults.add("/until", "must not be before the first day");
@@ -110,22 +105,14 @@ impl SeriesForm {
             return None;
         }
         let days = from.series(jiff::Span::new().days(1)).take_while(|day| *day <= until);
-        let days = days.filter(|day| weekdays.contains(&day.weekday().to_monday_zero_offset()));
+        let days = days.filter(|day| weekdays.contains(&day.weekday()));
         Some(days.filter(|day| !except.contains(day)).collect())
     }
 
     fn times(&self, faults: &mut Faults) -> Option<Vec<Time>> {
-        let mut times = BTreeSet::new();
-        let mut is_fit = true;
-        for word in words(&self.times) {
-            match word.parse::<Time>() {
-                Ok(time) if word.contains(':') => _ = times.insert(time),
-                Ok(_) | Err(_) => {
-                    is_fit = false;
-                    faults.add("/times", format!("{word} is not a time: write times such as 19:30"));
-                }
-            }
-        }
+        let read = moments::read_times(&self.times);
+        let is_fit = read.iter().all(Result::is_ok);
+        let times: BTreeSet<Time> = read.into_iter().filter_map(|time| faults.take("/times", time)).collect();
         if is_fit && times.is_empty() {
             faults.add("/times", "write at least one time, such as 19:30");
         }
@@ -151,22 +138,10 @@ pub fn local_minute(at_ms: u64, zone: &TimeZone) -> String {
 }
 
 fn day(pointer: &str, text: &str, faults: &mut Faults) -> Option<Date> {
-    match text.trim().parse::<Date>() {
-        Ok(day) if text.trim().len() == 10 => Some(day),
-        Ok(_) | Err(_) => {
-            faults.add(pointer, "must be a day such as 2026-12-01");
-            None
-        }
+    match moments::read_day(text, None) {
+        Err(Unclear::NoDay(_)) => faults.take(pointer, Err("must be a day such as 2026-12-01")),
+        read => faults.take(pointer, read),
     }
-}
-
-fn weekday(word: &str) -> Option<i8> {
-    let found = WEEKDAYS.iter().find(|(known, _day)| *known == word);
-    found.map(|(_word, day)| day.to_monday_zero_offset())
-}
-
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    text.split([',', ';', ' ', '\n', '\r', '\t']).filter(|word| !word.is_empty())
 }
 
 #[cfg(test)]
@@ -231,12 +206,12 @@ mod tests {
     #[test]
     fn what_is_wrong_is_told_at_its_field() {
         let told = |form: &SeriesForm| check(form, 1_900_000_000_000).unwrap_err().join("\n");
-        let all = told(&series("tomorrow", "", &[], "8pm, 25:00, 19", "xmas"));
+        let all = told(&series("tomorrow", "", &[], "8:00, 25:00, 19", "xmas"));
         for words in [
             "/from must be a day",
             "/until must be a day",
             "/weekdays choose at least one",
-            "/times 8pm is not",
+            "/times 8:00 may be 08:00 or 20:00",
             "/times 25:00 is not",
             "/times 19 is not",
             "/except xmas is not a day",

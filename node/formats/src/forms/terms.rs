@@ -13,6 +13,9 @@ use marquee_state::catalog::entity::{Aid, MapSummary, Pace, Performance, Sale, S
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::amount::currency_code;
+use crate::moments;
+
 /// The codes with an X that are money: of several countries. The others are metals, funds and tests.
 const CURRENCIES_OF_SEVERAL: [&str; 5] = ["XAF", "XCD", "XCG", "XOF", "XPF"];
 /// The concession of a performance that names none.
@@ -119,9 +122,9 @@ impl TimesForm {
         faults: &mut Faults,
     ) -> Option<Schedule> {
         let read =
-            |text: &Option<String>| text.as_deref().map(|text| checks::instant(text, zone)).transpose();
-        let starts_at_ms = faults.take("/starts_at", checks::time_of_day(&self.starts_at, zone));
-        let doors_at = self.doors_at.as_deref().map(|text| checks::time_of_day(text, zone)).transpose();
+            |text: &Option<String>| text.as_deref().map(|text| moments::instant(text, zone)).transpose();
+        let starts_at_ms = faults.take("/starts_at", moments::start(&self.starts_at, zone));
+        let doors_at = self.doors_at.as_deref().map(|text| moments::start(text, zone)).transpose();
         let doors_at_ms = faults.take("/doors_at", doors_at);
         let from = faults.take("/on_sale_from", read(&self.on_sale_from));
         let until = faults.take("/on_sale_until", read(&self.on_sale_until));
@@ -266,19 +269,18 @@ impl TermsForm {
     }
 
     fn currency(&self) -> Result<Currency, String> {
+        let code = currency_code(&self.currency);
         let currency =
-            self.currency.parse().map_err(|error: marquee_ledger::money::NotACurrency| error.to_string())?;
-        match iso_currency::Currency::from_code(&self.currency) {
+            code.parse().map_err(|error: marquee_ledger::money::NotACurrency| error.to_string())?;
+        match iso_currency::Currency::from_code(&code) {
             Some(former) if former.is_superseded().is_some() => {
-                Err(format!("{} is not in use any more: no card can be charged in it", self.currency))
+                Err(format!("{code} is not in use any more: no card can be charged in it"))
             }
-            Some(_in_use)
-                if self.currency.starts_with('X') && !CURRENCIES_OF_SEVERAL.contains(&&*self.currency) =>
-            {
-                Err(format!("{} is no money that people pay with", self.currency))
+            Some(_in_use) if code.starts_with('X') && !CURRENCIES_OF_SEVERAL.contains(&&*code) => {
+                Err(format!("{code} is no money that people pay with"))
             }
             Some(_in_use) => Ok(currency),
-            None => Err(format!("{} is no currency of ISO 4217", self.currency)),
+            None => Err(format!("{code} is no currency of ISO 4217")),
         }
     }
 

@@ -17,14 +17,16 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::checks::{self, Fault, Faults};
-use marquee_state::catalog::entity::{EventFacts, Schedule};
+use marquee_state::catalog::entity::{Category, EventFacts, Schedule};
 use marquee_state::catalog::{EntityKind, SeatMap};
 use marquee_state::quoted::Quoted;
+use marquee_state::visible::plain;
 
 use super::check::{Checked, CheckedEvent, CheckedHall, CheckedPerformance, CheckedVenue};
 use super::mistake::{MISTAKES_MAX, Mistake};
 use super::starts::Start;
 use crate::forms::TermsForm;
+use crate::moments;
 
 /// The longest key that a performance can have.
 const KEY_CHARS_MAX: usize = 200;
@@ -92,6 +94,8 @@ pub struct Intake<'k> {
     mistakes: Vec<Mistake>,
     /// How many performances are left out since they are over.
     over: usize,
+    /// How many notes there are beyond those that are told.
+    untold: usize,
     /// Whether there are more performances than are imported at once.
     is_cut: bool,
 }
@@ -111,6 +115,7 @@ impl<'k> Intake<'k> {
             times: HallTimes::default(),
             mistakes: Vec::new(),
             over: 0,
+            untold: 0,
             is_cut: false,
         }
     }
@@ -141,10 +146,17 @@ impl<'k> Intake<'k> {
 
     /// Notes what is left out, or read otherwise than it may be meant: whoever imports the file is told.
     pub fn note(&mut self, spot: &Spot, detail: impl Into<String>) {
-        if self.checked.notes.len() < MISTAKES_MAX {
+        if self.takes_notes() {
             let note = self.said(spot, detail.into());
             self.checked.notes.push(note);
+        } else {
+            self.untold += 1;
         }
+    }
+
+    /// Whether another note would be told, and not only counted.
+    pub(crate) const fn takes_notes(&self) -> bool {
+        self.checked.notes.len() < MISTAKES_MAX
     }
 
     /// Whether more would not be told.
@@ -250,7 +262,16 @@ impl<'k> Intake<'k> {
             own.filter(|hall| is_called(&hall.name, word)).map(|hall| hall.id).collect()
         };
         let [hall] = named.as_slice() else {
-            return if self.halls_at(word).is_empty() { Err(unknown) } else { self.hall_at(word) };
+            if !self.halls_at(word).is_empty() {
+                return self.hall_at(word);
+            }
+            if named.is_empty() {
+                return self.hall(&as_key(word)).or(Err(unknown));
+            }
+            return Err(format!(
+                "several halls are called {}: write the key of the one that is meant",
+                Quoted(word)
+            ));
         };
         self.hall(&hall.to_string())
     }
@@ -271,7 +292,7 @@ impl<'k> Intake<'k> {
         };
         match titled.as_slice() {
             [event] => self.event(&event.to_string()),
-            [] => Err(unknown),
+            [] => self.event(&as_key(word)).or(Err(unknown)),
             _several => Err(format!(
                 "several events are called {}: write the key of the one that is meant",
                 Quoted(word)
@@ -342,7 +363,7 @@ impl<'k> Intake<'k> {
     #[must_use]
     pub fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
         let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
-        let at_ms = checks::instant(starts_at, self.zone(hall)).ok()?;
+        let at_ms = moments::instant(starts_at, self.zone(hall)).ok()?;
         let catalog = self.reader.replica.catalog_copy().read();
         let mut then =
             catalog.ahead_of(event, at_ms).take_while(|other| other.schedule.starts_at_ms == at_ms);
@@ -388,7 +409,7 @@ impl<'k> Intake<'k> {
     ///
     /// # Errors
     /// Everything that is wrong with it, by the names of the fields: `/starts_at`, `/prices/0/amount`.
-    pub fn performance(&mut self, wanted: Wanted) -> Result<(), Vec<Fault>> {
+    pub fn performance(&mut self, mut wanted: Wanted) -> Result<(), Vec<Fault>> {
         if self.checked.performances.len() >= PERFORMANCES_MAX {
             // Told once, however many more there are.
             let words =
@@ -399,7 +420,9 @@ impl<'k> Intake<'k> {
         let mut faults = Faults::default();
         let hall = &self.checked.halls[wanted.hall];
         let zone = &self.checked.venues[hall.venue].zone;
-        let at_ms = faults.take("/starts_at", checks::instant(&wanted.starts_at, zone));
+        key_prices(&mut wanted.terms, &hall.map.categories);
+        wanted.starts_at = moments::moment(&wanted.starts_at, None);
+        let at_ms = faults.take("/starts_at", moments::instant(&wanted.starts_at, zone));
         if at_ms.is_some() && !wanted.starts_at.contains(':') {
             let words = format!(
                 "{0} is a date: a performance needs a time of day, such as {0}T19:30",
@@ -410,7 +433,8 @@ impl<'k> Intake<'k> {
             self.over += 1;
             return Ok(());
         }
-        let on_sale_from = wanted.on_sale_from.as_deref().map(|text| checks::instant(text, zone)).transpose();
+        let on_sale_from =
+            wanted.on_sale_from.as_deref().map(|text| moments::instant(text, zone)).transpose();
         let on_sale_from_ms = faults.take("/on_sale_from", on_sale_from).flatten();
         // The terms are checked without their times, as those of documents are.
         let time = Schedule::NOMINAL;
@@ -456,7 +480,10 @@ impl<'k> Intake<'k> {
             {
                 faults.add("/starts_at", other);
             }
-            self.times.put(index, wanted.hall, at_ms, until_ms);
+            // What is refused gets no index, so nothing can be told to collide with it.
+            if faults.is_empty() {
+                self.times.put(index, wanted.hall, at_ms, until_ms);
+            }
         }
         faults.finish()?;
         let key = key.unwrap_or_default();
@@ -524,6 +551,11 @@ impl<'k> Intake<'k> {
                 let note = self.said(&Spot { line: 1, column: 1, field: String::new() }, words);
                 self.checked.notes.push(note);
             }
+            if self.untold > 0 {
+                let words = format!("there are more notes than are shown: {}", self.untold);
+                let note = self.said(&Spot { line: 1, column: 1, field: String::new() }, words);
+                self.checked.notes.push(note);
+            }
             return Ok(self.checked);
         }
         self.mistakes.sort_by_key(|mistake| (mistake.line, mistake.column));
@@ -533,6 +565,26 @@ impl<'k> Intake<'k> {
 
 fn no_such(kind: &str, word: &str) -> String {
     format!("there is no {kind} {}: write the key of one of yours, or an id", Quoted(word))
+}
+
+/// A key as it was before a keyboard gave it a capital or a full stop.
+fn as_key(word: &str) -> String {
+    plain(word).trim_end_matches('.').to_lowercase()
+}
+
+/// Gives prices the keys of the categories that they name in other letters, or by what people read.
+fn key_prices(terms: &mut TermsForm, categories: &[Category]) {
+    for price in
+        terms.prices.iter_mut().filter(|price| categories.iter().all(|known| known.key != price.category))
+    {
+        let is_meant = |known: &&Category| {
+            is_called(&known.key, &price.category) || is_called(&known.name, &price.category)
+        };
+        let meant: Vec<&Category> = categories.iter().filter(is_meant).collect();
+        if let [only] = meant[..] {
+            price.category.clone_from(&only.key);
+        }
+    }
 }
 
 /// Whether something has a name, however it is written.

@@ -32,6 +32,7 @@
 
 pub mod check;
 mod document;
+mod encoding;
 pub mod intake;
 mod locate;
 pub mod mistake;
@@ -40,7 +41,8 @@ pub mod source;
 mod starts;
 
 pub use check::{Checked, check};
+pub use encoding::{Encoding, UnknownEncoding};
 pub use locate::place_of;
 pub use mistake::Mistake;
-pub use plan::{Counts, Plan, Progress, Report, Step};
+pub use plan::{Counts, Plan, Progress, Report, Step, Understood};
 pub use source::{Source, SourceError};

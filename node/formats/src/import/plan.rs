@@ -1,5 +1,7 @@
 //! What an import would do, and doing it.
 
+mod understood;
+
 use std::fmt;
 use std::sync::Arc;
 
@@ -14,6 +16,7 @@ use marquee_state::catalog::entity::{Event, Hall, MapSummary, Performance, Sched
 use marquee_state::catalog::{Created, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::Quoted;
 
+pub use self::understood::Understood;
 use super::check::{Checked, CheckedPerformance};
 use crate::forms::TermsForm;
 

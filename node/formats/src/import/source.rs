@@ -6,6 +6,10 @@ use std::path::{Path, PathBuf};
 
 use rust_embed::RustEmbed;
 
+use super::encoding::Encoding;
+
+/// How archives (`.xlsx`, `.ods`, `.numbers`), older files of Office, and PDFs begin.
+const NO_TEXT: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
 /// The largest file, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
 
@@ -35,6 +39,12 @@ pub enum SourceError {
         /// The folder.
         path: PathBuf,
     },
+    /// The file is not text.
+    #[error("{} is a workbook, an archive or a PDF: save its table as \"CSV UTF-8\", and import that", path.display())]
+    NoText {
+        /// The file.
+        path: PathBuf,
+    },
     /// The file is too large.
     #[error("{} has {bytes} bytes; a document may have {FILE_BYTES_MAX}: split it", path.display())]
     TooLarge {
@@ -56,14 +66,25 @@ impl Source {
     /// # Errors
     /// When something cannot be read, or there is nothing.
     pub fn read(path: &Path) -> Result<Vec<Self>, SourceError> {
+        Ok(Self::read_as(path, None)?.into_iter().map(|(source, _guess)| source).collect())
+    }
+
+    /// The same in an encoding, if one is named. Beside each document stands its code page, if that had to be guessed.
+    ///
+    /// # Errors
+    /// As [`Self::read`].
+    pub fn read_as(
+        path: &Path,
+        encoding: Option<Encoding>,
+    ) -> Result<Vec<(Self, Option<Encoding>)>, SourceError> {
         let io = |source| SourceError::Io { path: path.to_owned(), source };
         if !fs::metadata(path).map_err(io)?.is_dir() {
-            return Ok(vec![Self::read_file(path)?]);
+            return Ok(vec![Self::read_file(path, encoding)?]);
         }
         let mut files = Vec::new();
         for entry in fs::read_dir(path).map_err(io)? {
             let file = entry.map_err(io)?.path();
-            if file.extension().is_some_and(|extension| extension == "json") {
+            if file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
                 files.push(file);
             }
         }
@@ -71,7 +92,7 @@ impl Source {
         if files.is_empty() {
             return Err(SourceError::Empty { path: path.to_owned() });
         }
-        files.iter().map(|file| Self::read_file(file)).collect()
+        files.iter().map(|file| Self::read_file(file, encoding)).collect()
     }
 
     /// The demo catalog that is part of the binary.
@@ -89,26 +110,21 @@ impl Source {
         names.iter().filter_map(|name| read(name)).collect()
     }
 
-    fn read_file(path: &Path) -> Result<Self, SourceError> {
+    fn read_file(path: &Path, named: Option<Encoding>) -> Result<(Self, Option<Encoding>), SourceError> {
         let io = |source| SourceError::Io { path: path.to_owned(), source };
         let bytes = fs::metadata(path).map_err(io)?.len();
         if bytes > FILE_BYTES_MAX {
             return Err(SourceError::TooLarge { path: path.to_owned(), bytes });
         }
-        let text = text_of(&fs::read(path).map_err(io)?);
-        Ok(Self { name: path.display().to_string(), text })
+        let bytes = fs::read(path).map_err(io)?;
+        if NO_TEXT.iter().any(|mark| bytes.starts_with(mark)) {
+            return Err(SourceError::NoText { path: path.to_owned() });
+        }
+        let known = named.or_else(|| Encoding::evident(&bytes));
+        let encoding = known.unwrap_or_else(|| Encoding::guessed(&bytes));
+        let source = Self { name: path.display().to_string(), text: encoding.text(&bytes) };
+        Ok((source, known.is_none().then_some(encoding)))
     }
-}
-
-/// The text of a file as spreadsheets and editors save it: in UTF-8 or UTF-16 with a mark, in UTF-8 without, or else in the code page
-/// of Windows in the West.
-fn text_of(bytes: &[u8]) -> String {
-    let encoding = match encoding_rs::Encoding::for_bom(bytes) {
-        Some((encoding, _mark)) => encoding,
-        None if str::from_utf8(bytes).is_ok() => encoding_rs::UTF_8,
-        None => encoding_rs::WINDOWS_1252,
-    };
-    encoding.decode(bytes).0.into_owned()
 }
 
 #[cfg(test)]
@@ -116,11 +132,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_read_however_they_were_saved() {
-        let utf_16 = "\u{feff}Café".encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
-        for bytes in ["Café".into(), "\u{feff}Café".into(), b"Caf\xe9".to_vec(), utf_16] {
-            assert_eq!(text_of(&bytes), "Café");
-        }
+    fn a_guess_is_told_and_can_be_overruled() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let read = |bytes: &[u8], named: &str| {
+            fs::write(&file, bytes).unwrap();
+            let (source, guess) = Source::read_as(file.path(), named.parse().ok())?.remove(0);
+            Ok::<_, SourceError>((source.text, guess))
+        };
+        assert_eq!(read(b"Caf\xe9", "").unwrap(), ("Café".to_owned(), "windows-1252".parse().ok()));
+        assert_eq!(read(b"Caf\x8e", "macintosh").unwrap(), ("Café".to_owned(), None));
+        assert!(matches!(read(b"PK\x03\x04", ""), Err(SourceError::NoText { .. })));
     }
 
     #[test]

@@ -2,10 +2,11 @@
 
 use std::str::FromStr;
 
-use jiff::civil::{Date, DateTime, Time, Weekday};
+use jiff::civil::{Date, Time, Weekday};
 use jiff::tz::TimeZone;
 use jiff::{Span, ToSpan};
-use marquee_state::catalog::checks;
+
+use crate::moments::{self, Habits, Unclear};
 
 /// The most days or weeks after the import.
 const DAYS_MAX: u32 = 3_660;
@@ -13,7 +14,7 @@ const DAYS_MAX: u32 = 3_660;
 /// When something starts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Start {
-    /// As [`checks::instant`] reads it.
+    /// As [`moments::start`] reads it.
     Fixed(String),
     /// So many days after the import.
     Days(u32, Time),
@@ -34,7 +35,7 @@ impl Start {
     /// change, since nobody chose the day.
     pub(super) fn instant(&self, today: Date, zone: &TimeZone) -> Result<u64, String> {
         let (span, time) = match self {
-            Self::Fixed(text) => return checks::instant(text, zone),
+            Self::Fixed(text) => return moments::start(text, zone),
             Self::Days(days, time) => (i64::from(*days).days(), *time),
             Self::Weeks(weeks, weekday, time) => {
                 let ahead = i64::from(today.weekday().until(*weekday));
@@ -53,52 +54,42 @@ impl FromStr for Start {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let Some(relative) = text.strip_prefix('+') else {
-            // What is neither a time nor an instant in any zone is wrong in all of them.
-            return match text.parse::<DateTime>() {
-                Ok(_local) => Ok(Self::Fixed(text.to_owned())),
-                Err(_) => checks::instant(text, &TimeZone::UTC).map(|_instant| Self::Fixed(text.to_owned())),
-            };
-        };
-        let words: Vec<&str> = relative.split_whitespace().collect();
         let wrong = || {
             "must be a time such as 2026-12-01T19:30, or +12d 19:30, or +1w sat 19:30, by the clock of the venue"
                 .to_owned()
         };
+        let Some(relative) = text.trim().strip_prefix('+') else {
+            // Whatever else is wrong with it is told once its zone is known.
+            return match moments::read_moment(text, Habits::default()) {
+                Err(Unclear::NoDay(_)) => Err(wrong()),
+                _has_day => Ok(Self::Fixed(text.to_owned())),
+            };
+        };
+        let words: Vec<&str> = relative.split_whitespace().collect();
         let count = |text: &str, unit| {
             let count: u32 = text.strip_suffix(unit)?.parse().ok()?;
             (count <= DAYS_MAX).then_some(count)
         };
         match words.as_slice() {
-            [days, time] => Ok(Self::Days(count(days, 'd').ok_or_else(wrong)?, clock(time)?)),
-            [weeks, day, time] => {
+            [days, _time, ..] if days.ends_with('d') => {
+                Ok(Self::Days(count(days, 'd').ok_or_else(wrong)?, clock(&words[1..].join(" "))?))
+            }
+            [weeks, day, _time, ..] => {
                 let weeks = count(weeks, 'w').ok_or_else(wrong)?;
-                Ok(Self::Weeks(weeks, weekday(day)?, clock(time)?))
+                Ok(Self::Weeks(weeks, weekday(day)?, clock(&words[2..].join(" "))?))
             }
             _ => Err(wrong()),
         }
     }
 }
 
-/// A time of day, as `19:30`.
 pub(super) fn clock(text: &str) -> Result<Time, String> {
-    let digits = text.len() == 5 && text.as_bytes()[2] == b':';
-    let time = digits.then(|| text.parse::<Time>().ok()).flatten();
-    time.ok_or_else(|| format!("{text} is no time of day such as 19:30"))
+    moments::read_time(text).map_err(|unclear| unclear.to_string())
 }
 
-/// A day of the week by its first three letters.
 pub(super) fn weekday(text: &str) -> Result<Weekday, String> {
-    Ok(match text {
-        "mon" => Weekday::Monday,
-        "tue" => Weekday::Tuesday,
-        "wed" => Weekday::Wednesday,
-        "thu" => Weekday::Thursday,
-        "fri" => Weekday::Friday,
-        "sat" => Weekday::Saturday,
-        "sun" => Weekday::Sunday,
-        _ => return Err(format!("{text} is no day: write mon, tue, wed, thu, fri, sat or sun")),
-    })
+    moments::weekday(text)
+        .ok_or_else(|| format!("{text} is no day: write mon, tue, wed, thu, fri, sat or sun"))
 }
 
 #[cfg(test)]
@@ -123,26 +114,22 @@ mod tests {
         assert_eq!(local("+2w mon 20:00"), "Mon 2026-12-14 20:00");
         assert_eq!(local("2026-12-01T19:30"), "Tue 2026-12-01 19:30");
         assert_eq!(local("2026-12-02T00:30:00Z"), "Tue 2026-12-01 19:30");
+        assert_eq!(local("+0w Saturday 8 PM"), "Sat 2026-11-28 20:00");
+        assert_eq!(local("1.12.2026 19.30 Uhr"), "Tue 2026-12-01 19:30");
         // The clocks go forward on 14 March 2027, 110 days later.
         assert_eq!(local("+110d 02:30"), "Sun 2027-03-14 03:30");
     }
 
     #[test]
     fn what_is_no_start_is_told() {
-        for text in [
-            "",
-            "tomorrow",
-            "+12d",
-            "+12 19:30",
-            "+1w 19:30",
-            "+9999d 19:30",
-            "+1d 19:30 sharp",
-            "+-1d 10:00",
-        ] {
+        for text in ["", "tomorrow", "+12d", "+12 19:30", "+1w 19:30", "+9999d 19:30", "+-1d 10:00"] {
             assert!(text.parse::<Start>().unwrap_err().contains("must be a time such as"), "{text}");
         }
-        assert!("+1d 25:00".parse::<Start>().unwrap_err().contains("no time of day"));
-        assert!("+1d 7:30".parse::<Start>().unwrap_err().contains("no time of day"));
+        assert!("+1d 25:00".parse::<Start>().unwrap_err().contains("is not a time"));
+        assert!("+1d 19:30 sharp".parse::<Start>().unwrap_err().contains("is not a time"));
+        let day: Start = "2026-12-01".parse().unwrap();
+        assert!(day.instant(Date::MIN, &TimeZone::UTC).unwrap_err().contains("must be a time"));
+        assert!("+1d 7:30".parse::<Start>().unwrap_err().contains("may be 07:30 or 19:30"));
         assert!("+1w someday 19:30".parse::<Start>().unwrap_err().contains("no day"));
     }
 }

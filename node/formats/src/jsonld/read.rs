@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
 use marquee_ledger::PerformanceId;
 use marquee_search::fold::fold;
 use marquee_state::catalog::EventKind;
@@ -19,9 +20,12 @@ use super::page::{data_of, is_page};
 use super::write::feature;
 use crate::amount::minor;
 use crate::forms::TermsForm;
+use crate::forms::amount::currency_code;
 use crate::forms::terms::PriceForm;
-use crate::import::intake::{Intake, Reader, Spot, Wanted};
+use crate::import::intake::{Intake, Reader, Spot, Wanted, local};
 use crate::import::{Checked, Mistake, place_of};
+use crate::moments;
+use crate::status::NotSold;
 
 /// The longest key that an event can have.
 const KEY_CHARS_MAX: usize = 200;
@@ -104,7 +108,8 @@ fn note_unknown(text: &str, node: &Node<'_>, intake: &mut Intake<'_>) {
 }
 
 fn note(text: &str, node: &Node<'_>, words: String, intake: &mut Intake<'_>) {
-    let (line, column) = place_of(text, &node.pointer);
+    // Looking a place up takes as long as the text.
+    let (line, column) = if intake.takes_notes() { place_of(text, &node.pointer) } else { (1, 1) };
     intake.note(&Spot { line, column, field: node.pointer.clone() }, words);
 }
 
@@ -201,24 +206,11 @@ fn read_event(
         let words = format!("{} is a part of {}, and is left out", Quoted(&part_name), Quoted(&name));
         note(text, &part, words, intake);
     }
-    let status = node.get("eventStatus").and_then(|node| node.value.as_str().map(str::to_owned));
-    let status = status.unwrap_or_default();
     let Some(starts) = node.get("startDate") else { return };
-    if let Some(word) =
-        [("EventCancelled", "is cancelled"), ("EventPostponed", "is postponed, without a new date")]
-            .into_iter()
-            .find_map(|(known, word)| status.ends_with(known).then_some(word))
-    {
-        let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next().map(str::to_owned));
-        let on_sale = id.and_then(|id| intake.on_sale(&id));
-        let more = on_sale
-            .map_or_else(String::new, |known| format!("; {known} is on sale still: call it off on its page"));
-        return note(
-            text,
-            &starts,
-            format!("{} {word}, and its date is left out{more}", Quoted(&name)),
-            intake,
-        );
+    let status = node.get("eventStatus").map(|status| status.get("@id").unwrap_or(status));
+    if let Some(why) = status.and_then(|status| NotSold::of(status.value.as_str()?)) {
+        let words = why.note(&name, on_sale(node, event, given, intake));
+        return note(text, &starts, words, intake);
     }
     let Some(starts_at) = starts.text(faults) else { return };
     let Some(hall) = hall_of(node, given, intake, faults) else { return };
@@ -226,16 +218,40 @@ fn read_event(
     if let Some(named) = accessibility(node) {
         terms.accessibility = named;
     }
-    let doors_minutes = doors(node, &starts_at);
+    if is_sold_out(node) && on_sale(node, event, given, intake).is_none() {
+        note(
+            text,
+            &starts,
+            format!("{} is sold out in the file, and gets all its places here", Quoted(&name)),
+            intake,
+        );
+    }
+    let doors_minutes = doors(node, &starts_at, intake.zone(hall));
     // What was exported knows which performance it is.
     let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
     let id = id.or_else(|| moved(node, (event, hall), &starts_at, intake));
-    let on_sale_from = node.get("offers").and_then(|offers| on_sale_from(&offers, intake.now_ms()));
+    let on_sale_from =
+        node.get("offers").and_then(|offers| on_sale_from(&offers, intake.zone(hall), intake.now_ms()));
     let wanted =
         Wanted { id, event, hall, starts_at, terms, doors_minutes, on_sale_from, ..Wanted::default() };
     if let Err(list) = intake.performance(wanted) {
         list.into_iter().for_each(|fault| faults.add(property(node, &fault.pointer), fault.detail));
     }
+}
+
+/// The performance of the catalog that an entry stands for: by its id, or by hall and start.
+fn on_sale(node: &Node<'_>, event: usize, given: &Given, intake: &mut Intake<'_>) -> Option<PerformanceId> {
+    let by_id = node.get("@id").and_then(|id| intake.on_sale(id.value.as_str()?.rsplit('/').next()?));
+    by_id.or_else(|| {
+        let hall = hall_of(node, given, intake, &mut Faults::default())?;
+        intake.performance_at(event, hall, node.get("startDate")?.value.as_str()?)
+    })
+}
+
+fn is_sold_out(node: &Node<'_>) -> bool {
+    let offers = node.get("offers").map_or_else(Vec::new, |offers| offers.each());
+    let says = |offer: &Node<'_>| NotSold::of(offer.get("availability")?.value.as_str()?);
+    !offers.is_empty() && offers.iter().all(|offer| says(offer) == Some(NotSold::SoldOut))
 }
 
 /// The performance that had another start before, if none has the new one.
@@ -284,21 +300,36 @@ fn property(node: &Node<'_>, field: &str) -> String {
 
 /// An instant; a local time as if it were UTC, which is enough to subtract.
 pub(super) fn instant(text: &str) -> Option<Timestamp> {
+    let text = moments::moment(text, None);
     let local = || text.parse::<DateTime>().ok()?.in_tz("UTC").ok().map(|zoned| zoned.timestamp());
     text.parse().ok().or_else(local)
 }
 
-/// When the first of the offers can be bought, if that is still to come.
-fn on_sale_from(offers: &Node<'_>, now_ms: u64) -> Option<String> {
+/// When the first of the offers can be bought, if that is still to come. What cannot be read is handed on to be refused, lest the
+/// sale begin at once.
+fn on_sale_from(offers: &Node<'_>, zone: &TimeZone, now_ms: u64) -> Option<String> {
     let each = offers.each().into_iter();
-    let from = each.filter_map(|offer| offer.get("validFrom")?.value.as_str().map(str::to_owned));
-    let (at, text) = from.filter_map(|text| Some((instant(&text)?, text))).min()?;
-    u64::try_from(at.as_millisecond()).is_ok_and(|at_ms| at_ms > now_ms).then_some(text)
+    let from = each
+        .filter_map(|offer| offer.get("validFrom")?.value.as_str())
+        .filter(|text| !text.trim().is_empty());
+    // Some plug-ins write the beginning of 1970 for "always", which the checks may refuse.
+    let read = |text: &str| {
+        moments::instant(text, zone)
+            .ok()
+            .or_else(|| instant(text).filter(|at| at.as_second() < 86_400).map(|_early| 0))
+    };
+    let (at_ms, text) = from.map(|text| (read(text), text)).min()?;
+    at_ms.is_none_or(|at_ms| at_ms > now_ms).then(|| text.to_owned())
 }
 
-fn doors(node: &Node<'_>, starts_at: &str) -> Option<u32> {
-    let doors = instant(node.get("doorTime")?.value.as_str()?)?;
-    u32::try_from(instant(starts_at)?.duration_since(doors).as_mins()).ok()
+/// Minutes from `doorTime`, which may be a time without a day, to the start.
+fn doors(node: &Node<'_>, starts_at: &str, zone: &TimeZone) -> Option<u32> {
+    let text = node.get("doorTime")?.value.as_str()?;
+    let starts_ms = moments::instant(starts_at, zone).ok()?;
+    let (day, _has_time) = moments::leading_day(&local(starts_ms, zone))?;
+    let doors_ms =
+        moments::start(text, zone).or_else(|_no_day| moments::start(&format!("{day} {text}"), zone));
+    u32::try_from(starts_ms.checked_sub(doors_ms.ok()?)? / 60_000).ok()
 }
 
 fn hall_of(node: &Node<'_>, given: &Given, intake: &mut Intake<'_>, faults: &mut Faults) -> Option<usize> {
@@ -382,7 +413,7 @@ fn offered(
             }
             continue;
         };
-        terms.currency = currency;
+        terms.currency = currency_code(&currency);
         currencies.insert(terms.currency.clone());
         if currencies.len() > 1 {
             faults.add(
@@ -469,6 +500,7 @@ fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String
 /// # Errors
 /// In words, when they are none.
 pub fn given_terms(currency: &str, text: &str) -> Result<TermsForm, String> {
-    let (concessions, prices) = prices(text, currency)?;
-    Ok(TermsForm { currency: currency.to_owned(), concessions, prices, ..TermsForm::default() })
+    let currency = currency_code(currency);
+    let (concessions, prices) = prices(text, &currency)?;
+    Ok(TermsForm { currency, concessions, prices, ..TermsForm::default() })
 }

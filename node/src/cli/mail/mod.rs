@@ -45,7 +45,7 @@ pub(super) enum Command {
         #[arg(long, value_name = "ADDRESS")]
         to: Option<String>,
         /// The DNS server to ask, such as 127.0.0.1:5353, instead of this machine's.
-        #[arg(long, value_name = "ADDRESS")]
+        #[arg(long, value_name = "ADDRESS", value_parser = super::address)]
         dns: Option<SocketAddr>,
         /// Prints what was found as JSON.
         #[arg(long)]

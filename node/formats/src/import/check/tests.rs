@@ -109,7 +109,7 @@ fn every_mistake_has_its_line_and_field() {
         ("Hamlet", "", 14, "\"\"}", "/events/0/title", "must not be empty"),
         ("theatre", "circus", 14, "\"circus\"", "/events/0/kind", "write one of: movie"),
         ("\"key\": \"hamlet\", ", "", 14, "{\"kind\"", "/events/0/key", "must have a key"),
-        ("+3d 19:30", "+3d 7:30", 16, "\"+3d", "/performances/0/starts/0", "7:30 is no time of day"),
+        ("+3d 19:30", "+3d 7:30", 16, "\"+3d", "/performances/0/starts/0", "7:30 may be 07:30 or"),
         (
             "+3d 19:30",
             "2027-03-14T02:30",

@@ -1,0 +1,68 @@
+//! Whole numbers, and yes or no, as people and spreadsheets write them.
+
+use std::str::FromStr;
+
+use marquee_state::visible::plain;
+
+/// A part of a field's name, and the words that people put behind a number of that unit.
+const UNITS: [(&str, &str); 5] = [
+    ("minutes", MINUTES),
+    ("min", MINUTES),
+    ("hours", "h hrs hour hours std stunde stunden hora horas"),
+    ("days", "d day days tag tage día días"),
+    ("percent", "%"),
+];
+const MINUTES: &str = "min mins minute minutes minuten minutos";
+
+/// The whole number in a field: `30`, `30.0`, and `30 min` if the field's name has that unit, as `doors_minutes` does.
+#[must_use]
+pub fn whole<T: FromStr>(text: &str, field: &str) -> Option<T> {
+    let text = plain(text).to_lowercase();
+    let number = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
+    let unit = text[number.len()..].trim_matches([' ', '.']);
+    let is_own = |(name, words): &(&str, &str)| {
+        field.split('_').any(|part| part == *name) && words.split(' ').any(|word| word == unit)
+    };
+    if !unit.is_empty() && !UNITS.iter().any(is_own) {
+        return None;
+    }
+    match number.split_once(['.', ',']) {
+        None => number.parse().ok(),
+        // Three zeros may be thousands.
+        Some((whole, "0" | "00")) => whole.parse().ok(),
+        Some(_fraction) => None,
+    }
+}
+
+/// Whether a cell says yes; an empty one says no.
+pub(crate) fn yes(text: &str) -> Option<bool> {
+    match plain(text).to_lowercase().as_str() {
+        "yes" | "y" | "true" | "1" | "x" | "ja" | "wahr" | "sí" | "si" | "verdadero" => Some(true),
+        "" | "no" | "n" | "false" | "0" | "-" | "nein" | "falsch" | "falso" => Some(false),
+        _other => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_may_have_the_unit_of_its_field_and_no_other() {
+        for (text, field, number) in [
+            ("３０\u{a0}", "ticket_limit", Some(30)),
+            ("30,00", "ticket_limit", Some(30)),
+            ("90 Min.", "duration_min", Some(90)),
+            ("50\u{202f}%", "refund_percent", Some(50)),
+            ("2 h", "refund_until_hours", Some(2)),
+            ("2 h", "doors_minutes", None),
+            ("30 min", "reminder_hours", None),
+            ("1.000", "ticket_limit", None),
+            ("0.5", "refund_percent", None),
+            ("-1", "ticket_limit", None),
+            ("", "ticket_limit", None),
+        ] {
+            assert_eq!(whole::<u32>(text, field), number, "{text} in {field}");
+        }
+    }
+}

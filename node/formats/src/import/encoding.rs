@@ -1,0 +1,101 @@
+//! From the bytes of a file to its text, however it was saved.
+
+use std::fmt;
+use std::str::FromStr;
+
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+
+/// How much of a file its code page is guessed from, beginning at the first line that is not ASCII.
+const SAMPLE_BYTES_MAX: usize = 64 << 10;
+
+/// An encoding of the WHATWG's Encoding Standard.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Encoding(&'static encoding_rs::Encoding);
+
+/// A word that names no encoding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("write an encoding such as utf-8, windows-1252, macintosh or shift_jis")]
+pub struct UnknownEncoding;
+
+impl Encoding {
+    /// The encoding of Unicode that the bytes are in, if any.
+    pub(super) fn evident(bytes: &[u8]) -> Option<Self> {
+        let marked = encoding_rs::Encoding::for_bom(bytes).map(|(encoding, _mark)| encoding);
+        let unmarked = || match bytes {
+            [1..=255, 0, 1..=255, 0, ..] => Some(encoding_rs::UTF_16LE),
+            [0, 1..=255, 0, 1..=255, ..] => Some(encoding_rs::UTF_16BE),
+            _ => str::from_utf8(bytes).is_ok().then_some(encoding_rs::UTF_8),
+        };
+        marked.or_else(unmarked).map(Self)
+    }
+
+    /// The code page in which the bytes look most like a language.
+    pub(super) fn guessed(bytes: &[u8]) -> Self {
+        let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
+        let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
+        let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
+        let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+        detector.feed(&bytes[line..end], end == bytes.len());
+        Self(detector.guess(None, Utf8Detection::Deny))
+    }
+
+    /// The text, with `\n` at the ends of its lines. A code fence around it, as chats add, becomes an empty line.
+    pub(super) fn text(self, bytes: &[u8]) -> String {
+        let mut text = self.0.decode(bytes).0.into_owned();
+        if text.contains('\r') {
+            text = text.replace("\r\n", "\n").replace('\r', "\n");
+        }
+        let fenced = text.trim_end().strip_prefix("```").and_then(|text| text.strip_suffix("```"));
+        let inner = fenced.and_then(|fenced| Some(fenced[fenced.find('\n')?..].to_owned()));
+        inner.unwrap_or(text)
+    }
+}
+
+impl FromStr for Encoding {
+    type Err = UnknownEncoding;
+
+    fn from_str(text: &str) -> Result<Self, UnknownEncoding> {
+        encoding_rs::Encoding::for_label_no_replacement(text.as_bytes()).map(Self).ok_or(UnknownEncoding)
+    }
+}
+
+impl fmt::Display for Encoding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.name())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unicode_is_known_with_and_without_its_mark() {
+        for text in ["\nCafé\n", "\u{feff}\r\nCafé\r\n", "\rCafé\r", "```csv\nCafé\n```\n"] {
+            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [text.as_bytes().to_vec(), little, big] {
+                assert_eq!(Encoding::evident(&bytes).unwrap().text(&bytes), "\nCafé\n", "{bytes:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn code_pages_are_known_by_their_words() {
+        for (name, title) in [
+            ("windows-1252", "Café"),
+            ("windows-1252", "Die Zauberflöte;Großer Saal;45,00 €"),
+            ("windows-1252", "Hamlet;£45"),
+            ("windows-1252", "La vida es sueño"),
+            ("windows-1250", "Příhody lišky Bystroušky"),
+            ("windows-1251", "Лебединое озеро"),
+            ("shift_jis", "白鳥の湖;大ホール"),
+            ("euc-kr", "백조의 호수"),
+        ] {
+            let text = format!("event\n{title}\n");
+            let bytes = name.parse::<Encoding>().unwrap().0.encode(&text).0;
+            assert_eq!(Encoding::evident(&bytes), None);
+            assert_eq!(Encoding::guessed(&bytes).text(&bytes), text);
+        }
+    }
+}

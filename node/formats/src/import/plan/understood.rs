@@ -1,0 +1,77 @@
+//! The performances of a plan as they were understood, to be looked at before anything is written.
+
+use std::fmt;
+
+use jiff::civil::DateTime;
+use serde::Serialize;
+
+use super::{Plan, PlannedPerformance};
+use crate::amount::decimal;
+use crate::import::check::CheckedPerformance;
+use crate::import::intake::local;
+use crate::moments::in_words;
+
+/// A performance as it would be sold. Times are ISO 8601, by the clock of the venue.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Understood {
+    /// What another import knows it by.
+    pub key: String,
+    /// The event's title.
+    pub title: String,
+    /// The hall's name.
+    pub hall: String,
+    /// `2027-05-07T19:30`
+    pub starts_at: String,
+    /// None if nothing is said of the doors.
+    pub doors_at: Option<String>,
+    /// None unless the file says it.
+    pub on_sale_from: Option<String>,
+    /// The IANA name of the venue's zone.
+    pub time_zone: String,
+    /// ISO 4217 code.
+    pub currency: String,
+    /// `stalls/adult=45.00`, each.
+    pub prices: Vec<String>,
+}
+
+impl Plan<'_> {
+    /// Every performance, in the order of [`Self::steps`].
+    pub fn understood(&self) -> impl Iterator<Item = Understood> {
+        let both = self.checked.performances.iter().zip(&self.performances);
+        both.map(|(checked, planned)| self.understand(checked, planned))
+    }
+
+    fn understand(&self, checked: &CheckedPerformance, planned: &PlannedPerformance) -> Understood {
+        let hall = &self.checked.halls[checked.hall];
+        let venue = &self.checked.venues[hall.venue];
+        let offer = &planned.offer;
+        let at = |at_ms: u64| local(at_ms, &venue.zone);
+        let is_sale_said = checked.on_sale_days.is_some() || checked.on_sale_from_ms.is_some();
+        let prices = offer.prices.iter().map(|price| {
+            format!("{}/{}={}", price.category, price.concession, decimal(price.amount, offer.currency))
+        });
+        Understood {
+            key: planned.key.clone(),
+            title: self.checked.events[checked.event].facts.title.clone(),
+            hall: hall.name.clone(),
+            starts_at: at(offer.schedule.starts_at_ms),
+            doors_at: offer.schedule.doors_at_ms.map(at),
+            on_sale_from: is_sale_said.then(|| at(offer.schedule.on_sale_from_ms)),
+            time_zone: venue.facts.time_zone.clone(),
+            currency: offer.currency.code().to_owned(),
+            prices: prices.collect(),
+        }
+    }
+}
+
+/// Two lines: what, where and when; and what it costs.
+impl fmt::Display for Understood {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}, {}: {} ({})", self.title, self.hall, in_words(&self.starts_at), self.time_zone)?;
+        if let Some(doors) = self.doors_at.as_ref().and_then(|doors| doors.parse::<DateTime>().ok()) {
+            write!(f, ", doors {}", doors.strftime("%H:%M"))?;
+        }
+        write!(f, "\n{} {}", self.currency, self.prices.join("; "))?;
+        self.on_sale_from.as_ref().map_or(Ok(()), |from| write!(f, ", on sale from {}", in_words(from)))
+    }
+}

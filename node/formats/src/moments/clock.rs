@@ -1,0 +1,116 @@
+//! A time of day, by the clock of twelve hours or that of twenty-four.
+
+use jiff::civil::Time;
+
+use super::{Unclear, excerpt};
+
+/// What may follow the digits, without blanks and points, and the clock that it stands for.
+const SUFFIXES: [(&str, Clock); 13] = [
+    ("", Clock::Unsaid),
+    ("am", Clock::Morning),
+    ("a", Clock::Morning),
+    ("pm", Clock::Afternoon),
+    ("p", Clock::Afternoon),
+    ("uhr", Clock::WholeDay),
+    ("h", Clock::WholeDay),
+    ("hs", Clock::WholeDay),
+    ("hrs", Clock::WholeDay),
+    ("horas", Clock::WholeDay),
+    ("時", Clock::WholeDay),
+    ("分", Clock::WholeDay),
+    ("noon", Clock::Afternoon),
+];
+
+/// How the hours of a time are counted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Clock {
+    Morning,
+    Afternoon,
+    /// From 0 to 23.
+    WholeDay,
+    Unsaid,
+}
+
+/// A time as it is written.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct WrittenTime<'t> {
+    text: &'t str,
+    time: Time,
+    pub(super) clock: Clock,
+    /// Whether it is like `7:30`, which is in the evening for many.
+    may_be_evening: bool,
+}
+
+impl<'t> WrittenTime<'t> {
+    /// The time that a whole plain text is.
+    pub(super) fn of(text: &'t str) -> Option<Self> {
+        let lower =
+            if text.eq_ignore_ascii_case("noon") { "12 noon".to_owned() } else { text.to_lowercase() };
+        let digits = lower.trim_end_matches(|letter: char| !letter.is_ascii_digit());
+        let clock = match suffix(&lower[digits.len()..])? {
+            Clock::Unsaid if digits.contains(['h', '時']) => Clock::WholeDay,
+            clock => clock,
+        };
+        let parts: Vec<&str> = digits.split([':', '.', 'h', '時']).map(str::trim).take(4).collect();
+        let [hours, minutes, seconds] = match parts[..] {
+            [hours] if clock != Clock::Unsaid => [hours, "00", "00"],
+            [hours, minutes] => [hours, minutes, "00"],
+            // With points it would be a day.
+            [hours, minutes, seconds] if !digits.contains('.') => [hours, minutes, seconds],
+            _ => return None,
+        };
+        let number = |text: &str, digits_min: usize| {
+            let is_number =
+                (digits_min..=2).contains(&text.len()) && text.bytes().all(|digit| digit.is_ascii_digit());
+            text.parse::<i8>().ok().filter(|_number| is_number)
+        };
+        let (hour, clock) = match (number(hours, 1)?, clock) {
+            (hour @ 1..=12, Clock::Morning) => (hour % 12, clock),
+            (hour @ 1..=12, Clock::Afternoon) => (hour % 12 + 12, clock),
+            (_, Clock::Morning | Clock::Afternoon) => return None,
+            (hour @ 1..=12, Clock::Unsaid) => (hour, clock),
+            (hour, Clock::Unsaid | Clock::WholeDay) => (hour, Clock::WholeDay),
+        };
+        let time = Time::new(hour, number(minutes, 2)?, number(seconds, 2)?, 0).ok()?;
+        Some(Self { text, time, clock, may_be_evening: clock == Clock::Unsaid && hours.len() == 1 })
+    }
+
+    /// The time that is meant by somebody who is known to count to 24, or is not.
+    pub(super) fn time(self, counts_to_24: bool) -> Result<Time, Unclear> {
+        if self.may_be_evening && !counts_to_24 {
+            let (hour, minute) = (self.time.hour(), self.time.minute());
+            let [morning, evening] = [hour, hour + 12].map(|hour| format!("{hour:02}:{minute:02}"));
+            return Err(Unclear::MorningOrEvening { text: excerpt(self.text), morning, evening });
+        }
+        Ok(self.time)
+    }
+}
+
+/// The clock that a word in small letters stands for.
+fn suffix(word: &str) -> Option<Clock> {
+    let word = word.replace([' ', '.'], "");
+    SUFFIXES.iter().find(|(known, _clock)| *known == word).map(|(_word, clock)| *clock)
+}
+
+/// A time without its offset from UTC, and that offset as ISO 8601 has it; empty if there is none.
+pub(super) fn without_offset(text: &str) -> (&str, String) {
+    fn before_utc(text: &str) -> Option<&str> {
+        ["UTC", "GMT", "Z"].into_iter().find_map(|name| text.strip_suffix(name)).map(str::trim_end)
+    }
+    let numbered = text.rfind(['+', '-']).and_then(|at| {
+        let (time, sign, digits) = (text[..at].trim_end(), &text[at..=at], &text[at + 1..]);
+        let packed = || digits.split_at_checked(2).filter(|_parts| digits.len() == 4);
+        let (hours, minutes) = digits.split_once(':').or_else(packed).unwrap_or((digits, "0"));
+        let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
+        Some((before_utc(time).unwrap_or(time), format!("{sign}{hours:02}:{minutes:02}")))
+    });
+    numbered.or_else(|| Some((before_utc(text)?, "Z".to_owned()))).unwrap_or((text, String::new()))
+}
+
+/// Whether a text reads as from a time until another: `19:30-21:30`, `19:30-22`. Programs that mean an offset write seconds.
+pub(super) fn is_span(text: &str) -> bool {
+    text.split_once('-').is_some_and(|(from, until)| {
+        let is_time = |text: &str| WrittenTime::of(text.trim()).is_some();
+        from.matches(':').count() < 2 && is_time(from) && (is_time(until) || until.len() <= 2)
+    })
+}

@@ -1,0 +1,144 @@
+//! The day at the beginning of a text, in numbers or with the name of its month in a language of the pages.
+
+use jiff::civil::Date;
+
+use super::{Order, Unclear, excerpt};
+
+/// From January on: English, German and Spanish.
+const MONTHS: [&str; 12] = [
+    "january jan januar jänner jän enero ene",
+    "february feb februar febr febrero",
+    "march mar märz mär mrz maerz marzo",
+    "april apr abril abr",
+    "may mai mayo",
+    "june jun juni junio",
+    "july jul juli julio",
+    "august aug agosto ago",
+    "september sep sept septiembre setiembre",
+    "october oct oktober okt octubre",
+    "november nov noviembre",
+    "december dec dezember dez diciembre dic",
+];
+/// From Monday on.
+const WEEKDAYS: [&str; 7] = [
+    "monday mon montag mo lunes lun",
+    "tuesday tue tues dienstag di martes mar",
+    "wednesday wed mittwoch mi miércoles miercoles mié mie",
+    "thursday thu thur thurs donnerstag do jueves jue",
+    "friday fri freitag fr viernes vie",
+    "saturday sat samstag sonnabend sa sábado sabado sáb sab",
+    "sunday sun sonntag so domingo dom",
+];
+/// What stands between the parts of a day and says nothing.
+const FILLERS: [&str; 12] = [",", "st", "nd", "rd", "th", "the", "of", "den", "de", "del", "el", "º"];
+/// A weekday, three numbers and two signs.
+const TOKENS_MAX: usize = 6;
+
+/// A day as it is written, which may not exist.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct WrittenDay<'t> {
+    pub(super) text: &'t str,
+    year: i16,
+    pub(super) month: i8,
+    pub(super) day: i8,
+    /// Whether day and month may be meant the other way round.
+    pub(super) may_swap: bool,
+    /// Days after Monday.
+    weekday: Option<i8>,
+}
+
+impl<'t> WrittenDay<'t> {
+    /// The day with which a plain text begins, and what follows it.
+    pub(super) fn leading(text: &'t str) -> Option<(Self, &'t str)> {
+        let tokens = tokens(text);
+        let (first, others) = tokens.split_first()?;
+        // `mar` is a Tuesday if a whole day follows, and else March.
+        let named = weekday(first.0).and_then(|day| Self::of(text, others, Some(day)));
+        let day = named.or_else(|| Self::of(text, &tokens, None))?;
+        Some((day, text[day.text.len()..].trim_start_matches(['日', '일'])))
+    }
+
+    /// The date that is meant. A weekday says more than `order`.
+    pub(super) fn date(self, order: Option<Order>) -> Result<Date, Unclear> {
+        let day_first = Date::new(self.year, self.month, self.day).ok();
+        let month_first = Date::new(self.year, self.day, self.month).ok().filter(|_date| self.may_swap);
+        if day_first.or(month_first).is_none() {
+            return Err(Unclear::NoSuchDay(excerpt(self.text)));
+        }
+        let fits = |date: &Date| self.weekday.is_none_or(|day| day == date.weekday().to_monday_zero_offset());
+        match (day_first.filter(fits), month_first.filter(fits)) {
+            (Some(day_first), Some(month_first)) if day_first != month_first => match order {
+                Some(Order::DayFirst) => Ok(day_first),
+                Some(Order::MonthFirst) => Ok(month_first),
+                None => Err(Unclear::DayOrMonth { text: excerpt(self.text), day_first, month_first }),
+            },
+            (Some(date), _) | (None, Some(date)) => Ok(date),
+            (None, None) => Err(Unclear::OtherWeekday(excerpt(self.text))),
+        }
+    }
+
+    fn of(text: &'t str, tokens: &[(&str, usize)], weekday: Option<i8>) -> Option<Self> {
+        let words: Vec<&str> = tokens.iter().map(|(word, _end)| *word).collect();
+        let is_month = |word: &str| position(&MONTHS, word).is_some();
+        let (count, [year, month, day], may_swap) = match words[..] {
+            [month, day, year, ..] if is_month(month) && year.len() == 4 => (3, [year, month, day], false),
+            [day, month, year, ..] if is_month(month) && year.len() == 4 => (3, [year, month, day], false),
+            [day, ".", month, year, ..] if is_month(month) && year.len() == 4 => {
+                (4, [year, month, day], false)
+            }
+            [year, "年" | "년", month, "月" | "월", day, ..] => (5, [year, month, day], false),
+            [first, sign @ ("." | "/" | "-"), month, again, last, ..] if sign == again => match sign {
+                _any if first.len() == 4 => (5, [first, month, last], false),
+                // Of `27-02-06` not even the year is known.
+                "-" if last.len() != 4 && !is_month(month) => return None,
+                _ => (5, [last, month, first], sign != "." && !is_month(month)),
+            },
+            _ => return None,
+        };
+        let year = match year.len() {
+            2 => 2_000 + year.parse::<i16>().ok()?,
+            4 => year.parse().ok()?,
+            _ => return None,
+        };
+        let month = position(&MONTHS, month).map(|nth| nth + 1).or_else(|| month.parse().ok())?;
+        Some(Self {
+            text: &text[..tokens[count - 1].1],
+            year,
+            month,
+            day: day.parse().ok()?,
+            may_swap,
+            weekday,
+        })
+    }
+}
+
+/// How many days after Monday the weekday of this name is.
+pub(super) fn weekday(word: &str) -> Option<i8> {
+    position(&WEEKDAYS, word)
+}
+
+fn position(names: &[&str], word: &str) -> Option<i8> {
+    let word = word.starts_with(char::is_alphabetic).then(|| word.to_lowercase())?;
+    let nth = names.iter().position(|names| names.split(' ').any(|name| name == word))?;
+    i8::try_from(nth).ok()
+}
+
+/// The first numbers, words and signs of a text, each with the byte at which it ends.
+fn tokens(text: &str) -> Vec<(&str, usize)> {
+    let mut tokens = Vec::with_capacity(TOKENS_MAX);
+    let mut rest = text.trim_start();
+    while let Some(first) = rest.chars().next().filter(|_first| tokens.len() < TOKENS_MAX) {
+        let after = match first {
+            '0'..='9' => rest.trim_start_matches(|letter: char| letter.is_ascii_digit()),
+            letter if letter.is_alphabetic() => rest.trim_start_matches(char::is_alphabetic),
+            sign => &rest[sign.len_utf8()..],
+        };
+        let word = &rest[..rest.len() - after.len()];
+        if !FILLERS.iter().any(|filler| filler.eq_ignore_ascii_case(word)) {
+            tokens.push((word, text.len() - after.len()));
+        }
+        // The point of an abbreviation parts nothing.
+        rest = after.strip_prefix('.').filter(|_rest| first.is_alphabetic()).unwrap_or(after).trim_start();
+    }
+    tokens
+}

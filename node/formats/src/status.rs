@@ -1,0 +1,56 @@
+//! Dates that a file lists although they are not to be sold.
+
+use marquee_ledger::PerformanceId;
+use marquee_search::fold::fold;
+use marquee_state::quoted::Quoted;
+
+/// What files say, folded: in schema.org's words, in English, German and Spanish.
+const WORDS: [(NotSold, &str); 3] = [
+    (
+        NotSold::Cancelled,
+        "eventcancelled,cancelled,canceled,called off,abgesagt,entfallt,fallt aus,cancelado,cancelada,suspendido,suspendida",
+    ),
+    (NotSold::Postponed, "eventpostponed,postponed,verschoben,aplazado,aplazada,pospuesto,pospuesta"),
+    (NotSold::SoldOut, "sold out,soldout,ausverkauft,agotado,agotada,agotadas"),
+];
+
+/// Why a date is left out. An import never calls off what is on sale: that pays people back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NotSold {
+    Cancelled,
+    Postponed,
+    SoldOut,
+}
+
+impl NotSold {
+    /// What a status says: `Postponed`, `https://schema.org/EventCancelled`, `abgesagt (Krankheit)`.
+    pub(crate) fn of(status: &str) -> Option<Self> {
+        // Only at its beginning: what is "almost sold out" is sold.
+        let mut parts = status.split(['/', ':']).map(fold);
+        parts.find_map(|part| Self::find(|word| part.starts_with(word)))
+    }
+
+    /// What a title says apart from its words: `POSTPONED: Hamlet`, `Hamlet (abgesagt)`.
+    pub(crate) fn in_title(title: &str) -> Option<Self> {
+        let mut parts = title.split([':', '(', ')', '[', ']', '-', '–', '—', '*', '!', '|']).map(fold);
+        parts.find_map(|part| Self::find(|word| word == part))
+    }
+
+    /// The note for whoever imports the file.
+    pub(crate) fn note(self, title: &str, on_sale: Option<PerformanceId>) -> String {
+        let title = Quoted(title);
+        let (state, remedy) = match self {
+            Self::Cancelled => ("cancelled", "call it off on its page, and everyone is paid back"),
+            Self::Postponed => ("postponed", "give it another start on its page, or call it off"),
+            Self::SoldOut => ("sold out", "end its sale on its page, if it was sold elsewhere"),
+        };
+        match on_sale {
+            Some(known) => format!("{title} is {state} here and still on sale as {known}: {remedy}"),
+            None => format!("{title} is {state}, and its date is left out"),
+        }
+    }
+
+    fn find(is_said: impl Fn(&str) -> bool) -> Option<Self> {
+        WORDS.iter().find(|(_why, words)| words.split(',').any(&is_said)).map(|(why, _words)| *why)
+    }
+}

@@ -1,0 +1,168 @@
+//! One evening in each ordinary form of each format, and what is sold then.
+
+use marquee_config::Selling;
+use marquee_node::formats::jsonld::given_terms;
+use marquee_node::formats::reading::Given;
+use marquee_node::import::Plan;
+use serde_json::{Value, json};
+
+use crate::brought::given;
+use crate::documents::{import, read};
+use crate::show::{ORGANIZER, Show};
+
+const EVENING: &str = "2198-02-06T19:30 USD best/adult=45.50 floor/adult=45.50";
+
+/// What a file would sell, or `refused`; and its notes or mistakes.
+fn outcome(show: &Show, name: &str, text: &str, given: &Given) -> (String, String) {
+    let replica = &show.house.app.replica;
+    let (sold, said) = match read(&show.house, name, text, given) {
+        Err(mistakes) => ("refused".to_owned(), mistakes),
+        Ok(checked) => {
+            let plan = Plan::new(&checked, replica, ORGANIZER, replica.now_ms(), &Selling::default(), false)
+                .unwrap();
+            let dates = plan.understood().map(|date| {
+                let more = date.doors_at.into_iter().chain(date.on_sale_from);
+                [date.starts_at, date.currency]
+                    .into_iter()
+                    .chain(date.prices)
+                    .chain(more)
+                    .collect::<Vec<_>>()
+                    .join(" ")
+            });
+            (dates.collect::<Vec<_>>().join("\n"), checked.notes().to_vec())
+        }
+    };
+    (sold, said.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
+}
+
+/// Each row: a text, what is sold, and words that are told.
+async fn check(name: &str, rows: &[(impl AsRef<str>, &str, &str)]) {
+    let show = Show::open().await;
+    let terms = name.ends_with("ics").then(|| given_terms("usd", "Best: $45.50; floor=45,50").unwrap());
+    let given = Given { terms, ..given(&show).await };
+    let wrong = rows.iter().filter_map(|(text, sold, told)| {
+        let found = outcome(&show, name, text.as_ref(), &given);
+        (found.0 != *sold || !found.1.contains(told)).then(|| (text.as_ref(), found))
+    });
+    let wrong: Vec<_> = wrong.collect();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+    show.close().await;
+}
+
+fn calendar(entry: &str) -> String {
+    format!("BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nUID:1\r\n{entry}\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n")
+}
+
+fn event(instead: &Value) -> String {
+    let mut event = json!({"@type": "MusicEvent", "name": "Gala", "startDate": "2198-02-06T19:30",
+                           "offers": {"price": 45.5, "priceCurrency": "USD"}});
+    event.as_object_mut().unwrap().extend(instead.as_object().unwrap().clone());
+    event.to_string()
+}
+
+#[tokio::test]
+async fn tables() {
+    let (euros, doors) = (EVENING.replace("USD", "EUR"), format!("{EVENING} 2198-02-06T19:00"));
+    let twice = format!("{}\n{EVENING}", EVENING.replace("T19", "T09"));
+    let rows = [
+        ("starts_at,currency,prices\n2198-02-06T19:30,USD,best=45.50; floor=45.50", EVENING, ""),
+        ("Date,Time,Price\r\n\"Feb 6, 2198\",7:30\u{202f}PM,$45.50\r\n", EVENING, "every place"),
+        ("Date\tShowtime\tCost\n2/6/2198\t7:30pm\t45.5", EVENING, "Tuesday, 6 February 2198"),
+        ("sep=;\nDatum;Beginn;Preis (€)\nDi, 06.02.2198;19.30 Uhr;45,50", &euros, ""),
+        ("Fecha|Hora|Moneda|Precio\n6 de febrero de 2198|19:30 h|eur|45,50 €", &euros, ""),
+        ("start,price\n２１９８/２/６ １９：３０,４５．５０", EVENING, ""),
+        ("Start,Time,Price\n2198-02-06 00:00:00,19:30:00,45.50", EVENING, ""),
+        (
+            "Season,,\n,,\ndate,time,price\n,,\ndate,time,price\n6-Feb-2198,19:30,45.50\nTotal,,45.50",
+            EVENING,
+            "sums",
+        ),
+        ("Starts At,Doors (minutes),Price,\n2198-02-06 19:30,30.0,45.50,", &doors, ""),
+        ("start,prices\n2198-02-06 19:30,\"Best: 45.50\nFLOOR: 45.50\"", EVENING, ""),
+        ("start,price\n2/6/2198 9:30,45.50\n2/6/2198 19:30,45.50", &twice, "2198, 09:30"),
+        (
+            "start,price,status\n6.2.2198 19:30,45.50,Almost sold out\nTBA,,Verschoben",
+            EVENING,
+            "is postponed",
+        ),
+        ("start,price\n2/6/2198 7:30,45.50", "refused", "7:30 may be 07:30 or 19:30"),
+        ("date,time,price\n2198-02-06,19:30-21:30,45.50", "refused", "reads as two times"),
+        ("date,time,price\n46521,19:30,45.50", "refused", "spreadsheet's number"),
+        ("start,price\n2198-02-06 19:30,45,50", "refused", "put quotes around"),
+        ("start,price\r\n\r\n\r\n2198-02-06 19:30,1.500", "refused", ":4:1: prices: \"1.500\" may be 1500"),
+        ("start,price\n2198-02-06 19:30,45 €", "refused", "another currency"),
+        ("start,prices\n2198-02-06 19:30,box=1\n2198-02-06 19:45,best=1", "refused", "no price category"),
+    ];
+    check("dates.txt", &rows).await;
+}
+
+#[tokio::test]
+async fn calendars() {
+    let rows = [
+        ("DTSTART:21980206T193000", EVENING, ""),
+        ("DTSTART:21980207T033000Z", EVENING, ""),
+        ("dtstart;tzid=America/Chicago:21980206\r\n T213000", EVENING, ""),
+        ("DTSTART;TZID=\"Eastern Standard Time\":21980206T223000", EVENING, ""),
+        ("DTSTART:21980206T193000\r\nSTATUS:CANCELLED", "", "is cancelled"),
+        ("DTSTART:21980206T193000\r\nSUMMARY:POSTPONED: Harbour Lights", "", "is postponed"),
+        ("DTSTART:21980206T193000\r\nSUMMARY:Harbour Lights (fällt aus)", "", "is cancelled"),
+        ("DTSTART:21980206T193000\r\nSUMMARY:Harbour Lights: The Cancelled Wedding", EVENING, ""),
+        ("DTSTART;VALUE=DATE:21980206", "refused", "needs a time of day"),
+    ];
+    check("dates.ics", &rows.map(|(entry, sold, told)| (calendar(entry), sold, told))).await;
+}
+
+#[tokio::test]
+async fn events_of_schema_org() {
+    let offer =
+        |name: &str, value: &str| json!({"offers": {"price": "$45.50", "priceCurrency": "usd", name: value}});
+    let (doors, later) = (format!("{EVENING} 2198-02-06T19:00"), format!("{EVENING} 2198-01-05T10:00"));
+    let rows = [
+        (json!({"startDate": "2198-02-07T03:30:00.000Z"}), EVENING, ""),
+        (json!({"startDate": "2198-2-6T19:30-8:00"}), EVENING, ""),
+        (json!({"startDate": "February 6, 2198 7:30 pm"}), EVENING, ""),
+        (json!({"doorTime": "19:00:00"}), &doors, ""),
+        (json!({"doorTime": "2198-02-07T03:00Z"}), &doors, ""),
+        (offer("validFrom", "Jan 5, 2198 10 am"), &later, ""),
+        (offer("validFrom", "1970-01-01T00:00:00+00:00"), EVENING, ""),
+        (offer("availability", "https://schema.org/SoldOut"), EVENING, "sold out in the file"),
+        (json!({"eventStatus": {"@id": "schema:EventPostponed"}}), "", "is postponed"),
+        (offer("validFrom", "1/5/2198"), "refused", "may be 2198-05-01 or 2198-01-05"),
+        (json!({"startDate": "6 Feb 2198"}), "refused", "needs a time of day"),
+    ];
+    check("events.json", &rows.map(|(instead, sold, told)| (event(&instead), sold, told))).await;
+}
+
+#[tokio::test]
+async fn a_date_that_is_postponed_later_is_told_to_be_on_sale_still() {
+    let show = Show::open().await;
+    let given = given(&show).await;
+    for (name, text) in [
+        ("a.csv", "start,status\n2198-02-04 19:30,Scheduled".to_owned()),
+        ("a.ics", calendar("DTSTART:21980205T193000\r\nSUMMARY:Harbour Lights - Scheduled")),
+        ("a.json", event(&json!({"eventStatus": "EventScheduled"}))),
+    ] {
+        import(&show.house, &read(&show.house, name, &text, &given).unwrap()).await;
+        let (_sold, told) = outcome(&show, name, &text.replace("Scheduled", "Postponed"), &given);
+        assert!(told.contains("is postponed here and still on sale as prf_"), "{name}: {told}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_api_reads_what_is_clear_and_names_what_is_not() {
+    let show = Show::open().await;
+    let Given { event, hall, .. } = given(&show).await;
+    let bearer = show.bearer(ORGANIZER, &[marquee_node::accounts::Role::Organizer]);
+    let offer = async |starts_at: &str| {
+        let form = json!({"event_id": event, "hall_id": hall, "starts_at": starts_at, "currency": "usd ",
+                          "prices": [{"category": "best", "amount": 4550}], "accessibility": ["Sign language"]});
+        show.post("/v1/performances", &[("authorization", &bearer)], &form).await.json()
+    };
+    let unclear = offer("2/6/2198 7:30 PM").await.to_string();
+    assert!(unclear.contains("may be 2198-06-02 or 2198-02-06"), "{unclear}");
+    let made = offer("Feb 6, 2198 7:30 PM").await;
+    assert_eq!(made["local_starts_at"], "2198-02-06T19:30:00", "{made}");
+    assert_eq!(made["accessibility"], json!(["sign_language"]));
+    show.close().await;
+}
