@@ -91,12 +91,19 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   // A series: another concession, then its prices, then every date.
   await press(page, "series-new");
   await type(page, "Concessions", "adult, child");
-  await page.getByRole("button", { name: "Update the table" }).press("Enter");
+  await page.keyboard.press("Tab");
+  await labelled(page, "Front, Child").waitFor();
+  assert.equal(await page.evaluate(() => document.activeElement.name), "price-0-0", "the keyboard stays in the table");
   for (const [label, day] of [["First day", "2099-05-01"], ["Last day", "2099-05-31"]]) await labelled(page, label).fill(day);
   for (const day of ["Fri", "Sat"]) await page.getByRole("checkbox", { name: day }).press("Space");
-  await type(page, "Times", "15:00, 19:30");
+  const understood = (name, words) => page.locator(`#understood-${name}`).getByText(words).waitFor();
+  await type(page, "Times", "3pm, 7:30");
+  await understood("times", "7:30 could mean 07:30 or 19:30");
+  await type(page, "Times", "3pm, 19.30 Uhr");
   await type(page, "Front, Adult", "62");
   await type(page, "Front, Child", "31,50");
+  await understood("times", "3:00 PM · 7:30 PM");
+  await understood("price-0-1", "31.50");
   await type(page, "Rear, Adult", "38.005");
   await press(page, "series-preview");
   await page.locator("[data-testid=fault][data-field=price-1-0]").waitFor();

@@ -2,12 +2,14 @@
 
 import { leave, unreachable } from "../nodes.js";
 import { rememberTyped } from "./typed.js";
+import { sayBack } from "./understood.js";
 
 const live = document.getElementById("live");
 if (live?.dataset.live) follow(live, Number(live.dataset.live));
 sendOnce();
 const form = document.querySelector("form[data-once][data-testid]");
 if (form) rememberTyped(form);
+if (form?.querySelector("[data-table-button]")) sayBack(form);
 offerToCopy();
 lookAt();
 

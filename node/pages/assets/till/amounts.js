@@ -8,7 +8,8 @@
  * @returns {number | undefined} minor units; undefined for what is no amount, or negative
  */
 export function readAmount(typed, digits) {
-  const text = typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, "").trim().replace(/[.,][-–]$/, "");
+  const narrow = typed.replace(/[！-～]/g, (wide) => wide.normalize("NFKC"));
+  const text = narrow.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, "").trim().replace(/[.,][-–]$/, "");
   const [, whole = text, point, fraction = ""] = new RegExp(`^(.*)([.,])(\\d{0,${digits}})$`).exec(text) ?? [];
   const isWhole = /^(\d*|[1-9]\d{0,2}([.,'’\s])\d{3}(\2\d{3})*)$/.test(whole) && !(point && whole.includes(point));
   if (!isWhole || whole + fraction === "") return undefined;

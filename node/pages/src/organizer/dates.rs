@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use askama::Template;
 use axum::response::Response;
-use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use marquee_formats::moments;
 use marquee_http::{App, Problem, long};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
@@ -116,7 +116,7 @@ pub(super) fn from_of(catalog: &CatalogIndex, event: EventId, text: &str) -> Res
     if text.trim().is_empty() {
         return Ok(None);
     }
-    let day = text.trim().parse::<Date>().map_err(|_no_day| ())?;
+    let day = moments::read_day(text, None).map_err(|_no_day| ())?;
     let first = catalog.performances_of(event).next();
     let zone = first.map_or(TimeZone::UTC, |first| catalog.zone(first.venue));
     let at = zone.to_timestamp(day.at(0, 0, 0, 0)).map_err(|_too_far| ())?;

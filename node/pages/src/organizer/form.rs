@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use axum::http::Uri;
+use marquee_formats::counts;
 use marquee_http::Problem;
 use marquee_state::catalog::checks::{Fault, Faults};
 use serde::Deserialize;
@@ -79,7 +80,7 @@ impl Fields {
     /// A whole number, or none if nothing was typed.
     pub(super) fn number<T: std::str::FromStr>(&self, name: &str, faulty: &mut Faulty) -> Option<T> {
         let text = self.some(name)?;
-        let number = text.parse().ok();
+        let number = counts::whole(&text, name);
         if number.is_none() {
             faulty.add(name, "must be a whole number");
         }
@@ -183,6 +184,8 @@ pub(super) struct Field {
     pub(super) fault: Option<String>,
     /// What stands there by now, if that is something else.
     pub(super) by_now: Option<String>,
+    /// What is made of its text; none if that is never said back.
+    pub(super) understood: Option<String>,
     /// `text`, `textarea`, `select`, `checks`, `prices`, or a type of input.
     pub(super) kind: &'static str,
     pub(super) is_required: bool,
@@ -223,6 +226,7 @@ pub(super) struct Cell {
     pub(super) value: String,
     pub(super) fault: Option<String>,
     pub(super) by_now: Option<String>,
+    pub(super) understood: String,
 }
 
 impl Field {

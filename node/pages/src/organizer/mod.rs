@@ -54,6 +54,7 @@ mod stage;
 mod tables;
 mod terms;
 mod timed;
+mod understood;
 mod venues;
 mod webhooks;
 

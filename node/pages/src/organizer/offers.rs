@@ -125,7 +125,11 @@ fn new_page(desk: &Desk, event: &Event, stage: Option<&Stage>, filled: &Filled) 
         let mut groups = vec![Group::new(say.t("org-where"), vec![Stage::field(desk)])];
         groups.push(times_group(say, stage, false));
         groups.extend(terms::groups(say, stage, &filled.fields));
-        let form = FormView::new(say, format!("{here}/performances/new"), groups, filled);
+        let form = FormView::new(say, format!("{here}/performances/new"), groups, filled).understood(
+            say,
+            &stage.zone,
+            &filled.fields,
+        );
         form.hide("grid", filled.fields.get("grid")).submit(say.t("org-performance-make")).back(here.clone())
     });
     OfferPage {
@@ -251,7 +255,11 @@ fn edit_page(desk: &Desk, showing: &Showing, stage: &Stage, filled: &Filled) -> 
         groups.push(Group::new(say.t("org-seat-map"), vec![field.hint(say.t("org-seat-map-hint")).wide()]));
     }
     groups.extend(terms::groups(say, stage, &filled.fields));
-    let mut form = FormView::new(say, format!("{here}/edit"), groups, filled);
+    let mut form = FormView::new(say, format!("{here}/edit"), groups, filled).understood(
+        say,
+        &stage.zone,
+        &filled.fields,
+    );
     for name in ["version", "grid"] {
         form = form.hide(name, filled.fields.get(name));
     }

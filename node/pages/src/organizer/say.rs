@@ -131,10 +131,7 @@ impl Say {
             fields.rewrite(name, |text| moments::day(text, order));
         }
         fields.rewrite("times", moments::times);
-        fields.rewrite("except", |text| {
-            let days = text.split([',', ';', ' ', '\n', '\r', '\t']).filter(|word| !word.is_empty());
-            days.map(|word| moments::day(word, order)).collect::<Vec<_>>().join(", ")
-        });
+        fields.rewrite("except", |text| moments::days(text, order));
     }
 
     /// What a check found, as a sentence.

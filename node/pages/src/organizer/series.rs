@@ -4,10 +4,11 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::forms::SeriesForm;
 use marquee_formats::forms::series::{Start, WEEKDAYS};
+use marquee_formats::moments;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::EventId;
-use marquee_state::catalog::checks::{self, Faults};
+use marquee_state::catalog::checks::Faults;
 use marquee_state::catalog::command::{Action, Offer};
 use marquee_state::catalog::entity::{Event, Schedule};
 
@@ -146,7 +147,7 @@ fn read(desk: &Desk, filled: &mut Filled, stage: &Stage, typed: &Typed) -> Optio
     let mut faults = Faults::default();
     let starts = form.starts(&stage.zone, now_ms, &mut faults);
     let from = fields.some("on_sale_from");
-    let from = from.map(|text| checks::instant(&text, &stage.zone)).transpose();
+    let from = from.map(|text| moments::instant(&text, &stage.zone)).transpose();
     let from_ms = faults.take("/on_sale_from", from).flatten().unwrap_or(now_ms);
     let house = &desk.visit.app.settings.cluster.selling;
     // The terms are the same for all: checked once, whatever is wrong with the dates.
@@ -210,7 +211,11 @@ fn page(desk: &Desk, event: &Event, stage: Option<&Stage>, filled: &Filled) -> S
             vec![Group::new(say.t("org-where"), vec![Stage::field(desk)]), dates_group(say, stage)];
         groups.push(sale_group(say));
         groups.extend(terms::groups(say, stage, &filled.fields));
-        let form = FormView::new(say, format!("{here}/series"), groups, filled);
+        let form = FormView::new(say, format!("{here}/series"), groups, filled).understood(
+            say,
+            &stage.zone,
+            &filled.fields,
+        );
         form.hide("grid", filled.fields.get("grid")).submit(say.t("org-series-preview")).back(here.clone())
     });
     SeriesPage {

@@ -36,7 +36,7 @@ const DATES: usize = 100;
 const ORDERS: usize = 50;
 
 /// The columns of tickets, in the order in which they are written.
-const TICKET_COLUMNS: [&str; 19] = [
+const TICKET_COLUMNS: [&str; 20] = [
     "order",
     "placed_at",
     "order_status",
@@ -56,6 +56,7 @@ const TICKET_COLUMNS: [&str; 19] = [
     "concession",
     "price",
     "currency",
+    "category_name",
 ];
 
 /// The dates of an event.
@@ -176,6 +177,9 @@ fn record(
         harmless(concession.map_or("", String::as_str)),
         decimal(ticket.place.price, order.currency),
         order.currency.code().to_owned(),
+        harmless(
+            hall.map.categories.get(usize::from(ticket.place.category)).map_or("", |category| &category.name),
+        ),
     ]
 }
 

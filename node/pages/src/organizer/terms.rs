@@ -5,7 +5,7 @@
 
 use marquee_config::Selling;
 use marquee_formats::forms::TermsForm;
-use marquee_formats::forms::amount::{minor_units, written as amount_written};
+use marquee_formats::forms::amount::{currency_code, minor_units, written as amount_written};
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
 use marquee_ledger::Currency;
 use marquee_state::catalog::entity::{Aid, Performance};
@@ -28,7 +28,8 @@ const EURO: &str = "AD AT BE BG CY DE EE ES FI FR GR HR IE IT LT LU LV MC ME MT 
 /// The concessions that were typed.
 fn concessions(fields: &Fields) -> Vec<String> {
     let typed = fields.get("concessions");
-    let typed = typed.split(',').map(str::trim).filter(|key| !key.is_empty()).map(str::to_owned);
+    let typed =
+        typed.split([',', '，', '、']).map(str::trim).filter(|key| !key.is_empty()).map(str::to_owned);
     let mut distinct: Vec<String> = Vec::new();
     for key in typed.take(COLUMNS_MAX + 1) {
         if !distinct.contains(&key) {
@@ -100,6 +101,7 @@ pub(super) fn groups(say: &Say, stage: &Stage, fields: &Fields) -> Vec<Group> {
                 value: String::new(),
                 fault: None,
                 by_now: None,
+                understood: String::new(),
             })
             .collect(),
     });
@@ -165,7 +167,7 @@ impl Typed {
 
 /// Reads the terms. What is no amount or no number is told at once; the rest is checked with the offer.
 fn read(fields: &Fields, stage: &Stage, faulty: &mut Faulty) -> Typed {
-    let currency_text = fields.get("currency").to_uppercase();
+    let currency_text = currency_code(&fields.get("currency"));
     // A currency that does not exist is told at its own field; amounts are then read as most currencies have them.
     let currency: Option<Currency> = currency_text.parse().ok();
     let concessions = concessions(fields);

@@ -99,6 +99,12 @@ async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fie
 
     // As an American types it, of a place in America.
     let typed = filled(&base, &[("starts_at", "5/1/2099 7:30 PM"), ("price-0-0", "$45.50")]);
+    let seen = browser
+        .submit(&form, &path, &filled(&typed, &[("table", "yes"), ("doors_at", "5/1/2099 7:00")]))
+        .await;
+    for words in ["Fri, May 1, 2099", "$45.50<", "7:00 could mean 07:00 or 19:00"] {
+        assert!(text(&seen).contains(&format!("data-understood>{words}")), "{words}: {}", text(&seen));
+    }
     let made = browser.submit(&form, &path, &typed).await;
     let page = browser.follow(&made).await;
     check_page(&page, 200, "Harbour Lights");

@@ -165,7 +165,7 @@ org-performances-made = { $count ->
     [one] Ein Termin wurde angelegt.
    *[other] { $count } Termine wurden angelegt.
 }
-org-hall-hint = Die Preistabelle unten gehört zum Saal. Erneuern Sie sie, wenn Sie einen anderen wählen.
+org-hall-hint = Die Preistabelle unten gehört zum Saal.
 org-when-hint = Nach der Uhr der Spielstätte, { $zone }.
 org-starts-at = Beginn
 org-doors-at = Einlass
@@ -177,7 +177,7 @@ org-on-sale-span = Im Verkauf von { $from } bis { $until }
 org-currency = Währung
 org-currency-hint = Drei Buchstaben, etwa EUR.
 org-concessions = Ermäßigungen
-org-concessions-hint = Durch Kommas getrennt, der Normalpreis zuerst: adult, child, senior. Danach die Tabelle erneuern.
+org-concessions-hint = Durch Kommas getrennt, der Normalpreis zuerst: adult, child, senior.
 org-prices-hint = Was ein Ticket kostet. Ein leeres Feld wird nicht verkauft.
 org-table-update = Tabelle erneuern
 org-refund-policy = Wenn Käufer stornieren

@@ -165,7 +165,7 @@ org-performances-made = { $count ->
     [one] One performance was made.
    *[other] { $count } performances were made.
 }
-org-hall-hint = The table of prices below belongs to the hall. Update it when you choose another one.
+org-hall-hint = The table of prices below belongs to the hall.
 org-when-hint = By the clock of the venue, { $zone }.
 org-starts-at = Start
 org-doors-at = Doors open
@@ -177,7 +177,7 @@ org-on-sale-span = On sale from { $from } until { $until }
 org-currency = Currency
 org-currency-hint = Three letters, such as USD.
 org-concessions = Concessions
-org-concessions-hint = With commas between them, the usual one first: adult, child, senior. Then update the table.
+org-concessions-hint = With commas between them, the usual one first: adult, child, senior.
 org-prices-hint = What a ticket costs. An empty field is not sold.
 org-table-update = Update the table
 org-refund-policy = When buyers cancel

@@ -165,7 +165,7 @@ org-performances-made = { $count ->
     [one] Se creó una función.
    *[other] Se crearon { $count } funciones.
 }
-org-hall-hint = La tabla de precios pertenece a la sala. Actualícela si elige otra.
+org-hall-hint = La tabla de precios pertenece a la sala.
 org-when-hint = Según la hora del recinto, { $zone }.
 org-starts-at = Comienzo
 org-doors-at = Apertura de puertas
@@ -177,7 +177,7 @@ org-on-sale-span = A la venta desde { $from } hasta { $until }
 org-currency = Moneda
 org-currency-hint = Tres letras, por ejemplo EUR.
 org-concessions = Tarifas
-org-concessions-hint = Separadas por comas, la habitual primero: adult, child, senior. Después actualice la tabla.
+org-concessions-hint = Separadas por comas, la habitual primero: adult, child, senior.
 org-prices-hint = Lo que cuesta una entrada. Un campo vacío no se vende.
 org-table-update = Actualizar la tabla
 org-refund-policy = Cuando el comprador cancela

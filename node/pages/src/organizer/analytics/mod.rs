@@ -17,6 +17,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::books::sales::Period;
+use marquee_formats::moments;
 use marquee_http::Problem;
 use marquee_http::analytics::Whose;
 use marquee_http::extract::Query;
@@ -280,7 +281,7 @@ fn day(name: &str, wish: &Wish) -> Result<Option<Date>, ()> {
     let text = if name == "from" { &wish.from } else { &wish.to };
     match text.trim() {
         "" => Ok(None),
-        text => text.parse().map(Some).map_err(|_no_date| ()),
+        text => moments::read_day(text, None).map(Some).map_err(|_no_date| ()),
     }
 }
 

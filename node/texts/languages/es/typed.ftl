@@ -1,0 +1,5 @@
+# Days and times that cannot be read in one way.
+org-fault-either = { $word } puede ser { $one } o { $other }. Escriba la opción correcta.
+org-fault-no-such-day = { $word } no existe en el calendario.
+org-fault-weekday = { $word }: esa fecha cae en otro día de la semana.
+org-fault-span = { $word } parece un inicio y un final. Escriba solo la primera hora.
