@@ -1,5 +1,6 @@
 //! From the bytes of a file to its text, however it was saved.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -7,6 +8,8 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 
 /// How much of a file its code page is guessed from, beginning at the first line that is not ASCII.
 const SAMPLE_BYTES_MAX: usize = 64 << 10;
+/// With fewer different bytes beyond ASCII, the code page of Windows in the West is likelier than any guess.
+const SIGNS_MIN: usize = 3;
 
 /// An encoding of the WHATWG's Encoding Standard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,9 +37,20 @@ impl Encoding {
         let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
         let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
         let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
+        // The detector knows words, not prices: `£45` is Polish to it, `Ł45`.
+        let is_price = |three: &[u8]| {
+            let is_beside_sign = |byte: &u8| byte.is_ascii_digit() || b" \t\r\n\"(),;=|".contains(byte);
+            matches!(three, [before, 0xa3 | 0xa5, after] if is_beside_sign(before) && is_beside_sign(after))
+        };
+        let signs: BTreeSet<&u8> = bytes[line..end].iter().filter(|byte| !byte.is_ascii()).collect();
+        if signs.len() < SIGNS_MIN || bytes[line..end].windows(3).any(is_price) {
+            return Self(encoding_rs::WINDOWS_1252);
+        }
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&bytes[line..end], end == bytes.len());
-        Self(detector.guess(None, Utf8Detection::Deny))
+        let guess = detector.guess(None, Utf8Detection::Deny);
+        // No spreadsheet saves in this one, which `Così` and `Aïda` look like.
+        Self(if guess == encoding_rs::ISO_8859_4 { encoding_rs::WINDOWS_1252 } else { guess })
     }
 
     /// The text, with `\n` at the ends of its lines. A code fence around it, as chats add, becomes an empty line.
@@ -86,6 +100,8 @@ mod tests {
             ("windows-1252", "Café"),
             ("windows-1252", "Die Zauberflöte;Großer Saal;45,00 €"),
             ("windows-1252", "Hamlet;£45"),
+            ("windows-1252", "Night’s Dream – live;£45"),
+            ("windows-1252", "Così fan tutte;Aïda"),
             ("windows-1252", "La vida es sueño"),
             ("windows-1250", "Příhody lišky Bystroušky"),
             ("windows-1251", "Лебединое озеро"),
