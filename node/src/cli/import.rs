@@ -8,7 +8,9 @@ use std::process::ExitCode;
 use clap::Args;
 use marquee_config::Settings;
 use marquee_formats::import::intake::Reader;
-use marquee_formats::import::{Checked, Counts, Mistake, PictureReport, Plan, Report, Source, Step, check};
+use marquee_formats::import::{
+    Checked, Counts, Encoding, Mistake, PictureReport, Plan, Report, Source, Step, Understood, check,
+};
 use marquee_formats::jsonld::given_terms;
 use marquee_formats::reading::{self, Format, Given};
 use marquee_ledger::AccountId;
@@ -26,6 +28,7 @@ const STEPS_TOLD_MAX: usize = 50;
 pub(super) struct Wanted {
     pub(super) file: PathBuf,
     pub(super) format: Option<Format>,
+    pub(super) encoding: Option<Encoding>,
     pub(super) given: Given,
     pub(super) owner: String,
     pub(super) update: bool,
@@ -74,6 +77,9 @@ struct Told {
     unchanged: ToldCounts,
     #[serde(skip_serializing_if = "Option::is_none")]
     pictures_added: Option<usize>,
+    /// Of a dry run: every performance of the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    understood: Option<Vec<Understood>>,
 }
 
 #[derive(Serialize)]
@@ -85,7 +91,17 @@ struct ToldCounts {
 }
 
 pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
-    let sources = Source::read(&wanted.file)?;
+    let mut sources = Vec::new();
+    for (source, guess) in Source::read_as(&wanted.file, wanted.encoding)? {
+        // Said before any mistake, which a wrong guess may be the cause of.
+        if let Some(guess) = guess {
+            output::notice(&format!(
+                "{} is not UTF-8, and is read as {guess}; --encoding names another",
+                source.name
+            ));
+        }
+        sources.push(source);
+    }
     let format = wanted.format.or_else(|| sources.first().map(Format::of)).unwrap_or(Format::Catalog);
     // A catalog says everything itself: what is wrong with it is told before a node is opened.
     let own = (format == Format::Catalog).then(|| checked(&sources, &settings)).transpose()?;
@@ -163,7 +179,7 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
         if !wanted.json {
             list_steps(&plan);
         }
-        tell(&report, PictureReport::default(), checked, wanted);
+        tell(&report, &plan, PictureReport::default(), checked, wanted);
         return Ok(ExitCode::SUCCESS);
     }
     let bar = output::progress(0, "importing");
@@ -176,7 +192,7 @@ async fn carry_out(node: &Node, checked: &Checked, wanted: &Wanted) -> Result<Ex
     bar.finish_and_clear();
     let report = result?;
     let pictures = checked.import_pictures(&writer(node, by), &node.app().pictures, wanted.update).await;
-    tell(&report, pictures, checked, wanted);
+    tell(&report, &plan, pictures, checked, wanted);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -200,6 +216,7 @@ pub(super) async fn owner_of(node: &Node, email: &str) -> Result<AccountId, Fail
 
 fn list_steps(plan: &Plan<'_>) {
     let steps = || plan.steps().filter(|(_kind, _key, step)| *step != Step::Nothing);
+    let mut understood = plan.understood();
     for (kind, key, step) in steps().take(STEPS_TOLD_MAX) {
         let word = match step {
             Step::Create => "create",
@@ -208,6 +225,11 @@ fn list_steps(plan: &Plan<'_>) {
             Step::Nothing => "keep",
         };
         output::line(&format!("  {word:<6} {kind:<11} {key}"));
+        if kind == "performance"
+            && let Some(found) = understood.find(|found| found.key == key)
+        {
+            found.to_string().lines().for_each(|line| output::line(&format!("         {line}")));
+        }
     }
     let more = steps().count().saturating_sub(STEPS_TOLD_MAX);
     if more > 0 {
@@ -215,7 +237,7 @@ fn list_steps(plan: &Plan<'_>) {
     }
 }
 
-fn tell(report: &Report, pictures: PictureReport, checked: &Checked, wanted: &Wanted) {
+fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Checked, wanted: &Wanted) {
     let notes: Vec<String> = checked.notes().iter().map(Mistake::to_string).chain(pictures.failed).collect();
     let pictures_added = Some(pictures.added).filter(|added| *added > 0);
     if wanted.json {
@@ -227,6 +249,7 @@ fn tell(report: &Report, pictures: PictureReport, checked: &Checked, wanted: &Wa
             left: report.left.into(),
             unchanged: report.unchanged.into(),
             pictures_added,
+            understood: wanted.dry_run.then(|| plan.understood().collect()),
         });
     }
     notes.iter().for_each(|note| output::line(note));

@@ -165,7 +165,7 @@ org-performances-made = { $count ->
     [one] One performance was created.
    *[other] { $count } performances were created.
 }
-org-hall-hint = The table of prices below belongs to the hall. Update it when you choose another one.
+org-hall-hint = The table of prices below belongs to the hall.
 org-when-hint = In the venue’s time zone, { $zone }.
 org-starts-at = Start
 org-doors-at = Doors open
@@ -177,7 +177,7 @@ org-on-sale-span = On sale from { $from } until { $until }
 org-currency = Currency
 org-currency-hint = Three letters, such as USD.
 org-concessions = Ticket types
-org-concessions-hint = Separated by commas, the usual one first: adult, child, senior. Then update the table.
+org-concessions-hint = Separated by commas, the usual one first: adult, child, senior.
 org-prices-hint = Price per ticket. Leave a field blank if you do not sell that ticket.
 org-table-update = Update the table
 org-refund-policy = Cancellation policy
