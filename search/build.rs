@@ -1,7 +1,7 @@
 //! Turns the zip codes of the `zipcodes` crate (megabytes of JSON objects) into two small sorted tables, so that a node
 //! carries and reads only what `places` answers from.
 //!
-//! `cities.tsv`: folded name, name, state, latitude, longitude, number of zip codes; sorted by folded name and state.
+//! `cities.tsv`: folded name, name, state, latitude, longitude, number of zip codes, time zone; sorted by folded name and state.
 //! `zips.tsv`: zip code, line of its city in `cities.tsv` (from 0), latitude, longitude; sorted by zip code.
 //! Where a place is not known, latitude and longitude are empty.
 
@@ -20,6 +20,7 @@ struct City {
     located: u32,
     lat_sum: f64,
     lon_sum: f64,
+    zone: String,
 }
 
 fn main() {
@@ -35,6 +36,9 @@ fn main() {
         for name in std::iter::once(&zip.city).chain(&zip.acceptable_cities) {
             let city = cities.entry((fold::fold(name), zip.state.clone(), name.clone())).or_default();
             city.zips += 1;
+            if city.zone.is_empty() {
+                city.zone.clone_from(&zip.timezone);
+            }
             if let Some((lat, lon)) = point(zip) {
                 city.located += 1;
                 city.lat_sum += lat;
@@ -49,7 +53,7 @@ fn main() {
             0.0 => (String::new(), String::new()),
             n => (format!("{:.4}", city.lat_sum / n), format!("{:.4}", city.lon_sum / n)),
         };
-        writeln!(cities_tsv, "{folded}\t{name}\t{state}\t{lat}\t{lon}\t{}", city.zips)
+        writeln!(cities_tsv, "{folded}\t{name}\t{state}\t{lat}\t{lon}\t{}\t{}", city.zips, city.zone)
             .expect("a string grows");
     }
 

@@ -1,6 +1,7 @@
 //! From a query to what is looked for: words, a place, dates, and what else must be so.
 
 use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use tantivy::TantivyError;
 use tantivy::Term;
 use tantivy::query::{EnableScoring, PhraseQuery, Query as TantivyQuery};
@@ -10,15 +11,15 @@ use crate::collect::{Area, Exact, Order};
 use crate::document::Kind;
 use crate::expand::documents_with;
 use crate::index::Snapshot;
-use crate::places;
+use crate::places::{self, CityName, Country, Located, Reader};
 use crate::plan::{Words, any_tag};
 use crate::query::{
     Query, RADIUS_KM_DEFAULT, RADIUS_KM_MAX, Refusal, SearchError, Sort, Understood, UnderstoodPlace, Where,
 };
 use crate::schema::{language_number, tag};
 use crate::text::{self, Chunk};
-use crate::understand::{self, Meaning, Reading, Span};
-use crate::whereabouts::{cells, city_tags, find_city, knows_city, parted};
+use crate::understand::{self, Habits, Meaning, Reading, Span};
+use crate::whereabouts::{InText, cells};
 
 /// A range of more days is not asked for day by day.
 const DAYS_MAX: i64 = 62;
@@ -44,7 +45,8 @@ pub(crate) fn ask(
     now: Timestamp,
     understand: bool,
 ) -> Result<Asked, SearchError> {
-    let mut chunks = text::parse(&query.text).map_err(Refusal::from)?;
+    let is_name = |signs: &str| documents_with(snapshot, signs).is_ok_and(|count| count > 0);
+    let mut chunks = text::parse_with_signs(&query.text, is_name).map_err(Refusal::from)?;
     if let [signs] = &chunks[..]
         && !signs.raw.contains(char::is_alphanumeric)
         && documents_with(snapshot, &signs.words.concat())? == 0
@@ -52,8 +54,9 @@ pub(crate) fn ask(
         // Only names are looked for by signs; "*" asks for everything.
         chunks.clear();
     }
-    let readings = if understand { readings(snapshot, query, now, &chunks)? } else { Vec::new() };
-    let mut asking = Asking { snapshot, query, understood: Understood::default(), dates: None, area: None };
+    let mut asking =
+        Asking { snapshot, query, understood: Understood::default(), dates: None, area: None, located: None };
+    let readings = if understand { asking.read(now, &chunks)? } else { Vec::new() };
     let mut taken = vec![None; chunks.len()];
     let mut has_understood = false;
     for reading in readings {
@@ -81,17 +84,13 @@ pub(crate) fn ask(
 }
 
 /// What the text says, without what is rather a part of a name.
-fn readings(
+fn outside_names(
     snapshot: &Snapshot,
-    query: &Query,
-    now: Timestamp,
     chunks: &[Chunk],
+    all: &[Reading],
 ) -> Result<Vec<Reading>, TantivyError> {
-    let knows = |name: &str, region: Option<&str>| knows_city(snapshot, name, region);
-    let now = now.to_zoned_datetime(query.zone.clone());
-    let all = understand::read(chunks, &now, query.currency, &knows);
     let mut said = Vec::new();
-    for reading in &all {
+    for reading in all {
         let is_kind = |reading: &Reading| matches!(reading.meaning, Meaning::Kind(_));
         if is_kind(reading) {
             said.push(reading.clone());
@@ -174,9 +173,46 @@ struct Asking<'a> {
     understood: Understood,
     dates: Option<Span>,
     area: Option<Area>,
+    /// The place that the text names.
+    located: Option<Located>,
 }
 
 impl Asking<'_> {
+    fn reader(&self) -> Reader {
+        Reader { country: self.query.country, near: self.query.near }
+    }
+
+    /// Reads the text; days and amounts by the clock and in the money of the place that it names.
+    fn read(&mut self, now: Timestamp, chunks: &[Chunk]) -> Result<Vec<Reading>, TantivyError> {
+        let (snapshot, query, reader) = (self.snapshot, self.query, self.reader());
+        let mut habits = Habits {
+            now: now.to_zoned_datetime(query.zone.clone()),
+            currency: query.currency,
+            is_day_first: query.country.is_some_and(|country| country != Country::US),
+        };
+        let all = understand::read(chunks, &habits, &InText { snapshot, reader });
+        let mut readings = outside_names(snapshot, chunks, &all)?;
+        self.located = readings.iter().find_map(|reading| match &reading.meaning {
+            Meaning::Code(text) => reader.code(text, snapshot).ok(),
+            Meaning::City { name, region } => {
+                reader.city(&format!("{name},{}", region.as_deref().unwrap_or_default()), snapshot)
+            }
+            Meaning::UnknownZip(_)
+            | Meaning::NearMe
+            | Meaning::Days(_)
+            | Meaning::PriceMax(_)
+            | Meaning::Kind(_) => None,
+        });
+        if let (Some(Located { place, .. }), None) = (&self.located, &query.filters.place) {
+            self.understood.zone = place.zone.as_ref().and_then(|zone| TimeZone::get(zone).ok());
+            habits.now = now.to_zoned_datetime(self.understood.zone.as_ref().unwrap_or(&query.zone).clone());
+            habits.currency =
+                place.country.currency().filter(|_| query.currency_by_place).unwrap_or(query.currency);
+            understand::read_again(chunks, &habits, &mut readings);
+        }
+        Ok(readings)
+    }
+
     fn take(&mut self, meaning: &Meaning) -> Result<Taken, SearchError> {
         let filters = &self.query.filters;
         Ok(match meaning {
@@ -197,27 +233,28 @@ impl Asking<'_> {
             }
             Meaning::NearMe => {
                 if let Some(point) = self.query.near {
-                    self.take_place(String::new(), point);
+                    let (label, others, radius_km) =
+                        (String::new(), Vec::new(), radius(self.query.radius_km)?);
+                    self.take_place(UnderstoodPlace {
+                        label,
+                        point,
+                        radius_km,
+                        country: None,
+                        is_approximate: false,
+                        others,
+                    });
                 }
                 Taken::Said
             }
-            Meaning::Zip(zip) => match places::by_zip(*zip) {
-                Ok(place) => match place.point {
-                    Some(point) => {
-                        self.take_place(format!("{zip} {}, {}", place.city.name, place.city.state), point);
-                        Taken::Said
-                    }
-                    None => Taken::Words,
-                },
-                Err(unknown) => {
-                    self.understood.unknown_zip = Some(unknown);
-                    Taken::Words
-                }
-            },
-            Meaning::City { name, region } => {
-                match find_city(self.snapshot, name, region.as_deref(), self.query.near)? {
-                    Some(city) => {
-                        self.take_place(city.label, city.middle);
+            Meaning::UnknownZip(zip) => {
+                self.understood.unknown_zip = places::by_zip(*zip).err();
+                Taken::Words
+            }
+            Meaning::Code(_) | Meaning::City { .. } => {
+                let radius_km = radius(self.query.radius_km)?;
+                match self.located.as_ref().and_then(|located| UnderstoodPlace::new(located, radius_km)) {
+                    Some(place) => {
+                        self.take_place(place);
                         Taken::Said
                     }
                     None => Taken::Words,
@@ -226,11 +263,10 @@ impl Asking<'_> {
         })
     }
 
-    fn take_place(&mut self, label: String, point: places::Point) {
+    fn take_place(&mut self, place: UnderstoodPlace) {
         if self.query.filters.place.is_none() {
-            let radius_km = RADIUS_KM_DEFAULT;
-            self.area = Some(Area { middle: point, radius_km });
-            self.understood.place = Some(UnderstoodPlace { label, point, radius_km });
+            self.area = Some(Area { middle: place.point, radius_km: place.radius_km });
+            self.understood.place = Some(place);
         }
     }
 
@@ -243,7 +279,10 @@ impl Asking<'_> {
             self.area = area;
             origin = area.map(|area| area.middle);
             if let Where::City(name) = place {
-                tags.push(any_tag(&self.snapshot.fields, city_tags(self.snapshot, name)?));
+                tags.push(any_tag(
+                    &self.snapshot.fields,
+                    self.snapshot.city_tags(&CityName::new(name))?.into_keys(),
+                ));
                 origin = city;
             }
         }
@@ -322,9 +361,7 @@ impl Asking<'_> {
                 (Some(Area { middle: *point, radius_km: radius(*radius_km)? }), None)
             }
             Where::City(name) => {
-                let (name, region) = parted(name);
-                let city = find_city(self.snapshot, &name, region.as_deref(), self.query.near)?;
-                (None, city.map(|city| city.middle))
+                (None, self.reader().city(name, self.snapshot).and_then(|city| city.place.point))
             }
         })
     }

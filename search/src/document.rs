@@ -8,7 +8,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 
-use crate::places::Point;
+use crate::places::{Address, Point};
 
 /// The most starts of one document that are kept; the soonest are.
 pub const STARTS_MAX: usize = 4_096;
@@ -190,6 +190,12 @@ pub struct Place {
     pub zip: String,
     /// Where it is on the earth.
     pub point: Option<Point>,
+}
+
+impl Place {
+    pub(crate) fn address(&self) -> Address<'_> {
+        Address { city: &self.city, region: &self.region, country: &self.country, zip: &self.zip }
+    }
 }
 
 /// Three letters, ISO 4217.

@@ -20,7 +20,7 @@
 //!
 //! - [`fold`] makes text comparable: `"Montréal"`, `"montreal"` and `"MONTRÉAL"` are one word.
 //! - [`matching`] answers whether a document has all words of a query, without an index.
-//! - [`places`] knows where a US zip code or city is, and how far it is from there to a venue.
+//! - [`places`] knows where a postal code or city is, and how far it is from there to a venue.
 //!
 //! **Architecture invariant:** nothing here knows nodes, groups or the catalog's entities: the caller says what a document is
 //! made of, and keeps in the commit's `catalog` bytes up to where it has come.

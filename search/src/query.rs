@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 use crate::document::{Accessibility, Currency, Key, Kind, Place, Prices};
-use crate::places::{Point, UnknownZip, Zip};
+use crate::places::{Country, Locality, Located, Point, Source, UnknownZip, Zip};
 use crate::text::TextRefused;
-pub use crate::understand::Money;
+pub use crate::understand::{Money, read_amount};
 
 /// The most results of a page.
 pub const LIMIT_MAX: usize = 100;
@@ -35,6 +35,12 @@ pub struct Query {
     pub near: Option<Point>,
     /// The currency of an amount without a sign.
     pub currency: Currency,
+    /// Whether a place in the text has its own currency taken instead.
+    pub currency_by_place: bool,
+    /// The visitor's country: it chooses among places of one code, and says which day `4/6` is.
+    pub country: Option<Country>,
+    /// How far around a place in the text; [`RADIUS_KM_DEFAULT`] if not said.
+    pub radius_km: Option<f64>,
     /// What must be so. What is said here wins over what the text says.
     pub filters: Filters,
     /// The order of the results.
@@ -58,6 +64,9 @@ impl Query {
             zone: TimeZone::UTC,
             near: None,
             currency: Currency::USD,
+            currency_by_place: true,
+            country: None,
+            radius_km: None,
             filters: Filters::default(),
             sort: Sort::Relevance,
             facets: false,
@@ -274,6 +283,8 @@ pub struct Understood {
     pub place: Option<UnderstoodPlace>,
     /// When: from, and until before.
     pub dates: Option<(Timestamp, Timestamp)>,
+    /// The time zone of the place, by which days were read instead of the query's.
+    pub zone: Option<TimeZone>,
     /// At most so much.
     pub price_max: Option<Money>,
     /// Kinds that rank higher; only they are found if the text says nothing else.
@@ -291,4 +302,25 @@ pub struct UnderstoodPlace {
     pub point: Point,
     /// How far around it.
     pub radius_km: f64,
+    /// None for the visitor's own place.
+    pub country: Option<Country>,
+    /// Whether only the beginning of the postal code is known.
+    pub is_approximate: bool,
+    /// The labels of other places of that name or code.
+    pub others: Vec<String>,
+}
+
+impl UnderstoodPlace {
+    /// None for a place that is not on the map.
+    #[must_use]
+    pub fn new(Located { place, others }: &Located, radius_km: f64) -> Option<Self> {
+        Some(Self {
+            label: place.label(),
+            point: place.point?,
+            radius_km,
+            country: Some(place.country),
+            is_approximate: place.source == Source::Prefix,
+            others: others.iter().map(Locality::label).collect(),
+        })
+    }
 }

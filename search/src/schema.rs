@@ -21,10 +21,10 @@ use crate::document::{
     STARTS_MAX,
 };
 use crate::fold::fold;
-use crate::places::{Point, state_name};
+use crate::places::{Point, PostalCode, state_name};
 
 /// Counts up with every change of the fields or the analysis; an index of another version is made anew.
-pub(crate) const SCHEMA_VERSION: u32 = 2;
+pub(crate) const SCHEMA_VERSION: u32 = 3;
 
 /// A point's coordinates are kept in units of this many degrees, about a metre.
 pub(crate) const COORDINATE_UNIT_DEG: f64 = 1e-5;
@@ -146,7 +146,7 @@ fn facet() -> TextOptions {
 
 /// The terms of `tags`.
 pub(crate) mod tag {
-    use super::{Accessibility, Kind, Place, Point, fold};
+    use super::{Accessibility, Kind, Place, Point, PostalCode, fold};
 
     /// Degrees of latitude and longitude that a cell spans.
     pub(crate) const CELL_DEG: f64 = 0.5;
@@ -212,6 +212,24 @@ pub(crate) mod tag {
     /// A city: begins with [`cities_named`] of its name.
     pub(crate) fn city(place: &Place) -> String {
         format!("{}{}|{}", cities_named(&fold(&place.city)), fold(&place.region), fold(&place.country))
+    }
+
+    /// A city by its first name in the tables, where a venue writes another.
+    pub(crate) fn city_known_as(first_name: &str, place: &Place) -> String {
+        format!("{}{}|{}", cities_known_as(first_name), fold(&place.region), fold(&place.country))
+    }
+
+    pub(crate) fn cities_known_as(first_name: &str) -> String {
+        format!("x:{first_name}|")
+    }
+
+    /// Without a country, what the code's tags begin with.
+    pub(crate) fn postal_code(code: &PostalCode, country: &str) -> String {
+        format!("z:{}|{country}", code.as_str())
+    }
+
+    pub(crate) fn country(code: &str) -> String {
+        format!("n:{code}")
     }
 
     pub(crate) fn cities_named(folded: &str) -> String {
@@ -321,6 +339,15 @@ impl Fields {
         }
         if let Some(place) = &document.place {
             d.add_text(self.tags, cut(&tag::city(place), NAME_CHARS_MAX));
+            let first_name = place.address().first_name();
+            if first_name != fold(&place.city) {
+                d.add_text(self.tags, cut(&tag::city_known_as(&first_name, place), NAME_CHARS_MAX));
+            }
+            let country = cut(&place.country, NAME_CHARS_MAX);
+            d.add_text(self.tags, tag::country(country));
+            if let Some(code) = PostalCode::new(&place.zip) {
+                d.add_text(self.tags, tag::postal_code(&code, country));
+            }
             if let Some(point) = place.point {
                 let (row, column) = tag::cell_of(point);
                 d.add_text(self.tags, tag::cell(row, column));

@@ -86,14 +86,18 @@ fn recognised_by(query: &Query) -> String {
         zone,
         near,
         currency,
+        currency_by_place,
+        country,
+        radius_km,
         filters,
         sort,
         facets: _,
         limit: _,
         cursor: _,
     } = query;
+    let reader = (currency_by_place, country, radius_km);
     let zone = zone.iana_name();
-    format!("{text:?} {understand} {zone:?} {near:?} {currency:?} {filters:?} {sort:?}")
+    format!("{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}")
 }
 
 /// All results.

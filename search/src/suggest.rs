@@ -17,7 +17,7 @@ use crate::document::{Class, Key, Kind};
 use crate::expand::typos_max;
 use crate::fold::fold;
 use crate::index::{Index, Snapshot};
-use crate::places::Point;
+use crate::places::{CityName, Listed as _, Point, PostalCode, cities};
 use crate::query::{Refusal, SearchError};
 use crate::text;
 
@@ -32,6 +32,9 @@ const TAGS_MAX: usize = 3;
 
 /// The most tags that begin alike and are looked at.
 const TAGS_SEEN_MAX: usize = 2_000;
+
+/// A shorter beginning is that of some name of every other city.
+const OTHER_NAME_BYTES_MIN: usize = 4;
 
 /// With fewer names than this, words may be misspelled.
 const FEW: usize = 3;
@@ -86,11 +89,12 @@ impl Index {
             found.extend(suggesting.names(&near?, &beginnings)?);
         }
         found.extend(suggesting.tagged(&beginnings.join(" "))?);
+        found.extend(suggesting.places(typed)?);
         found.sort_by(|a, b| b.0.total_cmp(&a.0).then_with(|| a.1.text.cmp(&b.1.text)));
         let mut seen: Vec<String> = Vec::new();
         let mut suggestions = Vec::new();
         for (_, suggestion) in found {
-            let folded = fold(&suggestion.text);
+            let folded = words(&suggestion.text).join(" ");
             if suggestions.len() < SUGGESTIONS_MAX && !folded.is_empty() && !seen.contains(&folded) {
                 seen.push(folded);
                 suggestions.push(suggestion);
@@ -269,6 +273,21 @@ impl Suggesting<'_> {
             }
         }
         Ok(tagged)
+    }
+
+    /// Places with venues, by their postal code or by the beginning of a name that the venues do not use.
+    fn places(&self, typed: &str) -> Result<Vec<(f32, Suggestion)>, TantivyError> {
+        let coded = PostalCode::new(typed).map(|code| self.snapshot.with_code(&code)).unwrap_or_default();
+        let mut labels: Vec<String> = coded.iter().map(|place| place.label()).collect();
+        let folded = fold(typed);
+        if folded.len() >= OTHER_NAME_BYTES_MIN {
+            for name in cities::beginning_with(&folded, TAGS_MAX) {
+                if let Some(tag) = self.snapshot.city_tags(&CityName::new(&name))?.keys().next() {
+                    labels.push(self.city_of(tag)?);
+                }
+            }
+        }
+        Ok(labels.into_iter().map(|text| (score(0), Suggestion { text, what: Suggested::City })).collect())
     }
 
     /// The tags that begin so and that most documents have, with how many have them.

@@ -75,6 +75,27 @@ const KIND_WORDS: &[(&str, Kind)] = &[
     ("lectures", Kind::Talk),
     ("venue", Kind::Venue),
     ("venues", Kind::Venue),
+    // German and Spanish.
+    ("kino", Kind::Movie),
+    ("filme", Kind::Movie),
+    ("cine", Kind::Movie),
+    ("pelicula", Kind::Movie),
+    ("peliculas", Kind::Movie),
+    ("konzert", Kind::Concert),
+    ("konzerte", Kind::Concert),
+    ("concierto", Kind::Concert),
+    ("conciertos", Kind::Concert),
+    ("schauspiel", Kind::Theatre),
+    ("teatro", Kind::Theatre),
+    ("musicales", Kind::Musical),
+    ("oper", Kind::Opera),
+    ("opern", Kind::Opera),
+    ("ballett", Kind::Dance),
+    ("danza", Kind::Dance),
+    ("deportes", Kind::Sport),
+    ("kabarett", Kind::Comedy),
+    ("comedia", Kind::Comedy),
+    ("festivales", Kind::Festival),
 ];
 
 /// What a folded word may also mean; a meaning of several words has them parted by blanks.

@@ -52,21 +52,35 @@ impl Chunk {
 /// # Errors
 /// [`TextRefused`] if it is too long.
 pub(crate) fn parse(text: &str) -> Result<Vec<Chunk>, TextRefused> {
+    parse_with_signs(text, |_signs| false)
+}
+
+/// As [`parse`], but signs among words stay if they are a name, as in "!!! tomorrow".
+pub(crate) fn parse_with_signs(
+    text: &str,
+    is_name: impl Fn(&str) -> bool,
+) -> Result<Vec<Chunk>, TextRefused> {
     let chars = text.chars().count();
     if chars > TEXT_CHARS_MAX {
         return Err(TextRefused::TooManyLetters { chars });
     }
     let parts: Vec<&str> = text.split(is_quote).collect();
-    let mut chunks = Vec::new();
+    let mut chunks: Vec<Chunk> = Vec::new();
     let mut words_typed = 0;
     for (nth, part) in parts.iter().enumerate() {
         // What stands after an odd quote is the last part, which no other quote closes.
         let is_quoted = !nth.is_multiple_of(2) && nth + 1 < parts.len();
         let phrase = is_quoted.then_some(nth / 2);
         for raw in part.split_whitespace() {
+            // A currency's sign behind a blank belongs to its amount.
+            if let ("€" | "$" | "£" | "¥", Some(amount)) = (raw, chunks.last_mut()) {
+                amount.raw.push_str(raw);
+                continue;
+            }
             let typed = fold(raw).split(' ').filter(|word| !word.is_empty()).count();
-            if typed > 0 {
-                words_typed += typed;
+            // One sign alone is punctuation, whatever is called so.
+            if typed > 0 || raw.chars().count() > 1 && is_name(&words(raw).concat()) {
+                words_typed += typed.max(1);
                 chunks.push(Chunk { raw: raw.to_owned(), words: words(raw), phrase });
             }
         }

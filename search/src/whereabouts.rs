@@ -1,94 +1,133 @@
-//! From names of places to areas of the earth, by the US table and by the cities of the index's own venues.
+//! Where the index's own venues are, for the [reader of places](Reader); and the cells of an area.
 
-use tantivy::TantivyError;
+use std::collections::{BTreeMap, BTreeSet};
+
 use tantivy::schema::IndexRecordOption;
-use tantivy::{DocSet as _, TERMINATED};
+use tantivy::{DocAddress, DocSet as _, TERMINATED, TantivyDocument, TantivyError};
 
+use crate::analysis::words;
 use crate::collect::Area;
-use crate::fold::fold;
-use crate::index::Snapshot;
-use crate::places::{self, Point};
+use crate::expand::documents_with;
+use crate::index::{Index, Snapshot};
+use crate::places::{CityName, Country, Listed, Locality, PostalCode, Reader, Source};
 use crate::schema::tag;
-
-/// A city of that name so near to the visitor is meant rather than a larger one elsewhere.
-const OWN_CITY_KM: f64 = 200.0;
+use crate::understand::Gazetteer;
 
 /// The most cells that are asked for one by one; a larger area is only checked document by document.
 const CELLS_MAX: i64 = 150;
 
-/// The most cities of one name.
-const CITIES_MAX: usize = 64;
+/// The most tags that begin alike: more than there are countries, or cities of one name.
+const TAGS_MAX: usize = 300;
 
-/// A city with a place on the map.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct CityFound {
-    /// As in `Chicago, IL`.
-    pub(crate) label: String,
-    pub(crate) middle: Point,
-}
-
-/// A city of the index.
-struct OwnCity {
-    tag: String,
-    documents: u64,
-    label: String,
-    middle: Option<Point>,
-}
-
-/// Whether the table or the index has a city of that folded name, in that state or country if one is said.
-pub(crate) fn knows_city(snapshot: &Snapshot, name: &str, region: Option<&str>) -> bool {
-    !table_cities(name, region).is_empty()
-        || own_cities(snapshot, name, region).is_ok_and(|own| !own.is_empty())
-}
-
-/// The city that is most likely meant: one near the visitor, else the one with most to see, else the largest.
-pub(crate) fn find_city(
-    snapshot: &Snapshot,
-    name: &str,
-    region: Option<&str>,
-    near: Option<Point>,
-) -> Result<Option<CityFound>, TantivyError> {
-    let is_near = |point: Point| near.is_some_and(|near| near.distance_km(point) <= OWN_CITY_KM);
-    let own = own_cities(snapshot, name, region)?;
-    let own: Vec<(u64, CityFound)> = own
-        .into_iter()
-        .filter_map(|city| Some((city.documents, CityFound { label: city.label, middle: city.middle? })))
-        .collect();
-    let table: Vec<CityFound> = table_cities(name, region)
-        .into_iter()
-        .filter_map(|city| {
-            Some(CityFound { label: format!("{}, {}", city.name, city.state), middle: city.point? })
-        })
-        .collect();
-    if let Some(city) = own.iter().map(|(_, city)| city).chain(&table).find(|city| is_near(city.middle)) {
-        return Ok(Some(city.clone()));
+/// As of the last commit.
+impl Listed for Index {
+    fn with_code(&self, code: &PostalCode) -> Vec<Locality> {
+        self.snapshot().with_code(code)
     }
-    let busiest = own.into_iter().max_by_key(|(documents, _)| *documents).map(|(_, city)| city);
-    Ok(busiest.map_or_else(
-        || table.first().cloned(),
-        |busiest| {
-            // The middle of the city serves better than the point of one of its venues.
-            let known = table.iter().find(|city| city.middle.distance_km(busiest.middle) <= 50.0);
-            Some(known.cloned().unwrap_or(busiest))
-        },
-    ))
+
+    fn in_city(&self, city: &CityName) -> Vec<Locality> {
+        self.snapshot().in_city(city)
+    }
+
+    fn countries(&self) -> BTreeSet<Country> {
+        self.snapshot().countries()
+    }
 }
 
-/// The tags of a city's documents, by a name as in an address: `Chicago`, `Portland, ME`.
-pub(crate) fn city_tags(snapshot: &Snapshot, name: &str) -> Result<Vec<String>, TantivyError> {
-    let (name, region) = parted(name);
-    Ok(own_cities(snapshot, &name, region.as_deref())?.into_iter().map(|city| city.tag).collect())
+/// An index that cannot be read lists nothing; the search that follows says why.
+impl Listed for Snapshot {
+    fn with_code(&self, code: &PostalCode) -> Vec<Locality> {
+        let tagged = self.tagged(&tag::postal_code(code, "")).unwrap_or_default();
+        tagged.into_values().filter_map(|at| self.locality(at)).collect()
+    }
+
+    fn in_city(&self, city: &CityName) -> Vec<Locality> {
+        self.city_tags(city).unwrap_or_default().into_values().filter_map(|at| self.locality(at)).collect()
+    }
+
+    fn countries(&self) -> BTreeSet<Country> {
+        let head = tag::country("");
+        self.tagged(&head)
+            .unwrap_or_default()
+            .keys()
+            .filter_map(|tag| Country::new(&tag[head.len()..]))
+            .collect()
+    }
 }
 
-/// A city's folded name and its state's or country's.
-pub(crate) fn parted(name: &str) -> (String, Option<String>) {
-    match name.rsplit_once(',') {
-        Some((name, region)) => {
-            let region = fold(region);
-            let code = places::state_code(&region).map(str::to_ascii_lowercase);
-            (fold(name), Some(code.unwrap_or(region)))
+impl Snapshot {
+    /// The tags of a city's documents, each with one of those.
+    pub(crate) fn city_tags(&self, city: &CityName) -> Result<BTreeMap<String, DocAddress>, TantivyError> {
+        let mut names: BTreeSet<&str> = city.known_as.iter().map(|(name, _)| name.as_str()).collect();
+        names.insert(&city.name);
+        let mut found = BTreeMap::new();
+        for name in names.into_iter().filter(|name| !name.is_empty()) {
+            for head in [tag::cities_named(name), tag::cities_known_as(name)] {
+                found.extend(self.tagged(&head)?.into_iter().filter(|(tag, _)| {
+                    let (region, country) = tag[head.len()..].split_once('|').unwrap_or_default();
+                    city.fits(&[name], region, country)
+                }));
+            }
         }
-        None => (fold(name), None),
+        Ok(found)
+    }
+
+    /// The tags that begin so, each with a document that is not removed.
+    fn tagged(&self, head: &str) -> Result<BTreeMap<String, DocAddress>, TantivyError> {
+        let mut found = BTreeMap::new();
+        for (nth, segment) in (0..).zip(self.searcher.segment_readers()) {
+            let index = segment.inverted_index(self.fields.tags)?;
+            let mut stream = index.terms().range().ge(head).into_stream()?;
+            while stream.advance() && stream.key().starts_with(head.as_bytes()) && found.len() < TAGS_MAX {
+                let tag = String::from_utf8_lossy(stream.key());
+                if found.contains_key(&*tag) {
+                    continue;
+                }
+                let mut postings =
+                    index.read_postings_from_terminfo(stream.value(), IndexRecordOption::Basic)?;
+                while postings.doc() != TERMINATED && segment.is_deleted(postings.doc()) {
+                    postings.advance();
+                }
+                if postings.doc() != TERMINATED {
+                    found.insert(tag.into_owned(), DocAddress::new(nth, postings.doc()));
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    fn locality(&self, at: DocAddress) -> Option<Locality> {
+        let stored: TantivyDocument = self.searcher.doc(at).ok()?;
+        let point = self.columns[at.segment_ord as usize].point(at.doc_id);
+        self.fields.read(&stored).place?.address().listed(point)
+    }
+}
+
+/// The places that words in a text are taken for.
+pub(crate) struct InText<'a> {
+    pub(crate) snapshot: &'a Snapshot,
+    pub(crate) reader: Reader,
+}
+
+impl Gazetteer for InText<'_> {
+    fn knows_city(&self, name: &str, region: Option<&str>) -> bool {
+        let found = self.reader.city(&format!("{name},{}", region.unwrap_or_default()), self.snapshot);
+        // Nearly every word is a village somewhere.
+        found.map(|found| found.place).is_some_and(|city| {
+            region.is_some()
+                || city.is_well_known()
+                || city.country == self.reader.country.unwrap_or(Country::US)
+                || self.snapshot.countries().contains(&city.country)
+        })
+    }
+
+    fn is_other_name(&self, name: &str) -> bool {
+        words(name).iter().any(|word| documents_with(self.snapshot, word).is_ok_and(|count| count == 0))
+            && self.snapshot.city_tags(&CityName::new(name)).is_ok_and(|tags| !tags.is_empty())
+    }
+
+    fn code(&self, text: &str) -> Option<Source> {
+        Some(self.reader.code(text, self.snapshot).ok()?.place.source)
     }
 }
 
@@ -106,54 +145,10 @@ pub(crate) fn cells(area: Area) -> Option<Vec<String>> {
         .then(|| rows.flat_map(|row| columns.clone().map(move |column| tag::cell(row, column))).collect())
 }
 
-fn table_cities(name: &str, region: Option<&str>) -> Vec<places::City> {
-    match region {
-        Some(region) => places::by_city(&format!("{name}, {region}")),
-        None => places::by_city(name),
-    }
-}
-
-/// The cities of the index with that folded name.
-fn own_cities(snapshot: &Snapshot, name: &str, region: Option<&str>) -> Result<Vec<OwnCity>, TantivyError> {
-    let named = tag::cities_named(name);
-    let mut found: Vec<OwnCity> = Vec::new();
-    if name.is_empty() {
-        return Ok(found);
-    }
-    for (segment, columns) in snapshot.searcher.segment_readers().iter().zip(&snapshot.columns) {
-        let index = segment.inverted_index(snapshot.fields.tags)?;
-        let mut stream = index.terms().range().ge(&named).into_stream()?;
-        while stream.advance() && stream.key().starts_with(named.as_bytes()) && found.len() < CITIES_MAX {
-            let Ok(tag) = std::str::from_utf8(stream.key()) else { continue };
-            let (of_region, of_country) = tag[named.len()..].split_once('|').unwrap_or_default();
-            if region.is_some_and(|region| region != of_region && region != of_country) {
-                continue;
-            }
-            let documents = u64::from(stream.value().doc_freq);
-            if let Some(city) = found.iter_mut().find(|city| city.tag == tag) {
-                city.documents += documents;
-                continue;
-            }
-            let postings = index.read_postings_from_terminfo(stream.value(), IndexRecordOption::Basic)?;
-            let doc = postings.doc();
-            if doc == TERMINATED {
-                continue;
-            }
-            let mut label = String::new();
-            if let Some(cities) = &columns.cities
-                && let Some(city) = cities.ords().first(doc)
-            {
-                cities.ord_to_str(city, &mut label)?;
-            }
-            found.push(OwnCity { tag: tag.to_owned(), documents, label, middle: columns.point(doc) });
-        }
-    }
-    Ok(found)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::places::Point;
 
     #[test]
     fn an_area_touches_the_cells_around_it() {
@@ -167,13 +162,5 @@ mod tests {
         assert!(fiji.contains(&tag::cell(row, column)), "{fiji:?}");
         assert_eq!(cells(area(0.0, 0.0, 5_000.0)), None);
         assert_eq!(cells(area(89.9, 0.0, 40.0)), None);
-    }
-
-    #[test]
-    fn cities_are_parted_from_their_states() {
-        assert_eq!(parted("Portland, Maine"), ("portland".to_owned(), Some("me".to_owned())));
-        assert_eq!(parted("Montréal, Québec"), ("montreal".to_owned(), Some("quebec".to_owned())));
-        assert_eq!(parted(" Chicago "), ("chicago".to_owned(), None));
-        assert_eq!(parted(","), (String::new(), Some(String::new())));
     }
 }

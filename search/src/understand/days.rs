@@ -4,7 +4,7 @@
 use jiff::civil::{Date, Time, Weekday, time};
 use jiff::{ToSpan as _, ZonedDateTime};
 
-use super::{Meaning, Span, Typed as Chunks};
+use super::{Habits, Meaning, Span, Typed as Chunks};
 
 /// When an evening begins, and when the night after it ends.
 const EVENING: Time = time(17, 0, 0, 0);
@@ -12,6 +12,7 @@ const NIGHT_END: Time = time(4, 0, 0, 0);
 const MORNING: Time = time(6, 0, 0, 0);
 const NOON: Time = time(12, 0, 0, 0);
 const AFTERNOON_END: Time = time(18, 0, 0, 0);
+const TARDE_END: Time = time(21, 0, 0, 0);
 
 /// Words about days, folded, each with the English one.
 const WORDS: &[(&str, &[&str])] = &[
@@ -20,11 +21,12 @@ const WORDS: &[(&str, &[&str])] = &[
     ("weekend", &["wochenende"]),
     ("week", &["woche", "semana"]),
     ("month", &["monat", "mes"]),
-    ("this", &["diese", "diesen", "dieser", "dieses", "este", "esta"]),
-    ("next", &["nachste", "nachsten", "nachster", "nachstes", "proximo", "proxima"]),
-    ("evening", &["abend"]),
+    ("this", &["diese", "diesen", "dieser", "dieses", "diesem", "kommenden", "kommendes", "este", "esta"]),
+    ("next", &["nachste", "nachsten", "nachster", "nachstes", "kommende", "proximo", "proxima"]),
+    ("evening", &["abend", "abends"]),
     ("night", &["nacht", "noche"]),
-    ("afternoon", &["nachmittag", "tarde"]),
+    ("afternoon", &["nachmittag", "nachmittags"]),
+    ("morning", &["vormittag", "vormittags", "fruh"]),
     ("monday", &["montag", "lunes"]),
     ("tuesday", &["dienstag", "martes"]),
     ("wednesday", &["mittwoch", "miercoles"]),
@@ -44,6 +46,10 @@ const WORDS: &[(&str, &[&str])] = &[
     ("october", &["oktober", "octubre"]),
     ("november", &["noviembre"]),
     ("december", &["dezember", "diciembre"]),
+    ("oct", &["okt"]),
+    ("dec", &["dez", "dic"]),
+    ("jan", &["ene"]),
+    ("apr", &["abr"]),
     ("on", &["am", "el"]),
     ("in", &["im", "en"]),
     ("of", &["de"]),
@@ -54,8 +60,19 @@ struct Typed<'a>(&'a Chunks<'a>);
 
 impl Typed<'_> {
     fn word(&self, at: usize) -> &str {
-        let word = self.0.word(at);
-        WORDS.iter().find(|(_english, others)| others.contains(&word)).map_or(word, |(english, _)| english)
+        english(self.0.word(at))
+    }
+
+    /// The part of a day that the chunks from `at` on name, and how many of them do.
+    fn part_of_day(&self, at: usize) -> (usize, Part) {
+        let lead = self.0.phrase(at, &["por la", "en la", "in the", "am"]).unwrap_or(0);
+        // Behind a day, "Morgen" and "mañana" are its morning.
+        let part = if matches!(self.0.word(at + lead), "morgen" | "manana") {
+            Some(Part::Morning)
+        } else {
+            part_of_day(self.word(at + lead))
+        };
+        part.map_or((0, Part::Whole), |part| (lead + 1, part))
     }
 
     fn raw(&self, at: usize) -> &str {
@@ -63,12 +80,17 @@ impl Typed<'_> {
     }
 }
 
+fn english(word: &str) -> &str {
+    WORDS.iter().find(|(_english, others)| others.contains(&word)).map_or(word, |(english, _)| english)
+}
+
 /// What the chunks from `at` on say about days, and how many of them do.
-pub(super) fn read(chunks: &Chunks<'_>, at: usize, now: &ZonedDateTime) -> Option<(usize, Meaning)> {
+pub(super) fn read(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> Option<(usize, Meaning)> {
+    let now = &habits.now;
     let typed = &Typed(chunks);
     // "on friday", "in december", but "on" alone is a word.
-    let lead = usize::from(matches!(typed.word(at), "on" | "in" | "for"));
-    let calendar = Calendar { now, today: now.date() };
+    let lead = usize::from(matches!(typed.word(at), "on" | "in" | "for" | "la"));
+    let calendar = Calendar { now, today: now.date(), is_day_first: habits.is_day_first };
     let (length, span) = calendar
         .relative(typed, at + lead)
         .or_else(|| calendar.weekday(typed, at + lead, lead == 1))
@@ -82,6 +104,7 @@ pub(super) fn read(chunks: &Chunks<'_>, at: usize, now: &ZonedDateTime) -> Optio
 struct Calendar<'a> {
     now: &'a ZonedDateTime,
     today: Date,
+    is_day_first: bool,
 }
 
 /// A part of a day.
@@ -90,6 +113,8 @@ enum Part {
     Whole,
     Morning,
     Afternoon,
+    /// The Spanish afternoon, which lasts until dinner.
+    Tarde,
     Night,
 }
 
@@ -98,10 +123,22 @@ impl Calendar<'_> {
         let monday =
             self.today.checked_sub(i64::from(self.today.weekday().to_monday_zero_offset()).days()).ok()?;
         let next_monday = monday.checked_add(7.days()).ok()?;
-        let (length, span) = match (typed.word(at), typed.word(at + 1)) {
+        if let Some(length) = typed.0.phrase(at, &["ubermorgen", "pasado manana", "day after tomorrow"]) {
+            let (more, part) = typed.part_of_day(at + length);
+            return Some((length + more, self.part(self.today.checked_add(2.days()).ok()?, part)?));
+        }
+        if let Some(length) = typed.0.phrase(at, &["proximo fin de semana", "fin de semana que viene"]) {
+            return Some((length, self.weekend(next_monday)?));
+        }
+        // "la semana que viene" is "next week".
+        let (words, more) = match typed.0.phrase(at + 1, &["que viene"]) {
+            Some(_) => (("next", typed.word(at)), 1),
+            None => ((typed.word(at), typed.word(at + 1)), 0),
+        };
+        let (length, span) = match words {
             ("tonight", _) => (1, self.part(self.evening_of()?, Part::Night)),
-            ("today", part) => {
-                let (more, part) = part_of_day(part);
+            ("today", _) => {
+                let (more, part) = typed.part_of_day(at + 1);
                 (1 + more, self.part(self.today, part))
             }
             ("this", "night") => (2, self.part(self.evening_of()?, Part::Night)),
@@ -110,12 +147,13 @@ impl Calendar<'_> {
             ("this", "fin") if typed.word(at + 2) == "of" && typed.word(at + 3) == "week" => {
                 (4, self.weekend(monday))
             }
-            ("tomorrow", part) => {
-                let (more, part) = part_of_day(part);
+            ("tomorrow", _) => {
+                let (more, part) = typed.part_of_day(at + 1);
                 (1 + more, self.part(self.today.tomorrow().ok()?, part))
             }
             ("this", "evening") => (2, self.part(self.today, Part::Night)),
             ("this", "afternoon") => (2, self.part(self.today, Part::Afternoon)),
+            ("this", "tarde") => (2, self.part(self.today, Part::Tarde)),
             ("this" | "the", "weekend") => (2, self.weekend(monday)),
             ("weekend", _) => (1, self.weekend(monday)),
             ("next", "weekend") => (2, self.weekend(next_monday)),
@@ -128,7 +166,7 @@ impl Calendar<'_> {
             }
             (_, _) => return None,
         };
-        span.map(|span| (length, span))
+        span.map(|span| (length + more, span))
     }
 
     fn weekday(&self, typed: &Typed<'_>, at: usize, is_led: bool) -> Option<(usize, Span)> {
@@ -137,7 +175,12 @@ impl Calendar<'_> {
             "this" => (1, false),
             _ => (0, false),
         };
-        let weekday = weekday(typed.word(at + lead), is_led || lead == 1)?;
+        let word = typed.word(at + lead);
+        // "Samstagabend".
+        let joined = ["abend", "nacht", "nachmittag", "vormittag"]
+            .iter()
+            .find_map(|part| Some((english(word.strip_suffix(part)?), part_of_day(english(part))?)));
+        let weekday = weekday(joined.map_or(word, |(day, _)| day), is_led || lead == 1)?;
         let day = if in_next_week {
             let offset = i64::from(self.today.weekday().to_monday_zero_offset());
             let next_monday = self.today.checked_add((7 - offset).days()).ok()?;
@@ -145,7 +188,7 @@ impl Calendar<'_> {
         } else {
             self.today.checked_add(i64::from(self.today.weekday().until(weekday)).days()).ok()?
         };
-        let (more, part) = part_of_day(typed.word(at + lead + 1));
+        let (more, part) = joined.map_or_else(|| typed.part_of_day(at + lead + 1), |(_, part)| (0, part));
         Some((lead + 1 + more, self.part(day, part)?))
     }
 
@@ -154,7 +197,9 @@ impl Calendar<'_> {
         if let Some(day) = ordinal(typed.word(at)) {
             let of = usize::from(typed.word(at + 1) == "of");
             let month = month(typed.word(at + 1 + of))?;
-            let (more, year) = self.year(typed.word(at + 2 + of));
+            let of_year = usize::from(typed.word(at + 2 + of) == "of");
+            let (more, year) = self.year(typed.word(at + 2 + of + of_year));
+            let more = if year.is_some() { more + of_year } else { 0 };
             let date = self.date(year, month, day)?;
             return Some((2 + of + more, self.part(date, Part::Whole)?));
         }
@@ -205,14 +250,20 @@ impl Calendar<'_> {
                     }
                     [..] => return None,
                 },
-                [month, day] => self.date(None, small(month)?, small(day)?)?,
-                [month, day, year] if year.len() == 4 => {
-                    Date::new(digits(year)?, small(month)?, small(day)?).ok()?
+                [first, second] => self.slashed(None, small(first)?, small(second)?)?,
+                [first, second, year] if year.len() == 4 => {
+                    self.slashed(Some(digits(year)?), small(first)?, small(second)?)?
                 }
                 [..] => return None,
             }
         };
         Some((1, self.part(date, Part::Whole)?))
+    }
+
+    /// In the reader's order, unless only the other one makes a day.
+    fn slashed(&self, year: Option<i16>, first: i8, second: i8) -> Option<Date> {
+        let (month, day) = if self.is_day_first { (second, first) } else { (first, second) };
+        self.date(year, month, day).or_else(|| self.date(year, day, month))
     }
 
     /// A year near this one, if the word is one, and how many chunks it takes.
@@ -250,6 +301,7 @@ impl Calendar<'_> {
             Part::Whole => self.days(day, day.tomorrow().ok()?),
             Part::Morning => self.span((day, MORNING), (day, NOON)),
             Part::Afternoon => self.span((day, NOON), (day, AFTERNOON_END)),
+            Part::Tarde => self.span((day, NOON), (day, TARDE_END)),
             Part::Night => self.span((day, EVENING), (day.tomorrow().ok()?, NIGHT_END)),
         }
     }
@@ -269,14 +321,14 @@ fn month_after(date: Date) -> Option<Date> {
     date.last_of_month().tomorrow().ok()
 }
 
-/// The part of a day that a word names, and how many chunks that takes.
-fn part_of_day(word: &str) -> (usize, Part) {
-    match word {
-        "morning" => (1, Part::Morning),
-        "afternoon" | "matinee" => (1, Part::Afternoon),
-        "night" | "evening" => (1, Part::Night),
-        _ => (0, Part::Whole),
-    }
+fn part_of_day(word: &str) -> Option<Part> {
+    Some(match word {
+        "morning" => Part::Morning,
+        "afternoon" | "matinee" => Part::Afternoon,
+        "tarde" => Part::Tarde,
+        "night" | "evening" => Part::Night,
+        _ => return None,
+    })
 }
 
 /// A weekday; short names that are words of their own only after "on", "this" or "next".

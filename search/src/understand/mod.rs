@@ -12,8 +12,9 @@ use std::ops::Range;
 
 use jiff::{Timestamp, ZonedDateTime};
 
+pub use self::price::read_amount;
 use crate::document::{Currency, Kind};
-use crate::places::Zip;
+use crate::places::{Source, Zip};
 use crate::synonyms;
 use crate::text::Chunk;
 
@@ -36,7 +37,9 @@ pub(crate) struct Span {
 /// What some chunks mean.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Meaning {
-    Zip(Zip),
+    /// A known postal code as it was typed, with its city or country if they follow.
+    Code(String),
+    UnknownZip(Zip),
     /// A known city, folded, and its state or country if that was said.
     City {
         name: String,
@@ -58,17 +61,27 @@ pub(crate) struct Reading {
     pub(crate) meaning: Meaning,
 }
 
-/// Whether a city is known by that folded name, in that state or country if one is said.
-pub(crate) type KnowsCity<'a> = &'a dyn Fn(&str, Option<&str>) -> bool;
+/// Which places there are.
+pub(crate) trait Gazetteer {
+    /// Whether a city is known by that folded name, in that state or country if one is said.
+    fn knows_city(&self, name: &str, region: Option<&str>) -> bool;
+    /// Whether it names a city with venues, and would not find them as words: "Londres".
+    fn is_other_name(&self, name: &str) -> bool;
+    /// How a postal code is known, if it is.
+    fn code(&self, text: &str) -> Option<Source>;
+}
 
-/// Reads a text from left to right. Of each of place, days and price the first counts; `currency` is that of an amount
-/// without a sign.
-pub(crate) fn read(
-    chunks: &[Chunk],
-    now: &ZonedDateTime,
-    currency: Currency,
-    knows_city: KnowsCity<'_>,
-) -> Vec<Reading> {
+/// What a text leaves unsaid.
+pub(crate) struct Habits {
+    pub(crate) now: ZonedDateTime,
+    /// Of an amount without a sign.
+    pub(crate) currency: Currency,
+    /// Whether `4/6` is in June.
+    pub(crate) is_day_first: bool,
+}
+
+/// Reads a text from left to right. Of each of place, days and price the first counts.
+pub(crate) fn read(chunks: &[Chunk], habits: &Habits, places: &dyn Gazetteer) -> Vec<Reading> {
     let words: Vec<String> = chunks.iter().map(Chunk::plain).collect();
     let typed = Typed { chunks, words: &words };
     let mut readings: Vec<Reading> = Vec::new();
@@ -76,16 +89,18 @@ pub(crate) fn read(
     let mut at = 0;
     while at < chunks.len() {
         let found = None
-            .or_else(|| (!has_days).then(|| days::read(&typed, at, now)).flatten())
-            .or_else(|| (!has_place).then(|| place::read(&typed, at, knows_city)).flatten())
-            .or_else(|| (!has_price).then(|| price::read(&typed, at, currency)).flatten())
+            .or_else(|| (!has_days).then(|| days::read(&typed, at, habits)).flatten())
+            .or_else(|| (!has_place).then(|| place::read(&typed, at, places)).flatten())
+            .or_else(|| (!has_price).then(|| price::read(&typed, at, habits.currency)).flatten())
             .or_else(|| synonyms::kind(typed.word(at)).map(|kind| (1, Meaning::Kind(kind))));
         let Some((length, meaning)) = found else {
             at += 1;
             continue;
         };
         match &meaning {
-            Meaning::Zip(_) | Meaning::City { .. } | Meaning::NearMe => has_place = true,
+            Meaning::Code(_) | Meaning::UnknownZip(_) | Meaning::City { .. } | Meaning::NearMe => {
+                has_place = true
+            }
             Meaning::Days(_) => has_days = true,
             Meaning::PriceMax(_) => has_price = true,
             Meaning::Kind(_) => {}
@@ -94,6 +109,23 @@ pub(crate) fn read(
         at += length;
     }
     readings
+}
+
+/// Reads the days and prices among `readings` by other habits.
+pub(crate) fn read_again(chunks: &[Chunk], habits: &Habits, readings: &mut [Reading]) {
+    let words: Vec<String> = chunks.iter().map(Chunk::plain).collect();
+    let typed = Typed { chunks, words: &words };
+    for reading in readings
+        .iter_mut()
+        .filter(|reading| matches!(reading.meaning, Meaning::Days(_) | Meaning::PriceMax(_)))
+    {
+        let at = reading.chunks.start;
+        if let Some((_, meaning)) =
+            days::read(&typed, at, habits).or_else(|| price::read(&typed, at, habits.currency))
+        {
+            reading.meaning = meaning;
+        }
+    }
 }
 
 /// The chunks that are read, with their plain words.
@@ -116,9 +148,11 @@ impl Typed<'_> {
         }
     }
 
-    /// Whether the chunks from `at` on are these words.
-    fn is(&self, at: usize, words: &[&str]) -> bool {
-        words.iter().enumerate().all(|(nth, word)| self.word(at + nth) == *word)
+    /// How many chunks from `at` on are the longest of these phrases; none if they are none of them.
+    fn phrase(&self, at: usize, phrases: &[&str]) -> Option<usize> {
+        let is_there =
+            |phrase: &&&str| (at..).zip(phrase.split(' ')).all(|(nth, word)| self.word(nth) == word);
+        phrases.iter().filter(is_there).map(|phrase| phrase.split(' ').count()).max()
     }
 }
 
@@ -130,22 +164,38 @@ mod tests {
     /// A Wednesday.
     const NOW: &str = "2026-12-02T10:00:00[America/Chicago]";
 
+    struct Few;
+
+    impl Gazetteer for Few {
+        fn knows_city(&self, name: &str, region: Option<&str>) -> bool {
+            match name {
+                "chicago" => region.is_none_or(|region| region == "il"),
+                "portland" => region.is_none_or(|region| matches!(region, "or" | "me")),
+                "new york" | "paris" | "san francisco" | "montreal" => region.is_none(),
+                _ => false,
+            }
+        }
+
+        fn is_other_name(&self, name: &str) -> bool {
+            name == "nueva york"
+        }
+
+        fn code(&self, text: &str) -> Option<Source> {
+            ["60601", "60601-1234", "1984", "SW7 2AP", "M83"].contains(&text).then_some(Source::Table)
+        }
+    }
+
     fn told(text: &str) -> String {
         let now: ZonedDateTime = NOW.parse().unwrap();
-        let knows = |name: &str, region: Option<&str>| match name {
-            "chicago" => region.is_none_or(|region| region == "il"),
-            "portland" => region.is_none_or(|region| matches!(region, "or" | "me")),
-            "new york" | "paris" | "san francisco" | "montreal" => region.is_none(),
-            _ => false,
-        };
         let chunks = parse(text).unwrap();
         let zone = now.time_zone().clone();
         let time = |t: Timestamp| t.to_zoned_datetime(zone.clone()).strftime("%m-%d %H:%M").to_string();
         let mut told = Vec::new();
         let mut rest: Vec<Option<String>> = chunks.iter().map(|chunk| Some(chunk.words.join(" "))).collect();
-        for reading in read(&chunks, &now, Currency::USD, &knows) {
+        for reading in read(&chunks, &Habits { now, currency: Currency::USD, is_day_first: false }, &Few) {
             told.push(match reading.meaning {
-                Meaning::Zip(zip) => format!("zip {zip}"),
+                Meaning::Code(code) => format!("zip {code}"),
+                Meaning::UnknownZip(zip) => format!("unknown {zip}"),
                 Meaning::City { name, region: None } => format!("city {name}"),
                 Meaning::City { name, region: Some(region) } => format!("city {name}, {region}"),
                 Meaning::NearMe => "near me".to_owned(),
@@ -165,8 +215,37 @@ mod tests {
             ("jazz", "jazz | "),
             ("60601", " | zip 60601"),
             ("jazz near 60601 this weekend", "jazz | zip 60601; 12-04 17:00 to 12-07 00:00"),
-            ("jazz 60601-1234", "jazz | zip 60601"),
+            ("jazz 60601-1234", "jazz | zip 60601-1234"),
             ("1984", "1984 | "),
+            ("near 1984", " | zip 1984"),
+            ("in 1984", "in 1984 | "),
+            ("M83", "m83 | "),
+            ("jazz SW7 2AP", "jazz | zip SW7 2AP"),
+            ("jazz 60600", "jazz | unknown 60600"),
+            ("jazz Nueva York", "jazz | city nueva york"),
+            ("Konzerte in der Nähe von Paris", " | kind concert; city paris"),
+            ("Kino in meiner Nähe", " | kind movie; near me"),
+            ("jazz cerca de mí", "jazz | near me"),
+            ("conciertos en París", " | kind concert; city paris"),
+            ("übermorgen", " | 12-04 00:00 to 12-05 00:00"),
+            ("pasado mañana", " | 12-04 00:00 to 12-05 00:00"),
+            ("mañana por la mañana", " | 12-03 06:00 to 12-03 12:00"),
+            ("heute Morgen", " | 12-02 10:00 to 12-02 12:00"),
+            ("Samstagabend", " | 12-05 17:00 to 12-06 04:00"),
+            ("el sábado por la tarde", " | 12-05 12:00 to 12-05 21:00"),
+            ("la próxima semana", " | 12-07 00:00 to 12-14 00:00"),
+            ("la semana que viene", " | 12-07 00:00 to 12-14 00:00"),
+            ("el próximo fin de semana", " | 12-11 17:00 to 12-14 00:00"),
+            ("4 de junio de 2027", " | 06-04 00:00 to 06-05 00:00"),
+            ("24. Dez.", " | 12-24 00:00 to 12-25 00:00"),
+            ("24/12", " | 12-24 00:00 to 12-25 00:00"),
+            ("unter 19,50 €", " | max 1950 EUR"),
+            ("bis zu 30 Euro", " | max 3000 EUR"),
+            ("por menos de 20 libras", " | max 2000 GBP"),
+            ("under ¥5,000", " | max 5000 JPY"),
+            ("hasta 1.500", " | max 150000 USD"),
+            ("Eintritt frei", " | max 0 USD"),
+            ("gratis", " | max 0 USD"),
             ("jazz in Chicago", "jazz | city chicago"),
             ("jazz in Chicago, IL", "jazz | city chicago, il"),
             ("jazz Chicago, Illinois", "jazz | city chicago, il"),
@@ -192,7 +271,7 @@ mod tests {
             ("Jazz am 4. Juni", "jazz | 06-04 00:00 to 06-05 00:00"),
             ("Jazz 04.06.2027", "jazz | 06-04 00:00 to 06-05 00:00"),
             ("Jazz 4.6.", "jazz | 06-04 00:00 to 06-05 00:00"),
-            ("jazz mañana por la noche", "jazz por la noche | 12-03 00:00 to 12-04 00:00"),
+            ("jazz mañana por la noche", "jazz | 12-03 17:00 to 12-04 04:00"),
             ("jazz esta noche", "jazz | 12-02 17:00 to 12-03 04:00"),
             ("jazz este fin de semana", "jazz | 12-04 17:00 to 12-07 00:00"),
             ("jazz el 4 de junio", "jazz | 06-04 00:00 to 06-05 00:00"),

@@ -1,63 +1,126 @@
-//! A price in a text: "free", "under $50", "up to 30 euros".
+//! A price in a text: "free", "under $50", "up to 30 euros", "unter 19,50 €", "menos de 20".
 
 use super::{Meaning, Money, Typed};
 use crate::document::Currency;
+use crate::fold::fold;
+use crate::places::Country;
 
 /// More than anybody pays, so that minor units do not overflow.
 const AMOUNT_MAX: u64 = 1_000_000;
 
 /// Words before an amount that make it the highest.
-const LEADS: &[&[&str]] = &[
-    &["under"],
-    &["below"],
-    &["max"],
-    &["maximum"],
-    &["less", "than"],
-    &["cheaper", "than"],
-    &["not", "over"],
-    &["up", "to"],
-    &["at", "most"],
+const LEADS: &[&str] = &[
+    "under",
+    "below",
+    "max",
+    "maximum",
+    "less than",
+    "cheaper than",
+    "not over",
+    "up to",
+    "at most",
+    "unter",
+    "fur unter",
+    "bis",
+    "bis zu",
+    "maximal",
+    "hochstens",
+    "weniger als",
+    "menos de",
+    "por menos de",
+    "hasta",
+    "maximo",
 ];
+
+const FREE: &[&str] = &[
+    "free",
+    "for free",
+    "free entry",
+    "free admission",
+    "gratis",
+    "kostenlos",
+    "kostenlose",
+    "umsonst",
+    "eintritt frei",
+    "freier eintritt",
+    "gratuito",
+    "gratuita",
+    "gratuitos",
+    "gratuitas",
+    "entrada libre",
+];
+
+/// Signs and folded names of currencies.
+const CURRENCIES: &[(&str, &[&str])] = &[
+    ("USD", &["dollar", "dollars", "bucks", "dolares"]),
+    ("EUR", &["€", "euro", "euros"]),
+    ("GBP", &["£", "pound", "pounds", "pfund", "libras"]),
+    ("JPY", &["¥", "￥", "円", "yen", "yenes"]),
+    ("CHF", &["franken", "francs", "francos"]),
+];
+
+/// Where `$` is the sign of the country's own money.
+const DOLLAR_SIGNED: &[&str] = &["CAD", "AUD", "NZD", "SGD", "HKD", "MXN", "ARS", "CLP", "COP", "UYU"];
+
+/// Reads `50`, `$50`, `19,50 €`, `¥5,000`, `30 CHF`. `currency` is that of an amount without a sign.
+#[must_use]
+pub fn read_amount(text: &str, currency: Currency) -> Option<Money> {
+    let text = text.trim().trim_end_matches([',', ';', '!', '?', '.', '-']);
+    let (first, last) = (text.find(|c: char| c.is_ascii_digit())?, text.rfind(|c: char| c.is_ascii_digit())?);
+    let currency = match (text[..first].trim(), text[last + 1..].trim()) {
+        ("", "") => currency,
+        (sign, "") | ("", sign) => named(sign, currency)?,
+        (_, _) => return None,
+    };
+    let (number, digits) = (&text[first..=last], currency.minor_digits());
+    // A mark before three digits parts thousands, unless the currency has thousandths.
+    let decimal = number.rsplit_once(['.', ',']).filter(|(_, part)| part.len() != 3 || digits == 3);
+    let (whole, part) = decimal.unwrap_or((number, ""));
+    let groups: Vec<&str> = whole.split(['.', ',', ' ']).collect();
+    if groups.iter().skip(1).any(|group| group.len() != 3) || !part.bytes().all(|b| b.is_ascii_digit()) {
+        return None;
+    }
+    // Of a finer part than the currency has, the beginning counts.
+    let part: String = part.chars().chain("000".chars()).take(usize::try_from(digits).ok()?).collect();
+    let whole: u64 = groups.concat().parse().ok().filter(|whole| *whole <= AMOUNT_MAX)?;
+    let part: u64 = if part.is_empty() { 0 } else { part.parse().ok()? };
+    Some(Money { currency, minor: whole * 10_u64.pow(digits) + part })
+}
 
 /// What the chunks from `at` on say about a price, and how many of them do.
 pub(super) fn read(typed: &Typed<'_>, at: usize, currency: Currency) -> Option<(usize, Meaning)> {
-    if typed.is(at, &["for", "free"]) {
-        return Some((2, Meaning::PriceMax(Money { currency, minor: 0 })));
-    }
-    if typed.is(at, &["free"]) {
-        let more = usize::from(matches!(typed.word(at + 1), "entry" | "admission"));
-        return Some((1 + more, Meaning::PriceMax(Money { currency, minor: 0 })));
+    if let Some(length) = typed.phrase(at, FREE) {
+        return Some((length, Meaning::PriceMax(Money { currency, minor: 0 })));
     }
     if let Some(raw) = typed.raw(at).strip_prefix('<').filter(|raw| !raw.is_empty()) {
-        return Some((1, Meaning::PriceMax(amount(raw, currency)?)));
+        return Some((1, Meaning::PriceMax(read_amount(raw, currency)?)));
     }
-    let lead = LEADS.iter().find(|lead| typed.is(at, lead))?.len();
-    let (length, named) = match typed.word(at + lead + 1) {
-        "dollar" | "dollars" | "usd" | "bucks" => (lead + 2, Currency::USD),
-        "euro" | "euros" | "eur" => (lead + 2, Currency::EUR),
-        "pound" | "pounds" | "gbp" => (lead + 2, Currency::GBP),
-        _ => (lead + 1, currency),
-    };
-    Some((length, Meaning::PriceMax(amount(typed.raw(at + lead), named)?)))
-}
-
-/// `50`, `$50`, `50$`, `€19.99`.
-fn amount(raw: &str, currency: Currency) -> Option<Money> {
-    let signs = [('$', Currency::USD), ('€', Currency::EUR), ('£', Currency::GBP)];
-    let raw = raw.trim_end_matches([',', ';', '!', '?', '.']);
-    let signed = signs.iter().find_map(|(sign, currency)| {
-        raw.strip_prefix(*sign).or_else(|| raw.strip_suffix(*sign)).map(|rest| (rest, *currency))
-    });
-    let (number, currency) = signed.unwrap_or((raw, currency));
-    let (whole, part) = number.split_once('.').unwrap_or((number, ""));
-    let is_digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-    if whole.is_empty() || !is_digits(whole) || !is_digits(part) {
+    let lead = typed.phrase(at, LEADS)?;
+    let (amount, behind) = (typed.raw(at + lead), typed.raw(at + lead + 1));
+    // "bis 4. Juni" and "bis 4.6." are days.
+    if typed.word(at) == "bis" && amount.ends_with('.') {
         return None;
     }
-    let digits = currency.minor_digits();
-    // Of a finer part than the currency has, the beginning counts.
-    let part: String = part.chars().chain("000".chars()).take(usize::try_from(digits).ok()?).collect();
-    let whole: u64 = whole.parse().ok().filter(|whole| *whole <= AMOUNT_MAX)?;
-    let part: u64 = if part.is_empty() { 0 } else { part.parse().ok()? };
-    Some(Money { currency, minor: whole * 10_u64.pow(digits) + part })
+    let said = named(behind, currency);
+    Some((
+        lead + 1 + usize::from(said.is_some()),
+        Meaning::PriceMax(read_amount(amount, said.unwrap_or(currency))?),
+    ))
+}
+
+/// The currency of a sign, a name or a code. Rare codes need their capitals: "all" and "try" are words.
+fn named(text: &str, usual: Currency) -> Option<Currency> {
+    let (word, is_dollar_signed) = (fold(text), DOLLAR_SIGNED.contains(&usual.code()));
+    if text == "$" || word == "pesos" && is_dollar_signed {
+        return Some(if is_dollar_signed { usual } else { Currency::USD });
+    }
+    let is_it = |(code, names): &&(&str, &[&str])| {
+        code.eq_ignore_ascii_case(&word) || names.contains(&text) || names.contains(&word.as_str())
+    };
+    match CURRENCIES.iter().find(is_it) {
+        Some((code, _)) => Currency::new(code),
+        None => Currency::new(text).filter(|said| {
+            said.code() == text && Country::all().any(|country| country.currency() == Some(*said))
+        }),
+    }
 }

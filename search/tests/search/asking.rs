@@ -136,8 +136,8 @@ fn what_is_filtered_wins_over_what_is_typed() {
     assert_eq!(understood.dates.unwrap().0.to_string(), "2026-12-04T23:00:00Z");
     assert_eq!(understood.price_max, Some(Money { currency: Currency::USD, minor: 4_000 }));
 
-    let unknown = ask(&query("jazz 60600"));
-    assert!(unknown.understood.unknown_zip.unwrap().near.contains(&"60601".parse().unwrap()));
+    let unknown = ask(&query("jazz 60627"));
+    assert!(unknown.understood.unknown_zip.unwrap().near.contains(&"60626".parse().unwrap()));
 
     let mut literal = query("jazz tonight");
     literal.understand = false;

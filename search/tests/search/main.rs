@@ -6,4 +6,5 @@ mod any_text;
 mod asking;
 mod catalog;
 mod keeping;
+mod places;
 mod relevance;

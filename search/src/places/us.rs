@@ -1,60 +1,17 @@
-//! Where places are: US zip codes and cities, points and distances.
+//! The zip codes of the United States, and the cities that its post knows.
 //!
 //! The table is part of the binary (see `build.rs`), some 43,000 zip codes and 40,000 names of cities; it is read once,
-//! within milliseconds, when first asked. Places outside the United States have no zip code here: venues abroad are found by
-//! the city that they name and by their own point.
+//! within milliseconds, when first asked.
 
 use std::fmt;
 use std::str::FromStr;
 use std::sync::LazyLock;
 
+use super::{Country, Locality, Point};
 use crate::fold::fold;
-
-/// The mean radius of the earth, in kilometres (IUGG).
-const EARTH_RADIUS_KM: f64 = 6_371.008_8;
 
 /// How many neighbours an unknown zip code is answered with.
 const NEAR_ZIPS: usize = 4;
-
-/// A point on the earth.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Point {
-    lat_deg: f64,
-    lon_deg: f64,
-}
-
-impl Point {
-    /// The point at a latitude (−90 to 90) and longitude (−180 to 180), in degrees; `None` if they are no such.
-    #[must_use]
-    pub fn new(lat_deg: f64, lon_deg: f64) -> Option<Self> {
-        let valid = (-90.0..=90.0).contains(&lat_deg) && (-180.0..=180.0).contains(&lon_deg);
-        valid.then_some(Self { lat_deg, lon_deg })
-    }
-
-    /// The latitude in degrees, north positive.
-    #[must_use]
-    pub fn lat_deg(self) -> f64 {
-        self.lat_deg
-    }
-
-    /// The longitude in degrees, east positive.
-    #[must_use]
-    pub fn lon_deg(self) -> f64 {
-        self.lon_deg
-    }
-
-    /// The length of the great circle to `other`, by the haversine formula: exact to half a percent, as the earth is no
-    /// sphere.
-    #[must_use]
-    pub fn distance_km(self, other: Self) -> f64 {
-        let (lat_a, lat_b) = (self.lat_deg.to_radians(), other.lat_deg.to_radians());
-        let half_lat = (lat_b - lat_a) / 2.0;
-        let half_lon = (other.lon_deg - self.lon_deg).to_radians() / 2.0;
-        let h = half_lat.sin().powi(2) + lat_a.cos() * lat_b.cos() * half_lon.sin().powi(2);
-        // Rounding can lift antipodes a hair above 1, where the arcsine ends.
-        2.0 * EARTH_RADIUS_KM * h.min(1.0).sqrt().asin()
-    }
-}
 
 /// A US zip code: five digits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -246,6 +203,18 @@ pub fn all() -> impl Iterator<Item = Place> {
     table.zips.iter().map(|row| Place { zip: row.zip, city: table.cities[row.city].city, point: row.point })
 }
 
+pub(super) fn locality(zip: Zip) -> Option<Locality> {
+    let row = &TABLE.zips[TABLE.zips.binary_search_by_key(&zip, |row| row.zip).ok()?];
+    Some(Locality { point: row.point, ..TABLE.cities[row.city].locality() })
+}
+
+/// The cities of a folded name that are on the map.
+pub(super) fn localities(folded: &str) -> impl Iterator<Item = Locality> {
+    let from = TABLE.cities.partition_point(|row| row.folded < folded);
+    let named = TABLE.cities[from..].iter().take_while(move |row| row.folded == folded);
+    named.filter(|row| row.city.point.is_some()).map(CityRow::locality)
+}
+
 struct Table {
     /// By zip code.
     zips: Vec<ZipRow>,
@@ -263,6 +232,16 @@ struct ZipRow {
 struct CityRow {
     folded: &'static str,
     city: City,
+    /// Empty if it is not known.
+    zone: &'static str,
+}
+
+impl CityRow {
+    fn locality(&self) -> Locality {
+        let City { name, state, point, .. } = self.city;
+        let zone = (!self.zone.is_empty()).then(|| self.zone.to_owned());
+        Locality { zone, ..Locality::new(name, state, Country::US, point) }
+    }
 }
 
 static TABLE: LazyLock<Table> = LazyLock::new(|| {
@@ -285,7 +264,11 @@ impl Table {
                 let mut next = || fields.next();
                 let (folded, name, state, lat, lon) = (next()?, next()?, next()?, next()?, next()?);
                 let zips = next()?.parse().ok()?;
-                Some(CityRow { folded, city: City { name, state, point: point(lat, lon), zips } })
+                Some(CityRow {
+                    folded,
+                    city: City { name, state, point: point(lat, lon), zips },
+                    zone: next()?,
+                })
             })
             .collect();
         let cities = cities?;
@@ -377,18 +360,6 @@ mod tests {
         assert_eq!(nearest(fox_theatre, 10.0).unwrap().city.name, "Oakland");
         assert_eq!(nearest(Point::new(0.0, 0.0).unwrap(), 500.0), None);
         assert_eq!(all().count(), TABLE.zips.len());
-    }
-
-    #[test]
-    fn distances_are_those_of_the_globe() {
-        let point = |lat, lon| Point::new(lat, lon).unwrap();
-        let (new_york, los_angeles) = (point(40.7128, -74.0060), point(34.0522, -118.2437));
-        assert!((new_york.distance_km(los_angeles) - 3_935.7).abs() < 1.0);
-        assert!((point(0.0, 179.5).distance_km(point(0.0, -179.5)) - 111.19).abs() < 0.1);
-        assert!((point(90.0, 0.0).distance_km(point(-90.0, 0.0)) - 20_015.1).abs() < 0.1);
-        assert_eq!(new_york.distance_km(new_york), 0.0);
-        assert_eq!(Point::new(90.1, 0.0), None);
-        assert_eq!(Point::new(0.0, f64::NAN), None);
     }
 
     #[test]

@@ -1,0 +1,99 @@
+//! Cities by their names, in any language that the tables have.
+
+use std::cmp::Reverse;
+
+use super::{Country, Locality, state_code, table, us};
+use crate::fold::fold;
+
+/// A city counts for a third of its people under a name that is not its first.
+const OTHER_NAME_LOSS: u8 = 5;
+
+/// A city as somebody names it: `Portland, ME`, `Londres`, `Paris, France`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CityName {
+    /// Folded.
+    pub(crate) name: String,
+    /// Of the state, region or country, if one was said; folded.
+    region: Option<String>,
+    /// The largest city that goes by the name, by its first name, folded.
+    pub(crate) known_as: Option<(String, Country)>,
+}
+
+impl CityName {
+    /// Reads a name, and a state, region or country behind a comma.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        Self::with_cities(text).0
+    }
+
+    /// With the cities of the tables that may be meant, the largest first.
+    pub(super) fn with_cities(text: &str) -> (Self, Vec<Locality>) {
+        let mut parts = text.split(',').map(fold);
+        let (name, region) = (parts.next().unwrap_or_default(), parts.find(|part| !part.is_empty()));
+        let mut cities = named(&name);
+        cities.retain(|city| region.as_ref().is_none_or(|said| city.is_in(said)));
+        let known_as = cities.first().map(|city| (fold(&city.city), city.country));
+        (Self { name, region, known_as }, cities)
+    }
+
+    /// Whether a venue is there. `names` are folded: its city as it writes it, and [as the tables do](super::Address::first_name).
+    #[must_use]
+    pub fn fits(&self, names: &[&str], region: &str, country: &str) -> bool {
+        let country = Country::new(country);
+        let is_known =
+            |(name, of): &(String, Country)| names.contains(&name.as_str()) && country == Some(*of);
+        let is_known = self.known_as.as_ref().is_some_and(is_known);
+        // A venue need not name its region.
+        let is_there = |said: &String| is_in(said, region, country) || is_known && region.is_empty();
+        (is_known || names.contains(&self.name.as_str())) && self.region.as_ref().is_none_or(is_there)
+    }
+}
+
+/// The cities that go by a folded name, the largest first.
+pub(super) fn named(name: &str) -> Vec<Locality> {
+    let mut cities: Vec<Locality> = Vec::new();
+    let spellings = spellings(name);
+    let of_tables = table::all().flat_map(|table| spellings.iter().flat_map(move |name| table.rows(name)));
+    for mut city in of_tables.chain(us::localities(name)) {
+        if !spellings.contains(&fold(&city.city)) {
+            city.size = city.size.saturating_sub(OTHER_NAME_LOSS);
+        }
+        cities.push(city);
+    }
+    cities.sort_by_key(|city| Reverse(city.size));
+    let mut distinct: Vec<Locality> = Vec::new();
+    for city in cities {
+        let is_same = |known: &Locality| {
+            known.is_beside(&city) && (known.region == city.region || city.country != Country::US)
+        };
+        if !distinct.iter().any(is_same) {
+            distinct.push(city);
+        }
+    }
+    distinct
+}
+
+/// The largest cities with a name that begins so, each under that name.
+pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
+    let mut found: Vec<_> = table::all().flat_map(|table| table.beginning_with(folded)).collect();
+    found.retain(|(_, city)| city.is_well_known());
+    found.sort_by_key(|(_, city)| Reverse(city.size));
+    found.dedup_by(|(_, a), (_, b)| a.point == b.point);
+    found.into_iter().take(most).map(|(name, city)| format!("{name}, {}", city.country)).collect()
+}
+
+/// Whether what was said, folded, names this region or country.
+pub(super) fn is_in(said: &str, region: &str, country: Option<Country>) -> bool {
+    fold(region) == said
+        || state_code(said).is_some_and(|state| state_code(region) == Some(state))
+        || country.is_some() && Country::named(said) == country
+}
+
+fn spellings(name: &str) -> Vec<String> {
+    match name.split_once(' ') {
+        Some(("st" | "saint" | "sankt", rest)) => {
+            ["st", "saint", "sankt"].map(|saint| format!("{saint} {rest}")).into()
+        }
+        Some(_) | None => vec![name.to_owned()],
+    }
+}

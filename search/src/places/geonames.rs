@@ -1,0 +1,197 @@
+//! Files of `GeoNames` that an operator imports: postal codes (12 columns) and gazetteers (19), as text or zipped. They become
+//! one table in the node's data folder, which is believed before the shipped one.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use flate2::bufread::DeflateDecoder;
+use rawzip::{CompressionMethod, ZipArchive};
+
+use super::table::{IMPORTED, Table};
+use super::{Country, Point, PostalCode};
+use crate::fold::fold;
+
+/// The table's name in a data folder.
+pub const FILE: &str = "places.bin";
+/// The most codes and names of an import. They are sorted in memory, some 100 bytes each.
+pub const ROWS_MAX: usize = 8_000_000;
+/// The longest column, that of other names, has 10,000 characters.
+const LINE_BYTES_MAX: u64 = 64 << 10;
+/// Smaller towns go by one name.
+const OTHER_NAMES_FROM: f64 = 15_000.0;
+
+/// What was imported.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Imported {
+    /// Lines with a postal code.
+    pub codes: usize,
+    /// Lines with a populated place.
+    pub cities: usize,
+    /// Lines without a point or a code, and those of rivers, mountains and the like.
+    pub skipped: usize,
+}
+
+/// A file cannot be read or written. The table is as it was.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot use {}", .path.display())]
+pub struct Unusable {
+    path: PathBuf,
+    source: io::Error,
+}
+
+/// Makes the table of a data folder from files, in place of the one before.
+///
+/// # Errors
+/// [`Unusable`] names the file, and the line that is of neither format.
+pub fn import(files: &[PathBuf], folder: &Path) -> Result<Imported, Unusable> {
+    let mut rows = Rows::default();
+    for path in files {
+        rows.file(path).map_err(|source| Unusable { path: path.clone(), source })?;
+    }
+    let Rows { mut lines, shapes, counts } = rows;
+    lines.extend(shapes);
+    let (path, beside) = (folder.join(FILE), folder.join("places.next"));
+    let written = Table::pack(lines).and_then(|bytes| {
+        let mut file = File::create(&beside)?;
+        file.write_all(&bytes)?;
+        file.sync_all()?;
+        fs::rename(&beside, &path)
+    });
+    written.map(|()| counts).map_err(|source| Unusable { path, source })
+}
+
+/// Has this process use the table of a data folder, if there is one and it uses none yet.
+///
+/// # Errors
+/// [`Unusable`]; the shipped table serves alone then.
+pub fn load(folder: &Path) -> Result<(), Unusable> {
+    let path = folder.join(FILE);
+    let open = |bytes: Vec<u8>| {
+        Table::open(bytes.into()).ok_or_else(|| io::Error::other("it is damaged: import again"))
+    };
+    match fs::read(&path).and_then(open) {
+        Ok(table) => _ = IMPORTED.set(table),
+        Err(missing) if missing.kind() == io::ErrorKind::NotFound => {}
+        Err(source) => return Err(Unusable { path, source }),
+    }
+    Ok(())
+}
+
+#[derive(Default)]
+struct Rows {
+    lines: Vec<String>,
+    shapes: BTreeSet<String>,
+    counts: Imported,
+}
+
+impl Rows {
+    fn file(&mut self, path: &Path) -> io::Result<()> {
+        let before = self.lines.len();
+        let mut file = BufReader::new(File::open(path)?);
+        if file.fill_buf()?.starts_with(b"PK\x03\x04") {
+            self.archive(&fs::read(path)?)?;
+        } else {
+            self.text(file)?;
+        }
+        if self.lines.len() == before {
+            Err(io::Error::other("it has no postal code and no city"))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn archive(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let archive = ZipArchive::from_slice(bytes).map_err(io::Error::other)?;
+        let mut entries = archive.entries();
+        while let Some(header) = entries.next_entry().map_err(io::Error::other)? {
+            let name = String::from_utf8_lossy(header.file_path().as_ref()).to_lowercase();
+            if !name.ends_with(".txt") || name.ends_with("readme.txt") {
+                continue;
+            }
+            let entry = archive.get_entry(header.wayfinder()).map_err(io::Error::other)?;
+            if header.compression_method() == CompressionMethod::DEFLATE {
+                self.text(BufReader::new(entry.verifying_reader(DeflateDecoder::new(entry.data()))))?;
+            } else {
+                self.text(BufReader::new(entry.verifying_reader(entry.data())))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn text(&mut self, mut text: impl BufRead) -> io::Result<()> {
+        let mut line = String::new();
+        for number in 1_u64.. {
+            let wrong = |what: String| io::Error::other(format!("line {number}: {what}"));
+            line.clear();
+            if (&mut text)
+                .take(LINE_BYTES_MAX)
+                .read_line(&mut line)
+                .map_err(|error| wrong(error.to_string()))?
+                == 0
+            {
+                break;
+            }
+            let columns: Vec<&str> = line.trim_start_matches('\u{feff}').split('\t').map(str::trim).collect();
+            let taken = match columns.len() {
+                _ if line.trim().is_empty() => continue,
+                11 | 12 => self.code(&columns),
+                19 => self.city(&columns),
+                count => {
+                    return Err(wrong(format!("GeoNames has 12 or 19 columns between tabs, not {count}")));
+                }
+            };
+            self.counts.skipped += usize::from(taken.is_none());
+            if self.lines.len() > ROWS_MAX {
+                return Err(wrong(format!("more than {ROWS_MAX} codes and names; import fewer countries")));
+            }
+        }
+        Ok(())
+    }
+
+    fn code(&mut self, columns: &[&str]) -> Option<()> {
+        let &[country, code, name, _, region, _, _, _, _, lat, lon, ..] = columns else { return None };
+        let place = place(name, region, country, lat, lon)?;
+        let country = Country::new(country)?;
+        // `75008 CEDEX 08`, `LV-1050`.
+        let code =
+            code.split(" CEDEX").next()?.trim_start_matches(&format!("{country}-")).trim_start_matches("L-");
+        let code = PostalCode::new(code)?;
+        // These files know no time zones.
+        self.lines.push(format!("#{country} {}\t{place}\t\t?", code.as_str()));
+        self.shapes.insert(format!("%\t{}\t{country}", code.shape()));
+        self.counts.codes += 1;
+        Some(())
+    }
+
+    fn city(&mut self, columns: &[&str]) -> Option<()> {
+        let &[_, name, plain, others, lat, lon, "P", _, country, _, region, _, _, _, people, _, _, zone, _] =
+            columns
+        else {
+            return None;
+        };
+        let place = place(name, region, country, lat, lon)?;
+        let people = people.parse().unwrap_or(0.0_f64).clamp(10.0, 1e8);
+        let zone = if zone.is_empty() { "?" } else { zone };
+        // Names in capitals are those of airports.
+        let others = others
+            .split(',')
+            .filter(|other| people >= OTHER_NAMES_FROM && !other.bytes().all(|b| b.is_ascii_uppercase()));
+        let keys: BTreeSet<String> =
+            others.chain([name, plain]).map(fold).filter(|key| !key.is_empty()).collect();
+        self.lines
+            .extend(keys.iter().map(|key| format!("{key}\t{place}\t{:.0}\t{zone}", 10.0 * people.log10())));
+        self.counts.cities += 1;
+        Some(())
+    }
+}
+
+/// The columns of a row from its name to its longitude.
+fn place(name: &str, region: &str, country: &str, lat: &str, lon: &str) -> Option<String> {
+    let (country, point) = (Country::new(country)?, Point::new(lat.parse().ok()?, lon.parse().ok()?)?);
+    // Elsewhere regions are numbers that no address has.
+    let region = if country == Country::US { region } else { "" };
+    (!name.is_empty())
+        .then(|| format!("{name}\t{region}\t{country}\t{:.3}\t{:.3}", point.lat_deg(), point.lon_deg()))
+}

@@ -1,0 +1,204 @@
+//! A sorted table of places that is searched where it lies: a look-up unpacks a block of some 8 kB, and keeps nothing.
+//!
+//! The file is [`MAGIC`], the length of the index (four bytes, little-endian), the index, and the blocks. The index has a line
+//! for each block: its first key, a tab, its length. A block is lines, sorted by their bytes and packed by zlib; those of one
+//! key are in one block. A line has, between tabs: key, name, region, country, latitude, longitude, size, time zone.
+//! An empty zone is the main one of the country; `?` is not known.
+//!
+//! | key | row |
+//! |---|---|
+//! | `munchen` | a city by one of its folded names; without a name, that is the key with capitals |
+//! | `#DE 01067` | a postal code, or the beginning of some |
+//! | `%` | a shape of postal codes (`A9 9AA`), and a country that has it; nothing else |
+
+use std::borrow::Cow;
+use std::io::{self, Read as _, Write as _};
+use std::ops::Range;
+use std::sync::{LazyLock, OnceLock};
+
+use flate2::Compression;
+use flate2::bufread::ZlibDecoder;
+use flate2::write::ZlibEncoder;
+
+use super::{Country, Locality, Point};
+
+const MAGIC: &[u8] = b"marquee places 1\n";
+const BLOCK_BYTES: usize = 8_192;
+
+static SHIPPED: LazyLock<Table> = LazyLock::new(|| {
+    // Tests read these very bytes.
+    Table::open(Cow::Borrowed(include_bytes!("../../data/places.bin")))
+        .expect("the shipped table is well formed")
+});
+
+/// What the operator has imported. Like the database of time zones, it is one for the process.
+pub(super) static IMPORTED: OnceLock<Table> = OnceLock::new();
+
+/// The tables in the order in which they are believed.
+pub(super) fn all() -> impl Iterator<Item = &'static Table> {
+    IMPORTED.get().into_iter().chain([&*SHIPPED])
+}
+
+pub(super) struct Table {
+    bytes: Cow<'static, [u8]>,
+    /// The first key of each, and where it is in `bytes`.
+    blocks: Vec<(Box<str>, Range<usize>)>,
+    shapes: Vec<(String, Country)>,
+}
+
+impl Table {
+    /// None if the bytes are no table, or cut short.
+    pub(super) fn open(bytes: Cow<'static, [u8]>) -> Option<Self> {
+        let (length, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
+        let (index, packed) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+        let mut at = bytes.len() - packed.len();
+        let mut blocks = Vec::new();
+        for line in std::str::from_utf8(index).ok()?.lines() {
+            let (key, length) = line.split_once('\t')?;
+            let end = at.checked_add(length.parse().ok()?)?;
+            blocks.push((key.into(), at..end));
+            at = end;
+        }
+        let mut table = (at == bytes.len()).then_some(Self { bytes, blocks, shapes: Vec::new() })?;
+        let shape = |line: &str| {
+            let (shape, country) = line.strip_prefix("%\t")?.split_once('\t')?;
+            Some((shape.to_owned(), Country::new(country)?))
+        };
+        table.shapes = table.block(table.block_of("%")).lines().filter_map(shape).collect();
+        Some(table)
+    }
+
+    /// The file of these lines.
+    pub(super) fn pack(mut lines: Vec<String>) -> io::Result<Vec<u8>> {
+        lines.sort_unstable();
+        lines.dedup();
+        let (mut index, mut packed, mut block) = (Vec::new(), Vec::new(), String::new());
+        let mut keys = lines.chunk_by(|a, b| key_of(a) == key_of(b)).peekable();
+        while let Some(lines) = keys.next() {
+            block.extend(lines.iter().flat_map(|line| [line.as_str(), "\n"]));
+            if block.len() >= BLOCK_BYTES || keys.peek().is_none() {
+                let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
+                encoder.write_all(block.as_bytes())?;
+                let small = encoder.finish()?;
+                writeln!(index, "{}\t{}", key_of(&block), small.len())?;
+                packed.extend(small);
+                block.clear();
+            }
+        }
+        let length = u32::try_from(index.len()).map_err(io::Error::other)?;
+        Ok([MAGIC, &length.to_le_bytes(), &index, &packed].concat())
+    }
+
+    /// The countries that have postal codes of a shape.
+    pub(super) fn countries_with(&self, shape: &str) -> impl Iterator<Item = Country> {
+        self.shapes.iter().filter(move |(known, _)| known == shape).map(|(_, country)| *country)
+    }
+
+    pub(super) fn rows(&self, key: &str) -> Vec<Locality> {
+        let beginning = format!("{key}\t");
+        self.block(self.block_of(key))
+            .lines()
+            .filter(|line| line.starts_with(&beginning))
+            .filter_map(row)
+            .collect()
+    }
+
+    /// Rows whose keys begin so, with those: all that two blocks have.
+    pub(super) fn beginning_with(&self, beginning: &str) -> Vec<(String, Locality)> {
+        let nth = self.block_of(beginning);
+        let mut text = self.block(nth);
+        if self.blocks.get(nth + 1).is_some_and(|(first, _)| first.starts_with(beginning)) {
+            text += &self.block(nth + 1);
+        }
+        text.lines().filter(|line| line.starts_with(beginning)).filter_map(keyed).collect()
+    }
+
+    /// The last row up to a key and the first behind it: no other key shares more of its beginning.
+    pub(super) fn around(&self, key: &str) -> impl Iterator<Item = (String, Locality)> + use<> {
+        let nth = self.block_of(key);
+        let text = self.block(nth);
+        let lines: Vec<&str> = text.lines().collect();
+        let (before, behind) = lines.split_at(lines.partition_point(|line| key_of(line) <= key));
+        let behind = match behind.first() {
+            Some(line) => keyed(line),
+            None => self.block(nth + 1).lines().next().and_then(keyed),
+        };
+        before.last().and_then(|line| keyed(line)).into_iter().chain(behind)
+    }
+
+    fn block_of(&self, key: &str) -> usize {
+        self.blocks.partition_point(|(first, _)| **first <= *key).saturating_sub(1)
+    }
+
+    /// Empty beyond the last, and if its checksum is wrong.
+    fn block(&self, nth: usize) -> String {
+        let Some((_, range)) = self.blocks.get(nth) else { return String::new() };
+        let mut text = String::with_capacity(2 * BLOCK_BYTES);
+        if ZlibDecoder::new(&self.bytes[range.clone()]).read_to_string(&mut text).is_err() {
+            text.clear();
+        }
+        text
+    }
+}
+
+/// A folded name as names are usually written.
+fn with_capitals(folded: &str) -> String {
+    let before = std::iter::once(' ').chain(folded.chars());
+    folded
+        .chars()
+        .zip(before)
+        .map(|(c, before)| if before == ' ' { c.to_ascii_uppercase() } else { c })
+        .collect()
+}
+
+fn key_of(line: &str) -> &str {
+    line.split_once('\t').map_or(line, |(key, _)| key)
+}
+
+fn keyed(line: &str) -> Option<(String, Locality)> {
+    Some((key_of(line).to_owned(), row(line)?))
+}
+
+fn row(line: &str) -> Option<Locality> {
+    let mut fields = line.split('\t');
+    let [key, name, region, country, lat, lon, size, zone] =
+        [(); 8].map(|()| fields.next().unwrap_or_default());
+    let country = Country::new(country)?;
+    let name = if name.is_empty() { with_capitals(key) } else { name.to_owned() };
+    let point = Point::new(lat.parse().ok()?, lon.parse().ok()?);
+    let zone = match zone {
+        "" => country.main_zone(),
+        "?" => country.only_zone(),
+        zone => Some(zone),
+    };
+    let town = Locality::new(&name, region, country, point);
+    Some(Locality { size: size.parse().unwrap_or(town.size), zone: zone.map(str::to_owned), ..town })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fold::fold;
+
+    #[test]
+    fn neighbours_are_found_across_blocks_and_a_file_that_is_cut_is_none() {
+        let key = |nth: u32| format!("#DE {nth:05}");
+        let lines = (0..120).map(|nth| format!("{}\t{}\t\tDE\t50\t10", key(2 * nth), "x".repeat(200)));
+        let bytes = Table::pack(lines.collect()).unwrap();
+        assert!(Table::open(bytes[..bytes.len() - 1].to_vec().into()).is_none());
+        let table = Table::open(bytes.into()).unwrap();
+        assert!(table.blocks.len() > 2);
+        for nth in 0..238 {
+            let found: Vec<String> = table.around(&key(nth)).map(|(key, _)| key).collect();
+            assert_eq!(found, [key(nth / 2 * 2), key(nth / 2 * 2 + 2)]);
+        }
+    }
+
+    #[test]
+    fn the_script_folds_and_sorts_as_this_crate_does() {
+        assert!(SHIPPED.blocks.is_sorted_by(|a, b| a.0 < b.0));
+        for (key, _) in SHIPPED.blocks.iter().filter(|(key, _)| !key.starts_with(['#', '%'])) {
+            assert_eq!(fold(key), **key);
+        }
+    }
+}

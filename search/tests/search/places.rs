@@ -1,0 +1,221 @@
+//! Places as people write them, and what they are taken for.
+
+use std::io::Write as _;
+use std::sync::LazyLock;
+
+use marquee_search::document::{Class, Document, Key, Kind, Place};
+use marquee_search::index::{Index, Options};
+use marquee_search::places::{Address, Country, Locality, Reader, Source, Unsure, geonames, home};
+use marquee_search::query::Query;
+
+use crate::catalog::NOW;
+
+static INDEX: LazyLock<Index> = LazyLock::new(|| {
+    let index = Index::in_memory(Options::default()).unwrap();
+    let mut writer = index.writer().unwrap();
+    let shows = "Tosca | Dresden | DE | 01067
+        Proms | London | GB | SW7 2AP
+        千と千尋の神隠し | Tokyo | JP | 107-8403
+        霸王别姬 | Paris | FR | 75009
+        !!! | München | DE | 80331";
+    for (id, [title, city, country, zip]) in (1..).zip(rows(shows)) {
+        let point = Address { city, region: "", country, zip }.point();
+        let [venue, city, region, country, zip] = ["Hall", city, "", country, zip].map(str::to_owned);
+        let place = Some(Place { venue, city, region, country, zip, point });
+        writer
+            .put(&Document { place, ..Document::new(Key::single(Class::Event, id), Kind::Concert, title) })
+            .unwrap();
+    }
+    writer.commit(b"").unwrap();
+    index
+});
+
+fn rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
+    table.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>().try_into().unwrap())
+}
+
+/// The last column is what is expected.
+fn check<const N: usize>(table: &str, tell: impl Fn([&str; N]) -> String) {
+    let told = rows(table).map(|row| (row, tell(row))).filter(|(row, told)| row[N - 1] != told);
+    let wrong: Vec<String> = told.map(|(row, told)| format!("{row:?} is {told:?}")).collect();
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+fn reader(country: &str) -> Reader {
+    Reader { country: Country::new(country), near: None }
+}
+
+#[test]
+fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
+    let table = "01067 | US | Venues 01067 Dresden, DE
+        sw72ap           |    | Venues SW7 2AP London, GB
+        〒１０７－８４０３ |  | Venues 107-8403 Tokyo, JP
+        75009            | US | Venues 75009 Paris, FR
+        75009 TX         |    | Table 75009 Celina, TX
+        10115            |    | Table 10115 New York, NY
+        10115            | US | Table 10115 New York, NY
+        10115            | DE | Table 10115 Berlin, DE
+        10115 Berlin     | US | Table 10115 Berlin, DE
+        Berlin 10115     | US | Table 10115 Berlin, DE
+        D-10115          | US | Table 10115 Berlin, DE
+        10115, Alemania  | US | Table 10115 Berlin, DE
+        60601-1234       |    | Table 60601 Chicago, IL
+        28013            | ES | Table 28013 Madrid, ES
+        06050            | MX | Table 06050 Mexico City, MX
+        1010 AT          |    | Table 1010 Vienna, AT
+        1012 AB          |    | Prefix 1012 AB Amsterdam, NL
+        M1 1AE           |    | Prefix M1 1AE Manchester, GB
+        M5B 1T7          |    | Prefix M5B 1T7 Toronto, CA
+        530-0001         |    | Prefix 530-0001 Osaka, JP
+        01068            |    | Prefix 01068 Dresden, DE
+        Munich           |    | Venues München, DE
+        MUENCHEN         |    | Venues München, DE
+        Londres          | ES | Venues London, GB
+        london uk        |    | Venues London, GB
+        London, ON       |    | Table London, CA
+        東京             |    | Venues Tokyo, JP
+        Paris, Texas     |    | Table Paris, TX
+        Nueva York       |    | Table New York City, NY
+        Saint Louis      | US | Table St. Louis, MO
+        Wien             |    | Table Vienna, AT
+        Berlin           | US | Table Berlin, DE
+        60627            |    |
+        00000            |    |
+        Xyzzyville       |    |
+        , - ,            |    |";
+    check(table, |[text, country, _]| {
+        let Ok(found) = reader(country).read(text, &*INDEX) else { return String::new() };
+        for place in found.others.iter().chain([&found.place]) {
+            let again =
+                reader(country).read(&place.label(), &*INDEX).ok().and_then(|found| found.place.point);
+            if again != place.point {
+                return format!("{} leads elsewhere", place.label());
+            }
+        }
+        format!("{:?} {}", found.place.source, found.place.label())
+    });
+    let others = reader("DE").read("10115", &*INDEX).unwrap().others;
+    assert_eq!(others.iter().map(Locality::label).collect::<Vec<_>>(), ["10115 New York, NY"]);
+}
+
+#[test]
+fn an_account_keeps_the_country_where_the_code_alone_would_mislead() {
+    let table = "10115 | DE | 10115 DE in DE
+        10115   | US | 10115 in US
+        75009   | US | 75009 in US
+        01067   | US | 01067 DE in DE
+        SW7 2AP |    | SW7 2AP in GB";
+    check(table, |[text, country, _]| {
+        let kept = reader(country).for_home(text, &*INDEX);
+        format!("{kept} in {}", home(&kept).unwrap().country)
+    });
+}
+
+#[test]
+fn country_and_zone_follow_from_an_address_or_are_asked_for() {
+    let table = "Dresden | | | | DE Europe/Berlin
+        Dresden     |    | 38225    |    | US America/Chicago
+        München     |    | 80331    |    | DE Europe/Berlin
+        London      |    |          |    | GB Europe/London
+        London      | ON |          |    | CA America/Toronto
+        Tokyo       |    | 107-8403 |    | JP Asia/Tokyo
+        Portland    | ME |          |    | US America/New_York
+        Phoenix     |    | 85004    |    | US America/Phoenix
+        El Paso     | TX |          |    | US America/Denver
+        Perth       |    | 6000     |    | AU Australia/Perth
+        Xyzzyville  |    |          | FR | FR Europe/Paris
+                    |    | SW7 2AP  |    | GB Europe/London
+                    | IL | 60601    |    | US America/Chicago
+                    |    | 35001    | ES | ES Atlantic/Canary
+                    |    | 10115    |    | several
+        Springfield |    |          | US | several
+        Córdoba     |    |          |    | several
+        Xyzzyville  |    |          | US | unknown";
+    check(table, |[city, region, zip, country, _]| {
+        match (Address { city, region, country, zip }).complete(None, "") {
+            Ok(place) => format!("{} {}", place.country, place.zone.unwrap()),
+            Err(Unsure::Several(_)) => "several".to_owned(),
+            Err(Unsure::Unknown) => "unknown".to_owned(),
+        }
+    });
+}
+
+#[test]
+fn places_and_names_are_found_in_a_text_and_suggested() {
+    let table = "01067 | Tosca
+        01067 Dresden, DE     | Tosca
+        Konzerte bei Radebeul | Tosca
+        concerts near W1D 4HT | Proms
+        conciertos en Londres | Proms
+        Londres               | Proms
+        107-8403              | 千と千尋の神隠し
+        東京                  | 千と千尋の神隠し
+        千尋                  | 千と千尋の神隠し
+        别姬                  | 霸王别姬
+        !!!                   | !!!
+        !!! in Munich         | !!!
+        !!! in Dresden        |";
+    let now = NOW.parse().unwrap();
+    check(table, |[text, _]| {
+        INDEX
+            .search(&Query::new(text, now), None)
+            .unwrap()
+            .hits
+            .into_iter()
+            .map(|hit| hit.title.text)
+            .collect()
+    });
+    let table = "!! | !!!
+        Londre | London, GB
+        munic  | München, DE
+        01067  | 01067 Dresden, DE";
+    check(table, |[text, _]| {
+        INDEX.suggest(text, None, now).unwrap().into_iter().map(|one| one.text).collect()
+    });
+}
+
+#[test]
+fn days_and_amounts_are_those_of_the_place() {
+    let table = "tomorrow in Tokyo under 5000 | US | 2026-12-03T15:00:00Z 5000 JPY
+        4/6 in Dresden unter 30  | DE | 2027-06-03T22:00:00Z 3000 EUR
+        4/6 in Dresden under $30 | US | 2027-04-05T22:00:00Z 3000 USD";
+    check(table, |[text, country, _]| {
+        let query = Query { country: Country::new(country), ..Query::new(text, NOW.parse().unwrap()) };
+        let told = INDEX.search(&query, None).unwrap().understood;
+        let most = told.price_max.unwrap();
+        format!("{} {} {:?}", told.dates.unwrap().0, most.minor, most.currency)
+    });
+}
+
+#[test]
+fn imported_places_are_known_and_a_wrong_file_changes_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let [codes, towns, wrong] = ["KE.zip", "towns.txt", "wrong.csv"].map(|name| folder.path().join(name));
+    let mut archive = rawzip::ZipArchiveWriter::new(std::fs::File::create(&codes).unwrap());
+    for (name, text) in
+        [("readme.txt", "Words."), ("KE.txt", "KE\t00987654\tQuuxburg\t\t\t\t\t\t\t-1.28\t36.82\t4\r\n")]
+    {
+        let (mut entry, config) = archive.new_file(name).start().unwrap();
+        let mut writer = config.wrap(&mut entry);
+        writer.write_all(text.as_bytes()).unwrap();
+        let (_, descriptor) = writer.finish().unwrap();
+        entry.finish(descriptor).unwrap();
+    }
+    archive.finish().unwrap();
+    let town =
+        "1\tQuuxton\tQuuxton\t\t-31.9\t115.8\tP\tPPL\tAU\t\t08\t\t\t\t80\t\t9\tAustralia/Perth\t2024-01-01\n";
+    std::fs::write(&towns, format!("{town}\n{}", town.replace("\tP\t", "\tH\t"))).unwrap();
+    std::fs::write(&wrong, "code,city\n").unwrap();
+
+    let counts = geonames::import(&[codes, towns], folder.path()).unwrap();
+    assert_eq!((counts.codes, counts.cities, counts.skipped), (1, 1, 1));
+    assert!(
+        format!("{:?}", geonames::import(&[wrong], folder.path())).contains("line 1: GeoNames has 12 or 19")
+    );
+    assert!(reader("").read("Quuxton", &()).is_err());
+    geonames::load(folder.path()).unwrap();
+    for (text, zone) in [("00987654", "Africa/Nairobi"), ("Quuxton", "Australia/Perth")] {
+        let place = reader("").read(text, &()).unwrap().place;
+        assert_eq!((place.source, place.zone.as_deref()), (Source::Table, Some(zone)));
+    }
+}
