@@ -242,6 +242,9 @@ impl Node {
         let clock = keeper.clock();
         let spread =
             Spread::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), Arc::clone(&clock));
+        if let Err(error) = marquee_search::places::geonames::load(&settings.storage.data_dir) {
+            tracing::warn!(?error, "the imported places are left out");
+        }
         let finder =
             Finder::open(&settings.storage.data_dir.join("search"), Arc::clone(&copy), Arc::clone(&spread))?;
         let net = match belonging.zip(settings.network.as_ref()) {

@@ -48,6 +48,7 @@ pub mod organizing;
 pub mod page_session;
 pub mod payments;
 mod performances;
+pub mod places;
 mod plans;
 pub mod preferences;
 pub mod printing;

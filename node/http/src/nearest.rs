@@ -5,7 +5,7 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::geo::{Geography, Origin, Ranked, Sight};
 use marquee_formats::forms::venue::PointForm;
-use marquee_search::places::{self, Point, Zip};
+use marquee_search::places::Point;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -14,7 +14,7 @@ use super::extract::{Client, Query};
 use super::problem::Problem;
 use super::routing::Routes;
 use super::venues::{said, strange};
-use super::{App, kinds, routes};
+use super::{App, routes};
 
 /// How many other nodes an answer names.
 const ALTERNATIVES_MAX: usize = 8;
@@ -31,7 +31,7 @@ pub(crate) fn router(app: &App) -> Routes {
 struct NearestQuery {
     /// From this point: latitude and longitude in degrees, as in `40.7,-74.0`.
     point: Option<String>,
-    /// From this US zip code.
+    /// From this postal code.
     zip: Option<String>,
 }
 
@@ -130,7 +130,7 @@ async fn nearest(
         (Some(_), Some(_)) => return Err(strange("zip", "write a point or a zip code, not both")),
         (Some(point), None) => Some(Geography::at_point(parse_point("point", point)?)),
         // A military post office is nowhere: the address has to do.
-        (None, Some(zip)) => zip_point(zip)?.map(Geography::at_zip),
+        (None, Some(zip)) => zip_point(&app, zip)?.map(Geography::at_zip),
         (None, None) => None,
     };
     let cache = if named.is_some() { FOR_A_MOMENT } else { HeaderValue::from_static("no-store") };
@@ -160,13 +160,6 @@ pub(crate) fn parse_point(parameter: &str, text: &str) -> Result<Point, Problem>
 ///
 /// # Errors
 /// `unknown-zip` with near ones.
-pub(crate) fn zip_point(text: &str) -> Result<Option<Point>, Problem> {
-    let unknown = |detail: String, near: Vec<String>| {
-        Problem::new(kinds::UNKNOWN_ZIP).detail(detail).with("near", near)
-    };
-    let zip: Zip = text.parse().map_err(|no_zip: places::NotAZip| unknown(no_zip.to_string(), Vec::new()))?;
-    let place = places::by_zip(zip);
-    place.map(|place| place.point).map_err(|nobodys| {
-        unknown(nobodys.to_string(), nobodys.near.iter().map(ToString::to_string).collect())
-    })
+pub(crate) fn zip_point(app: &App, text: &str) -> Result<Option<Point>, Problem> {
+    Ok(crate::places::of_zip(text, app.finder.index())?.place.point)
 }

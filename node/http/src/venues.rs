@@ -7,7 +7,6 @@ use axum::response::Response;
 use marquee_formats::forms::VenueForm;
 use marquee_ledger::VenueId;
 use marquee_search::matching;
-use marquee_search::places::{self, Zip};
 use marquee_state::catalog::EventKind;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::copy::CatalogIndex;
@@ -127,22 +126,12 @@ impl Place<'_> {
             }
         };
         let near = |zip: &str| {
-            let centre = match zip.parse::<Zip>().map(places::by_zip) {
-                Ok(Ok(place)) => place.point,
-                // A postal code of another country, if some venue has it.
-                Ok(Err(unknown)) if !has_venue(app, zip) => {
-                    let near: Vec<_> = unknown.near.iter().map(ToString::to_string).collect();
-                    return Err(Problem::new(kinds::UNKNOWN_ZIP)
-                        .detail(unknown.to_string())
-                        .with("near", near));
-                }
-                Err(no_zip) if !has_venue(app, zip) => {
-                    let none: Vec<String> = Vec::new();
-                    return Err(Problem::new(kinds::UNKNOWN_ZIP)
-                        .detail(no_zip.to_string())
-                        .with("near", none));
-                }
-                Ok(Err(_)) | Err(_) => None,
+            let found = crate::places::of_zip(zip, &*app.replica.catalog_copy().read());
+            let centre = match found {
+                Ok(found) => found.place.point,
+                // A venue may carry what looks like no postal code.
+                Err(_unknown) if has_venue(app, zip) => None,
+                Err(unknown) => return Err(unknown),
             };
             Ok(NearZip { zip: zip.to_owned(), centre, radius_km })
         };

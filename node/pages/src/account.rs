@@ -130,11 +130,16 @@ pub(super) async fn save(visit: Visit, posted: Posted<FactsForm>) -> Result<Resp
     let (signed, account) = own(&visit)?;
     let form = posted.form;
     let saved = async {
-        let patch = Patch { name: Some(name(&form.name)?), zip: Some(zip(&form.zip)?), ..Patch::default() };
+        let patch = Patch {
+            name: Some(name(&form.name)?),
+            zip: Some(zip(&visit, &form.zip, account.zip.as_ref())?),
+            ..Patch::default()
+        };
         visit.app.accounts().update(&signed, signed.account, Some(form.version), patch).await?;
         Ok(())
     };
-    finish(&visit, &signed, account, saved.await)
+    let saved = saved.await;
+    finish(&visit, &signed, account, saved)
 }
 
 /// The form with another password.

@@ -15,13 +15,13 @@ use marquee_http::extract::{Client, Id, Page, Query, Storefront, cursor_of};
 use marquee_http::search::{FeedRequest, feed_of};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
-use marquee_search::places::{self, Zip};
+use marquee_search::places::Reader;
 use marquee_services::finding::taste::{Because, Picked};
 use marquee_state::accounts::Followed;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Event, EventKind, Performance};
 use marquee_state::catalog::query::{
-    After, CityName, EventCursor, EventFilter, ListedEvent, Moment, NearZip, PlaceFilter,
+    After, CityName, EventCursor, EventFilter, ListedEvent, Moment, PlaceFilter,
 };
 use marquee_state::partition::Partition;
 use marquee_state::reviews::Review;
@@ -30,7 +30,7 @@ use serde::{Deserialize, Serialize};
 
 use super::liking::{Followable, followables};
 use super::outlets::structured;
-use super::problems::{ProblemView, UNKNOWN_ZIP, WRONG_DATE, WRONG_KIND, WRONG_ZIP};
+use super::problems::{ProblemView, UNKNOWN_PLACE, WRONG_DATE, WRONG_KIND};
 use super::reviewing::{self, Reviewing};
 use super::visit::{Frame, Here, Visit};
 
@@ -99,7 +99,7 @@ pub(super) async fn list(
     let cursor = page
         .position::<(u64, Position)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
-    let (wanted, problem) = match filter.read() {
+    let (wanted, problem) = match filter.read(&visit.app, Some(marquee_http::places::reader(texts))) {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
     };
@@ -196,7 +196,12 @@ impl From<Position> for After {
 }
 
 impl Filter {
-    pub(super) fn read(&self) -> Result<EventFilter, Problem> {
+    /// Without a reader it is for a subscription, to which a city is that city alone, known or not.
+    pub(super) fn read(
+        &self,
+        app: &marquee_http::App,
+        reader: Option<Reader>,
+    ) -> Result<EventFilter, Problem> {
         let invalid = |pointer: &str, words: &str| Problem::invalid(pointer, words);
         let kind = match self.kind.as_str() {
             "" => None,
@@ -209,15 +214,17 @@ impl Filter {
                 Some(Moment::Day(date))
             }
         };
-        let place = self.place.trim();
-        let mut wanted = PlaceFilter::default();
-        if place.starts_with(|letter: char| letter.is_ascii_digit()) {
-            let zip: Zip = place.parse().map_err(|_no_zip| invalid("/place", WRONG_ZIP))?;
-            let centre = places::by_zip(zip).map_err(|_unknown| invalid("/place", UNKNOWN_ZIP))?.point;
-            wanted.zip = Some(NearZip { zip: zip.to_string(), centre, radius_km: NEAR_KM });
-        } else if !place.is_empty() {
-            wanted.city = Some(CityName::new(place));
-        }
+        let wanted = match self.place.trim() {
+            "" => PlaceFilter::default(),
+            city if reader.is_none() && !city.contains(char::is_numeric) => {
+                PlaceFilter { city: Some(CityName::new(city)), zip: None }
+            }
+            place => {
+                let around =
+                    app.replica.catalog_copy().read().around(place, reader.unwrap_or_default(), NEAR_KM);
+                around.map_err(|_unknown| invalid("/place", UNKNOWN_PLACE))?
+            }
+        };
         Ok(EventFilter { kind, place: wanted, from, ..EventFilter::default() })
     }
 

@@ -88,7 +88,7 @@ impl Told {
 }
 
 /// What documents say of fields that are wrong, and the key of the same in all languages.
-const WRONG_FIELDS: [(&str, &str); 13] = [
+const WRONG_FIELDS: [(&str, &str); 12] = [
     ("must be a mobile number with its country code", "wrong-number"),
     ("must be an e-mail address, such as name@example.com", "wrong-email"),
     ("must be one line of 1 to 200 characters", "wrong-line"),
@@ -100,8 +100,7 @@ const WRONG_FIELDS: [(&str, &str); 13] = [
     ("stars are a number from 1 to 5", "wrong-stars"),
     (WRONG_KIND, "wrong-kind"),
     (WRONG_DATE, "wrong-date"),
-    (WRONG_ZIP, "wrong-us-zip"),
-    (UNKNOWN_ZIP, "unknown-us-zip"),
+    (UNKNOWN_PLACE, "unknown-place"),
     ("must say what it is about", "wrong-subject"),
     ("must say something", "wrong-message"),
     ("is no booking's number; leave it out if you have none", "wrong-booking"),
@@ -110,8 +109,7 @@ const WRONG_FIELDS: [(&str, &str); 13] = [
 /// What is wrong with the filters of the list of events.
 pub(super) const WRONG_KIND: &str = "choose one of the kinds";
 pub(super) const WRONG_DATE: &str = "write the date as 2026-12-05";
-pub(super) const WRONG_ZIP: &str = "a zip code has five digits, such as 10036";
-pub(super) const UNKNOWN_ZIP: &str = "this zip code is not known; try a city";
+pub(super) const UNKNOWN_PLACE: &str = "this place is not known";
 
 fn wrong_fields(words: &str) -> impl Iterator<Item = &'static str> {
     // In the document each begins with a capital letter.
@@ -124,7 +122,7 @@ fn wrong_search(texts: Texts, words: &str) -> Told {
     let title = texts.t("problem-search").into_owned();
     if texts.language() != Language::English {
         let key = match parameter.to_ascii_lowercase().as_str() {
-            "zip" | "city" | "near" => "problem-search-place",
+            "place" | "zip" | "city" | "near" => "problem-search-place",
             "from" | "to" => "problem-search-dates",
             "price_max" => "problem-search-price",
             _others => "problem-search-words",

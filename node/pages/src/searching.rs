@@ -2,26 +2,36 @@
 
 use askama::Template;
 use axum::response::Response;
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use marquee_http::Problem;
+use jiff::{SignedDuration, Timestamp};
 use marquee_http::extract::{Client, Query};
 use marquee_http::search::answer;
 use marquee_http::search::asked::{Asked, Asker, Sought};
 use marquee_http::search::body::{FoundBody, MarkedBody, SearchBody, UnderstoodBody, search_path};
+use marquee_http::{Problem, kinds::UNKNOWN_ZIP, places};
+use marquee_search::document::Currency;
+use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
 use marquee_state::catalog::entity::Aid;
 use marquee_texts::{Texts, When};
 use serde::Deserialize;
 
 use super::articles;
-use super::problems::ProblemView;
+use super::problems::{ProblemView, UNKNOWN_PLACE};
 use super::visit::{Frame, Here, Visit};
 
 #[derive(Template)]
 #[template(path = "search.html")]
 struct SearchPage {
     frame: Frame,
+    /// The words as they were typed.
+    typed: String,
+    /// With what the words were taken to say in its fields.
     asked: Form,
+    radii: Vec<Radius>,
+    /// Other places of the name or code.
+    elsewhere: Vec<Link>,
+    is_approximate: bool,
+    farther: Option<Link>,
     heading: String,
     kinds: Vec<Choice>,
     sorts: Vec<Choice>,
@@ -43,6 +53,7 @@ pub(super) struct Form {
     q: String,
     kind: String,
     place: String,
+    radius_km: String,
     from: String,
     to: String,
     price_max: String,
@@ -56,6 +67,12 @@ struct Choice {
     key: &'static str,
     name: String,
     count: Option<usize>,
+}
+
+struct Radius {
+    km: f64,
+    name: String,
+    is_chosen: bool,
 }
 
 struct Link {
@@ -99,6 +116,13 @@ const KINDS: [&str; 14] = [
 /// How many articles are named at the most.
 const ARTICLES_MAX: usize = 2;
 
+/// The distances that are offered, in kilometres: round ones in each unit.
+const RADII_KM: [f64; 6] = [10.0, RADIUS_KM_DEFAULT, 100.0, 250.0, 500.0, RADIUS_KM_MAX];
+const RADII_OF_MILES_KM: [f64; 6] = [16.1, RADIUS_KM_DEFAULT, 80.0, 161.0, 402.0, RADIUS_KM_MAX];
+
+/// "Tonight" ends in the small hours of a day that it does not mean.
+const SMALL_HOURS: SignedDuration = SignedDuration::from_hours(6);
+
 const SORTS: [&str; 5] = ["relevance", "date", "distance", "price", "rating"];
 
 /// Shows what was found.
@@ -108,34 +132,113 @@ pub(super) async fn search(
     Query(form): Query<Form>,
 ) -> Result<Response, Problem> {
     let account = visit.caller.signed().map(|signed| signed.account);
-    let asker = Asker::find(&visit.app, account, address).await;
-    let found = match Sought::read(&visit.app, &form.asked(), &asker) {
-        Ok(sought) => answer(&visit.app, sought).await,
-        Err(problem) => Err(problem),
-    };
+    let asker =
+        Asker::find(&visit.app, account, address).await.in_country(places::reader(visit.texts()).country);
+    let found = form.find(&visit, &asker).await;
     let now_ms = visit.app.now_ms();
     let frame = visit.frame(Here::Elsewhere);
     let page = match found {
-        Ok(found) => form.page(frame, found, now_ms),
+        Ok(found) => SearchPage {
+            farther: form.farther(&visit, &asker, &found).await,
+            ..form.page(frame, found, now_ms)
+        },
+        Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
+            form.refused(frame, &Problem::invalid("/place", UNKNOWN_PLACE))
+        }
         Err(problem) => form.refused(frame, &problem),
     };
     visit.show(&page)
 }
 
 impl Form {
+    async fn find(&self, visit: &Visit, asker: &Asker) -> Result<SearchBody, Problem> {
+        let sought = Sought::read(&visit.app, &self.asked(), asker)?.with_price(&self.price_max)?;
+        answer(&visit.app, sought).await
+    }
+
+    /// Where nothing is near: the least distance that finds something, if any does.
+    async fn farther(&self, visit: &Visit, asker: &Asker, found: &SearchBody) -> Option<Link> {
+        let place = found.understood.place.as_ref().filter(|_| found.total == 0)?;
+        let widest =
+            Self { radius_km: RADIUS_KM_MAX.to_string(), sort: "distance".to_owned(), ..self.clone() };
+        let nearest = widest.find(visit, asker).await.ok()?.items.into_iter().next()?;
+        let (texts, km, country) =
+            (visit.texts(), nearest.distance_km?, place.country.as_deref().unwrap_or_default());
+        let radius_km = offered_km(texts, country).into_iter().find(|radius_km| *radius_km > km)?;
+        Some(Link {
+            text: texts.with2(
+                "search-nearest",
+                "place",
+                nearest.venue?.words(),
+                "distance",
+                texts.distance(km, country),
+            ),
+            href: widest.address(|form| form.radius_km = radius_km.to_string()),
+        })
+    }
+
+    /// The same search with place, days and price moved from the words into their fields, where they can be changed or emptied.
+    fn spelled_out(&self, told: &UnderstoodBody) -> Self {
+        let mut form = self.clone();
+        let has_place = told.place.is_some() && self.place.trim().is_empty();
+        if has_place || told.from.is_some() || told.price_max.is_some() {
+            form.q.clone_from(&told.text);
+        }
+        match &told.place {
+            Some(place) if place.label.is_empty() => form.q = format!("{} nearby", form.q).trim().to_owned(),
+            Some(place) => form.place.clone_from(&place.label),
+            None => {}
+        }
+        if let Some((zone, days)) = days(told) {
+            [form.from, form.to] = days.map(|at| zone.to_datetime(at).date().to_string());
+        }
+        if let Some(most) = &told.price_max {
+            let digits = Currency::new(&most.currency).map_or(0, Currency::minor_digits);
+            let unit = 10_u64.pow(digits);
+            let shown = if most.amount.is_multiple_of(unit) { 0 } else { digits as usize };
+            form.price_max = format!("{:.shown$} {}", most.amount as f64 / unit as f64, most.currency);
+        }
+        form
+    }
+
+    /// How many filters are set.
+    fn filters(&self) -> usize {
+        let days = if self.from.is_empty() { &self.to } else { &self.from };
+        [&self.kind, &self.place, days, &self.price_max, &self.available, &self.accessibility]
+            .iter()
+            .filter(|field| !field.is_empty())
+            .count()
+    }
+
+    fn radii(&self, texts: Texts, country: &str) -> Vec<Radius> {
+        let chosen = self
+            .radius_km
+            .parse()
+            .ok()
+            .filter(|km| (0.0..=RADIUS_KM_MAX).contains(km))
+            .unwrap_or(RADIUS_KM_DEFAULT);
+        let mut all = [&offered_km(texts, country)[..], &[chosen]].concat();
+        all.sort_by(f64::total_cmp);
+        all.dedup();
+        let name = |km| {
+            if km < RADIUS_KM_MAX {
+                texts.distance(km, country)
+            } else {
+                texts.t("any-distance").into_owned()
+            }
+        };
+        all.into_iter().map(|km| Radius { km, name: name(km), is_chosen: km == chosen }).collect()
+    }
+
     fn asked(&self) -> Asked {
         let said = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-        let place = said(&self.place);
-        let is_zip =
-            place.as_ref().is_some_and(|place| place.starts_with(|letter: char| letter.is_ascii_digit()));
         Asked {
             q: said(&self.q),
-            zip: place.clone().filter(|_place| is_zip),
-            city: place.filter(|_place| !is_zip),
+            place: said(&self.place),
+            radius_km: said(&self.radius_km),
             kind: said(&self.kind),
             from: said(&self.from),
             to: said(&self.to),
-            price_max: said(&self.price_max),
             sort: said(&self.sort),
             available: said(&self.available),
             accessibility: said(&self.accessibility),
@@ -154,6 +257,7 @@ impl Form {
             ("q", &other.q),
             ("kind", &other.kind),
             ("place", &other.place),
+            ("radius_km", &other.radius_km),
             ("from", &other.from),
             ("to", &other.to),
             ("price_max", &other.price_max),
@@ -188,9 +292,18 @@ impl Form {
             0 => texts.with("search-found-nothing", "words", &self.q),
             total => texts.count_with("search-found", total, "words", &self.q),
         };
+        let (asked, place) = (self.spelled_out(&found.understood), found.understood.place.as_ref());
+        let elsewhere = |label: &String| Link {
+            text: label.clone(),
+            href: asked.address(|form| form.place.clone_from(label)),
+        };
         SearchPage {
             frame,
             heading,
+            radii: self.radii(texts, place.and_then(|place| place.country.as_deref()).unwrap_or_default()),
+            elsewhere: place.iter().flat_map(|place| &place.others).map(elsewhere).collect(),
+            is_approximate: place.is_some_and(|place| place.approximate),
+            farther: None,
             kinds: kinds(texts, count),
             sorts: sorts(texts),
             aids: aids(texts),
@@ -204,7 +317,8 @@ impl Form {
             help: self.articles(texts),
             next: found.next.clone().map(|cursor| self.address(|form| form.cursor = cursor)),
             cards: found.items.into_iter().map(|item| Card::new(texts, item, now_ms)).collect(),
-            asked: self,
+            asked,
+            typed: self.q,
         }
     }
 
@@ -234,6 +348,11 @@ impl Form {
             help: Vec::new(),
             cards: Vec::new(),
             next: None,
+            radii: self.radii(texts, ""),
+            elsewhere: Vec::new(),
+            is_approximate: false,
+            farther: None,
+            typed: self.q.clone(),
             asked: self,
         }
     }
@@ -254,26 +373,34 @@ fn aids(texts: Texts) -> Vec<Choice> {
     all.map(|key| Choice { key, name: texts.word("aid", key), count: None }).collect()
 }
 
+fn offered_km(texts: Texts, country: &str) -> [f64; 6] {
+    if texts.counts_miles(country) { RADII_OF_MILES_KM } else { RADII_KM }
+}
+
+/// An instant of the first and one of the last day that the text names, with the zone of those days.
+fn days(told: &UnderstoodBody) -> Option<(TimeZone, [Timestamp; 2])> {
+    let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
+    let (from, to): (Timestamp, Timestamp) =
+        (told.from.as_ref()?.parse().ok()?, told.to.as_ref()?.parse().ok()?);
+    Some((zone, [from, to.checked_sub(SMALL_HOURS).ok()?.max(from)]))
+}
+
 /// What the text was taken to say, in a few words each.
 fn understood(texts: Texts, told: &UnderstoodBody, now_ms: u64) -> Vec<String> {
     let mut words = Vec::new();
     if let Some(place) = &told.place {
         let near_you = texts.t("near-you");
         let label = if place.label.is_empty() { &*near_you } else { &place.label };
-        // Places are known in one country.
-        let distance = texts.distance(place.radius_km.round(), "US");
-        words.push(texts.with2("within", "place", label, "distance", distance));
+        let distance = texts.distance(place.radius_km, place.country.as_deref().unwrap_or_default());
+        words.push(if place.radius_km < RADIUS_KM_MAX {
+            texts.with2("within", "place", label, "distance", distance)
+        } else {
+            label.to_owned()
+        });
     }
-    let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
-    let day = |text: &String, before_ms: u64| {
-        let at = text.parse::<Timestamp>().ok()?;
-        let ms = u64::try_from(at.as_millisecond()).ok()?.checked_sub(before_ms)?;
-        Some(texts.when(ms, &zone, now_ms).date)
-    };
-    let (from, to) = (told.from.as_ref(), told.to.as_ref());
-    // The end is not included.
-    let (from, to) = (from.and_then(|from| day(from, 0)), to.and_then(|to| day(to, 1)));
-    if let (Some(from), Some(to)) = (from, to) {
+    if let Some((zone, days)) = days(told) {
+        let [from, to] =
+            days.map(|at| texts.when(u64::try_from(at.as_millisecond()).unwrap_or(0), &zone, now_ms).date);
         words.push(if from == to { from } else { texts.with2("day-to-day", "from", from, "to", to) });
     }
     if let Some(most) = &told.price_max

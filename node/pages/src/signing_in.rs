@@ -151,11 +151,11 @@ impl SignUpForm {
         }
     }
 
-    fn read(&self) -> Result<NewAccount, Problem> {
+    fn read(&self, visit: &Visit) -> Result<NewAccount, Problem> {
         Ok(NewAccount {
             email: email(&self.email)?,
             name: name(&self.name)?,
-            zip: zip(&self.zip)?,
+            zip: zip(visit, &self.zip, None)?,
             password: self.password.clone(),
         })
     }
@@ -169,10 +169,15 @@ pub(super) fn name(text: &str) -> Result<PersonName, Problem> {
     text.trim().parse().map_err(|error| Problem::invalid("/name", &format!("{error}")))
 }
 
-pub(super) fn zip(text: &str) -> Result<Option<ZipCode>, Problem> {
+/// A code that several countries have is kept with the one that the visitor means, unless it is the one from `before`.
+pub(super) fn zip(visit: &Visit, text: &str, before: Option<&ZipCode>) -> Result<Option<ZipCode>, Problem> {
     match text.trim() {
         "" => Ok(None),
-        text => text.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}"))),
+        text if before.is_some_and(|before| before.as_str() == text) => Ok(before.cloned()),
+        text => {
+            let code = marquee_http::places::reader(visit.texts()).for_home(text, visit.app.finder.index());
+            code.parse().map(Some).map_err(|error| Problem::invalid("/zip", &format!("{error}")))
+        }
     }
 }
 
@@ -185,7 +190,7 @@ pub(super) async fn sign_up(
 ) -> Result<Response, Problem> {
     let secret = posted.secret();
     let made = async {
-        let account = posted.form.read()?;
+        let account = posted.form.read(&visit)?;
         let (email, password) = (account.email.clone(), account.password.clone());
         visit.app.limits.sign_up(address)?;
         let accounts = visit.app.accounts();

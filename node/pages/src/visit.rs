@@ -410,7 +410,7 @@ impl FromRequestParts<App> for Visit {
             .map(|name| cookies::get(&parts.headers, name).and_then(tokens::secret));
         let language = Language::of_visit(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
         let back = back_to(&parts.method, &parts.uri, &parts.headers);
-        let texts = Texts::of(language);
+        let texts = Texts::of(language).for_reader(&parts.headers);
         let csrf = csrf::token(app, &caller);
         let Ok(Storefront(front)) = Storefront::from_request_parts(parts, app).await;
         let Ok(has) = IfNoneMatch::from_request_parts(parts, app).await;

@@ -12,7 +12,7 @@ use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_search::fold::fold;
-use marquee_search::places::{Point, Zip, by_zip};
+use marquee_search::places::{self, Point};
 use marquee_state::accounts::{Account, Follow, Followed};
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
@@ -190,7 +190,7 @@ impl Fresh {
 
     /// The next date of each event that is new to somebody, by their start.
     fn dates(&self, account: &Account, follows: &[Follow], last: Told<'_>) -> Vec<Date> {
-        let home = account.zip.as_ref().and_then(|zip| by_zip(zip.as_str().parse::<Zip>().ok()?).ok()?.point);
+        let home = account.zip.as_ref().and_then(|zip| places::home(zip.as_str())?.point);
         let mut found: BTreeMap<EventId, Date> = BTreeMap::new();
         for follow in follows {
             let fits = |date: &Date, told_ms: u64| {

@@ -84,6 +84,7 @@ struct ToldCounts {
 pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
     let sources = Source::read(&wanted.file)?;
     let format = wanted.format.or_else(|| sources.first().map(Format::of)).unwrap_or(Format::Catalog);
+    marquee_search::places::geonames::load(&settings.storage.data_dir)?;
     // A catalog says everything itself: what is wrong with it is told before a node is opened.
     let own = (format == Format::Catalog).then(|| checked(&sources, &settings)).transpose()?;
     runtime()?.block_on(async {

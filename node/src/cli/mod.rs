@@ -168,7 +168,7 @@ enum Command {
     /// Makes the key that letters are signed with, and says what keeps them from arriving.
     #[command(subcommand)]
     Mail(mail::Command),
-    /// Looks at a node's search index, and makes it anew.
+    /// Looks at a node's search index, makes it anew, and imports places.
     #[command(subcommand)]
     Search(search::Command),
     /// Runs the sandbox payment gateway alone.

@@ -1,14 +1,16 @@
-//! `marquee search …`: looks at a running node's search index, and has it made anew.
+//! `marquee search …`: looks at a running node's search index, has it made anew, and imports places.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Subcommand;
+use marquee_search::places::geonames::{self, Imported};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Asking;
 use super::cluster::client::Client;
-use super::{Failed, output, runtime};
+use super::{Failed, Folder, output, runtime};
 
 /// How often it is asked how far a rebuild is.
 const LOOK: Duration = Duration::from_millis(200);
@@ -29,6 +31,22 @@ pub(super) enum Command {
     Rebuild {
         #[command(flatten)]
         asking: Asking,
+    },
+    /// Adds postal codes and towns from files of geonames.org to those that a node comes with.
+    ///
+    /// They take the place of what was imported before, and count from the node's next start. Each node has its own.
+    #[command(
+        after_help = "Example:\n  marquee search import-places DE.zip cities500.zip --config node.toml"
+    )]
+    ImportPlaces {
+        /// Postal codes or gazetteers, zipped or as text.
+        #[arg(required = true, value_name = "FILE")]
+        files: Vec<PathBuf>,
+        #[command(flatten)]
+        folder: Folder,
+        /// Prints what was imported as JSON.
+        #[arg(long)]
+        json: bool,
     },
 }
 
@@ -53,6 +71,7 @@ pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
     let (asking, is_rebuild) = match command {
         Command::Status { asking } => (asking, false),
         Command::Rebuild { asking } => (asking, true),
+        Command::ImportPlaces { files, folder, json } => return import_places(&files, &folder, json),
     };
     runtime()?.block_on(async {
         let mut client = Client::new(&asking)?;
@@ -68,6 +87,17 @@ pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+fn import_places(files: &[PathBuf], folder: &Folder, json: bool) -> Result<ExitCode, Failed> {
+    let Imported { codes, cities, skipped } = geonames::import(files, &folder.settings()?.storage.data_dir)?;
+    match json {
+        true => output::json(&serde_json::json!({"codes": codes, "cities": cities, "skipped": skipped})),
+        false => output::line(&format!(
+            "Postal codes: {codes}. Towns: {cities}. Other lines: {skipped}. Restart the node to use them."
+        )),
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Has the index made anew, and waits until it is.

@@ -399,8 +399,7 @@ async fn bad_input_is_told_field_by_field_and_changes_nothing() {
         let errors = problem["errors"].as_array().unwrap().iter();
         errors.map(|error| error["pointer"].as_str().unwrap().to_owned()).collect()
     };
-    let wrong =
-        json!({"kind": "circus", "name": "", "city": "O", "country": "usa", "time_zone": "America/Gotham"});
+    let wrong = json!({"kind": "circus", "name": "", "city": "O", "country": "utopia", "time_zone": "America/Gotham"});
     let told = host.post("/v1/venues", wrong).await.problem(422, "invalid");
     assert_eq!(pointers(&told), ["/kind", "/name", "/country", "/time_zone"]);
     let told = host.post("/v1/events", json!({"title": "X", "kind": "talk", "rating": 5})).await;
@@ -520,7 +519,12 @@ async fn lists_come_in_pages_and_places_are_known() {
     let unknown = guest.get("/v1/events?zip=94600").await.problem(422, "unknown-zip");
     assert!(unknown["near"].as_array().unwrap().contains(&json!("94601")), "{unknown}");
     guest.get("/v1/venues?zip=nowhere").await.problem(422, "unknown-zip");
-    let abroad = host.make("/v1/venues", venue("Royal Albert Hall", "London", "SW7 2AP")).await;
+    let abroad = host
+        .make(
+            "/v1/venues",
+            json!({"kind": "theater", "name": "Royal Albert Hall", "city": "London", "zip": "SW7 2AP"}),
+        )
+        .await;
     let found = guest.get("/v1/venues?zip=SW7%202AP").await.json();
     assert_eq!((found["items"].as_array().unwrap().len(), &found["items"][0]["id"]), (1, &json!(abroad)));
     // A form sends what was left empty.

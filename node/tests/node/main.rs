@@ -38,6 +38,7 @@ mod page_session;
 mod pages;
 mod payments;
 mod phones;
+mod places;
 mod promoting;
 mod proving;
 mod recorded;

@@ -149,7 +149,7 @@ async fn places_that_are_none_are_told_what_to_write() {
     let status = problem.status.as_u16();
     let problem = problem.problem(status, "unknown-zip");
     assert_eq!((status / 100, problem["near"].as_array().unwrap().len()), (4, 4));
-    let answer = house.get("/v1/nearest?zip=SW1A").await;
+    let answer = house.get("/v1/nearest?zip=QQ1A").await;
     answer.problem(answer.status.as_u16(), "unknown-zip");
     house.close().await;
 }

@@ -200,8 +200,8 @@ async fn a_filter_that_cannot_be_understood_is_told_beside_the_form() {
     let house = House::open().await;
     let mut browser = Browser::new(&house);
     for (query, words) in [
-        ("place=123", "A zip code has five digits"),
-        ("place=00000", "This zip code is not known"),
+        ("place=Xyzzyville", "We don’t know this place"),
+        ("place=00000", "We don’t know this place"),
         ("date=tomorrow", "Write the date as"),
         ("kind=circus", "Choose one of the kinds"),
     ] {

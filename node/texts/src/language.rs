@@ -85,6 +85,23 @@ impl Language {
     }
 }
 
+/// The region of a browser's first language. Later ones do not count: browsers add `en-US` everywhere.
+pub(super) fn country(headers: &HeaderMap) -> Option<[u8; 2]> {
+    let header = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
+    let tags = accept_language::parse(header.get(..256).unwrap_or(header));
+    let tags: Vec<LanguageIdentifier> = tags.iter().filter_map(|tag| tag.parse().ok()).collect();
+    let first = tags.first()?.language;
+    let region = tags.iter().filter(|tag| tag.language == first).find_map(|tag| tag.region);
+    match (region, first.as_str()) {
+        (Some(region), _) => region.as_str().as_bytes().try_into().ok(),
+        (None, "ja") => Some(*b"JP"),
+        (None, own @ ("de" | "es" | "fr" | "it" | "nl" | "pl" | "fi")) => {
+            own.to_ascii_uppercase().as_bytes().try_into().ok()
+        }
+        (None, _) => None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -33,9 +33,9 @@ pub use language::Language;
 pub use said::Said;
 pub use scripts::page_scripts;
 
-/// The texts of one language.
+/// The texts of one language, and the country of who reads them if that is known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Texts(Language);
+pub struct Texts(Language, Option<[u8; 2]>);
 
 /// A text with a part that is marked by `[` and `]`, to be made a link.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,7 +52,19 @@ impl Texts {
     /// The texts of this language.
     #[must_use]
     pub const fn of(language: Language) -> Self {
-        Self(language)
+        Self(language, None)
+    }
+
+    /// The same for who sent a request: distances are in the unit of their country.
+    #[must_use]
+    pub fn for_reader(self, headers: &http::HeaderMap) -> Self {
+        Self(self.0, language::country(headers))
+    }
+
+    /// The reader's country by `Accept-Language`, as two capitals.
+    #[must_use]
+    pub fn country(&self) -> Option<&str> {
+        std::str::from_utf8(self.1.as_ref()?).ok()
     }
 
     /// Their language.

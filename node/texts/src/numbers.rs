@@ -109,9 +109,15 @@ impl Texts {
         }
     }
 
-    /// How far away something is: in miles where road signs are, by the place's country.
+    /// Whether distances are in miles: by the reader's country; where that is not known, in English by the place's.
+    #[must_use]
+    pub fn counts_miles(self, country: &str) -> bool {
+        self.country().map_or(self.language() == Language::English && uses_miles(country), uses_miles)
+    }
+
+    /// How far away something is, in the [reader's unit](Self::counts_miles); `country` is the place's.
     pub fn distance(self, km: f64, country: &str) -> String {
-        if uses_miles(country) {
+        if self.counts_miles(country) {
             let miles = km / KM_PER_MILE;
             let digits = u8::from(miles < 10.0);
             return self.with("miles-away", "distance", self.decimal(miles, digits));
@@ -219,10 +225,10 @@ mod tests {
     }
 
     #[test]
-    fn distances_are_told_as_road_signs_of_the_place_do() {
+    fn distances_are_told_by_language_and_place_to_an_unknown_reader() {
         let told = |km| ENGLISH.distance(km, "FR").replace(NO_BREAK, " ");
         assert_eq!([0.35, 4.24, 120.4].map(told), ["350 m", "4.2 km", "120 km"]);
         assert_eq!(ENGLISH.distance(16.1, "US").replace(NO_BREAK, " "), "10 mi");
-        assert_eq!(GERMAN.distance(4.24, "GB").replace(NO_BREAK, " "), "2,6 Meilen");
+        assert_eq!(GERMAN.distance(4.24, "GB").replace(NO_BREAK, " "), "4,2 km");
     }
 }

@@ -67,7 +67,7 @@ fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
         M1 1AE           |    | Prefix M1 1AE Manchester, GB
         M5B 1T7          |    | Prefix M5B 1T7 Toronto, CA
         530-0001         |    | Prefix 530-0001 Osaka, JP
-        01068            |    | Prefix 01068 Dresden, DE
+        01158            |    | Prefix 01158 Dresden, DE
         Munich           |    | Venues München, DE
         MUENCHEN         |    | Venues München, DE
         Londres          | ES | Venues London, GB

@@ -79,6 +79,21 @@ test("a search understands places, forgives typing errors, and says why nothing 
   assert.deepEqual(wrong, []);
 });
 
+test("on a phone results come first, the filters hold what was understood, and one can look farther away", async () => {
+  const { page, wrong } = await newPerson(browser, node.url, { viewport: { width: 390, height: 760 } });
+  await page.goto("/search?q=understudy+in+Milwaukee+under+500");
+  await page.getByTestId("farther").click();
+  const first = await page.getByTestId("result").first().boundingBox();
+  assert.ok(first.y < 500, `the first result begins at ${first.y}`);
+  const filters = page.getByTestId("search-filters");
+  assert.ok(await filters.isHidden());
+  await page.getByTestId("show-filters").click();
+  assert.ok(await filters.isVisible());
+  const values = ["q", "place", "radius_km", "price_max"].map((name) => filters.locator(`[name=${name}]`).inputValue());
+  assert.deepEqual(await Promise.all(values), ["understudy", "Milwaukee, WI", "161", "500 USD"]);
+  assert.deepEqual(wrong, []);
+});
+
 test("who follows a performer sees them first, and who was not there cannot say how it was", async () => {
   const { page, wrong } = await newPerson(browser, node.url);
   const { email, password } = node.login("customer");

@@ -54,8 +54,9 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await press(page, "step-venue");
   await type(page, "Name", "Playhouse");
   await type(page, "City", "Chicago");
+  await page.getByRole("status").filter({ hasText: /United States.*America\/Chicago/ }).waitFor();
+  await page.getByText("Set country, time zone or map position yourself").first().press("Enter");
   await type(page, "Country", "U");
-  await type(page, "Time zone", "America/Chicago");
   await press(page, "venue-form-save");
   const faults = page.getByTestId("faults");
   await faults.waitFor();

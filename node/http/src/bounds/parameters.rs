@@ -42,10 +42,6 @@ pub(super) fn of(path: &str, name: &str) -> Option<Value> {
         "after" if is(&routes::PAYMENTS_RECONCILIATION) => like("[A-Za-z0-9_]+", "evt_1"),
         "venues" => integer(0..=cluster::VENUES_MAX),
         // Beside a search's own cursors, those of lists are base64url as well.
-        // Elsewhere it may be a postal code of any country.
-        "zip" if is_search || is(&routes::WHATS_NEXT) || is(&routes::NEAREST) => {
-            like("[0-9]{5}(-[0-9]{4})?", "60601")
-        }
         "cursor" => like("[A-Za-z0-9_-]+", "kgcB"),
         "after" | "order_id" => id(OrderId::PREFIX),
         "performance_id" if path.starts_with("/v1/offices/") => id(PerformanceId::PREFIX),

@@ -84,9 +84,9 @@ pub(super) fn all() -> Vec<(&'static str, Value)> {
             "VenueForm",
             json!({
                 "key": key(), "kind": one_of(VenueKind::ALL.iter().map(|kind| kind.word())),
-                "name": line(TEXT_CHARS_MAX), "address": fact(), "city": line(TEXT_CHARS_MAX), "region": fact(),
-                "country": like("[A-Z]{2}", "US"), "zip": fact(),
-                "time_zone": like("[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*", "America/Los_Angeles"),
+                "name": line(TEXT_CHARS_MAX), "address": fact(), "city": fact(), "region": fact(),
+                "country": fact(), "zip": fact(),
+                "time_zone": like("([A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*)?", "America/Los_Angeles"),
             }),
         ),
         ("PointForm", json!({"lat": number(-90..=90), "lon": number(-180..=180)})),

@@ -9,8 +9,10 @@ use jiff::{Span, Timestamp};
 use marquee_cluster::geo::{OriginKind, Sight};
 use marquee_ledger::AccountId;
 use marquee_search::document::{Accessibility, Currency, Kind};
-use marquee_search::places::{Point, Zip, by_zip};
-use marquee_search::query::{LIMIT_MAX, Money, Query, Sort, Where};
+use marquee_search::places::{Country, Listed as _, Located, Point, Reader, Source, home};
+use marquee_search::query::{
+    LIMIT_MAX, Money, Query, RADIUS_KM_DEFAULT, Sort, UnderstoodPlace, Where, read_amount,
+};
 use marquee_services::finding::documents::searched;
 use marquee_state::accounts::Account;
 use marquee_state::catalog::entity::Aid;
@@ -18,6 +20,7 @@ use serde::Deserialize;
 
 use crate::App;
 use crate::nearest::parse_point;
+use crate::places;
 use crate::problem::Problem;
 use crate::venues::{said, strange};
 
@@ -33,13 +36,15 @@ pub struct Asked {
     /// What somebody typed: at most 16 words.
     #[param(example = "jazz near 60601 this weekend")]
     pub q: Option<String>,
-    /// Only around this zip code.
+    /// Only around this city or postal code: `Londres`, `SW7 2AP`, `10115 Berlin`.
+    pub place: Option<String>,
+    /// Only around this postal code, with its country if several have it: `60601`, `10115 DE`.
     pub zip: Option<String>,
     /// Only in this city: `Portland`, `Portland, ME`.
     pub city: Option<String>,
     /// Only around this point, as `40.7,-74.0`.
     pub near: Option<String>,
-    /// How far from the zip code or the point, in kilometres; 40 unless it is said.
+    /// How far from the place, the postal code or the point, in kilometres; 40 unless it is said.
     pub radius_km: Option<String>,
     /// Only these kinds, with commas between: `concert,opera`, `venue`, `person`, `help`.
     pub kind: Option<String>,
@@ -51,7 +56,7 @@ pub struct Asked {
     pub to: Option<String>,
     /// Only what has a ticket for at most so much, as `50` or `49.50`; 0 for what is free.
     pub price_max: Option<String>,
-    /// The currency of `price_max`; USD unless it is said.
+    /// The currency of `price_max`; that of `place` or else USD, unless it is said.
     pub currency: Option<String>,
     /// Only in this language, by its BCP 47 tag.
     pub language: Option<String>,
@@ -75,6 +80,7 @@ pub struct Asked {
 pub struct Asker {
     point: Option<Point>,
     is_own: bool,
+    country: Option<Country>,
 }
 
 impl Asker {
@@ -86,25 +92,33 @@ impl Asker {
             let asked =
                 tokio::time::timeout(ACCOUNT_WITHIN, replica.context().account(replica.id(), account));
             let known = asked.await.ok().and_then(Result::ok).flatten();
-            if let Some(point) = known.as_ref().and_then(point_of) {
-                return Self { point: Some(point), is_own: true };
+            if let Some(point) = known.as_ref().and_then(|known| point_of(app, known)) {
+                return Self { point: Some(point), is_own: true, country: None };
             }
         }
         let origin = app.geo.geography().at_address(Sight::whole(address));
-        Self { point: origin.point, is_own: origin.kind == OriginKind::AddressRange }
+        Self { point: origin.point, is_own: origin.kind == OriginKind::AddressRange, country: None }
+    }
+
+    /// The same with the country of their browser, for answers that are not shared.
+    #[must_use]
+    pub const fn in_country(self, country: Option<Country>) -> Self {
+        Self { country, ..self }
     }
 }
 
 /// Where somebody lives: the middle of their zip code.
-pub(crate) fn point_of(account: &Account) -> Option<Point> {
-    let zip: Zip = account.zip.as_ref()?.as_str().parse().ok()?;
-    by_zip(zip).ok()?.point
+pub(crate) fn point_of(app: &App, account: &Account) -> Option<Point> {
+    let code = account.zip.as_ref()?.as_str();
+    home(code).or_else(|| Some(places::of_zip(code, app.finder.index()).ok()?.place))?.point
 }
 
 /// What is looked for, understood.
 #[derive(Debug)]
 pub struct Sought {
     pub(crate) query: Query,
+    /// What `place` or `zip` was taken for.
+    pub(crate) place: Option<UnderstoodPlace>,
     /// Only what has free places.
     pub(crate) wants_free: bool,
     /// Whether it is the same for everybody who asks it.
@@ -119,30 +133,25 @@ impl Sought {
     pub fn read(app: &App, asked: &Asked, asker: &Asker) -> Result<Self, Problem> {
         let now = Timestamp::now();
         let mut query = Query::new(said(&asked.q).unwrap_or_default(), now);
-        query.currency = currency(asked)?;
+        query.country = asker.country;
         query.limit = limit(asked)?;
         query.sort = sort(asked)?;
         query.facets = flag("facets", &asked.facets)?;
         query.cursor = said(&asked.cursor).map(str::to_owned);
 
-        let said_near = near_of(&asked.near)?;
         let radius_km = said(&asked.radius_km).map(str::parse::<f64>).transpose();
         let radius_km =
             radius_km.map_err(|_no_number| strange("radius_km", "write kilometres, such as 40"))?;
-        let filters = &mut query.filters;
-        filters.place = match (said(&asked.zip), said(&asked.city), said_near) {
-            (None, None, None) => None,
-            (Some(zip), None, None) => {
-                let zip = zip
-                    .parse()
-                    .map_err(|no_zip: marquee_search::places::NotAZip| strange("zip", &no_zip.to_string()))?;
-                Some(Where::Zip { zip, radius_km })
-            }
-            (None, Some(city), None) => Some(Where::City(city.to_owned())),
-            (None, None, Some(point)) => Some(Where::Point { point, radius_km }),
-            _several => return Err(strange("near", "say a zip code, a city or a point, not several")),
+        let (place, located) = place(app, asked, asker, radius_km)?;
+        let country = match located.as_ref().filter(|_| said(&asked.place).is_some()) {
+            Some(located) => Some(located.place.country),
+            None => asker.country.filter(|country| app.finder.index().countries().contains(country)),
         };
-        let place = filters.place.clone();
+        query.currency = currency(asked, country)?;
+        query.currency_by_place = said(&asked.currency).is_none();
+        query.radius_km = radius_km;
+        let filters = &mut query.filters;
+        filters.place.clone_from(&place);
         for word in listed(&asked.kind) {
             let kind = Kind::from_word(word);
             let words: Vec<_> = Kind::ALL.iter().map(|kind| kind.word()).collect();
@@ -156,26 +165,73 @@ impl Sought {
             filters.accessibility = filters.accessibility.with(accessibility(word)?);
         }
 
-        let middle = match &place {
-            Some(Where::Zip { zip, .. }) => by_zip(*zip).ok().and_then(|at| at.point),
-            Some(Where::City(name)) => {
-                marquee_search::places::by_city(name).first().and_then(|city| city.point)
-            }
-            Some(Where::Point { point, .. }) => Some(*point),
-            None => None,
-        };
+        let middle = near_of(&asked.near)?.or_else(|| located.as_ref()?.place.point);
         // Who says a place shares the answer with everybody who says it: where they are themselves does not count then.
         query.near = if place.is_some() { middle } else { asker.point };
         let middle = middle.or(query.near);
-        query.zone = app.finder.zone_near(middle);
+        let zone = located.as_ref().and_then(|located| TimeZone::get(located.place.zone.as_ref()?).ok());
+        query.zone = zone.unwrap_or_else(|| app.finder.zone_near(middle));
         query.filters.from = moment("from", &asked.from, &query.zone, false)?;
         query.filters.to = moment("to", &asked.to, &query.zone, true)?;
+        let around = located.filter(|_| matches!(place, Some(Where::Point { .. })));
         Ok(Self {
             query,
+            place: around
+                .and_then(|located| UnderstoodPlace::new(&located, radius_km.unwrap_or(RADIUS_KM_DEFAULT))),
             wants_free: flag("available", &asked.available)?,
             is_shared: place.is_some() || !asker.is_own,
         })
     }
+
+    /// With a highest price as people type one: `19,50`, `£20`.
+    ///
+    /// # Errors
+    /// `invalid-query` for text that is no amount.
+    pub fn with_price(mut self, typed: &str) -> Result<Self, Problem> {
+        if !typed.trim().is_empty() {
+            let most = read_amount(typed, self.query.currency);
+            self.query.filters.price_max =
+                Some(most.ok_or_else(|| strange("price_max", "write an amount such as 50 or 49.50"))?);
+        }
+        Ok(self)
+    }
+}
+
+/// Where the parameters say to look, and what a name or a code among them was taken for.
+fn place(
+    app: &App,
+    asked: &Asked,
+    asker: &Asker,
+    radius_km: Option<f64>,
+) -> Result<(Option<Where>, Option<Located>), Problem> {
+    let (reader, listed) = (Reader { country: asker.country, near: None }, app.finder.index());
+    let (parameter, located) =
+        match (said(&asked.place), said(&asked.zip), said(&asked.city), near_of(&asked.near)?) {
+            (None, None, None, point) => {
+                return Ok((point.map(|point| Where::Point { point, radius_km }), None));
+            }
+            (None, None, Some(city), None) => {
+                return Ok((Some(Where::City(city.to_owned())), reader.city(city, listed)));
+            }
+            (None, Some(zip), None, None) if !zip.contains(char::is_numeric) => {
+                return Err(strange("zip", "write a postal code, such as 94612 or SW7 2AP"));
+            }
+            (None, Some(zip), None, None) => ("zip", reader.code(zip, listed)),
+            (Some(place), None, None, None) => ("place", reader.read(place, listed)),
+            _several => {
+                return Err(strange("near", "say a place, a zip code, a city or a point, not several"));
+            }
+        };
+    let located = located.map_err(|unknown| places::refused(&unknown))?;
+    let found = &located.place;
+    let place = match found.point {
+        Some(point) => Where::Point { point, radius_km },
+        None if found.source == Source::Venues => Where::City(format!("{}, {}", found.city, found.country)),
+        None => {
+            return Err(strange(parameter, &format!("the zip code {} has no place on the map", found.code)));
+        }
+    };
+    Ok((Some(place), Some(located)))
 }
 
 /// A point of the query string.
@@ -226,8 +282,10 @@ fn sort(asked: &Asked) -> Result<Sort, Problem> {
     })
 }
 
-fn currency(asked: &Asked) -> Result<Currency, Problem> {
-    let Some(code) = said(&asked.currency) else { return Ok(Currency::USD) };
+fn currency(asked: &Asked, country: Option<Country>) -> Result<Currency, Problem> {
+    let Some(code) = said(&asked.currency) else {
+        return Ok(country.and_then(Country::currency).unwrap_or(Currency::USD));
+    };
     Currency::new(code).ok_or_else(|| strange("currency", "write a code of three letters, such as USD"))
 }
 

@@ -123,8 +123,8 @@ pub struct PricesBody {
 #[schema(as = Understood)]
 pub struct UnderstoodBody {
     /// The words that were looked for.
-    pub(crate) text: String,
-    /// The place that the text names.
+    pub text: String,
+    /// The place that `place`, `zip` or the text names.
     pub place: Option<UnderstoodPlaceBody>,
     /// From when on.
     pub from: Option<String>,
@@ -150,6 +150,12 @@ pub struct UnderstoodPlaceBody {
     pub(crate) lon: f64,
     /// How far around it.
     pub radius_km: f64,
+    /// ISO 3166 code; none for "near me".
+    pub country: Option<String>,
+    /// Whether only the beginning of the postal code is known.
+    pub approximate: bool,
+    /// Other places of that name or code, each as `place` takes it.
+    pub others: Vec<String>,
 }
 
 /// An upper bound of prices.
@@ -348,6 +354,9 @@ impl From<Understood> for UnderstoodBody {
             lat: place.point.lat_deg(),
             lon: place.point.lon_deg(),
             radius_km: place.radius_km,
+            country: place.country.map(|country| country.to_string()),
+            approximate: place.is_approximate,
+            others: place.others,
         });
         let price_max = understood
             .price_max

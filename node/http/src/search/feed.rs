@@ -47,7 +47,7 @@ pub(super) fn router(app: &App) -> Routes {
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct FeedRequest {
-    /// Around this zip code.
+    /// Around this postal code.
     pub zip: Option<String>,
     /// Around this point, as `40.7,-74.0`.
     pub near: Option<String>,
@@ -203,7 +203,7 @@ pub async fn feed_of(
     let near = match (near_of(&request.near)?, said(&request.zip)) {
         (Some(point), _) => Some((point, "point")),
         // A military post office is nowhere: the address has to do.
-        (None, Some(zip)) => zip_point(zip)?.map(|point| (point, "zip")),
+        (None, Some(zip)) => zip_point(app, zip)?.map(|point| (point, "zip")),
         (None, None) => None,
     };
     let replica = &app.replica;
@@ -215,7 +215,7 @@ pub async fn feed_of(
             context.follows(replica.id(), account),
             context.orders_of(replica.id(), account, None, BOOKED),
         );
-        own_place = known.ok().flatten().as_ref().and_then(point_of);
+        own_place = known.ok().flatten().as_ref().and_then(|known| point_of(app, known));
         follows =
             followed.unwrap_or_default().into_iter().map(|follow| follow.what).collect::<Vec<Followed>>();
         booked =

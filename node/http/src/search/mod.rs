@@ -65,7 +65,7 @@ pub async fn answer(app: &App, sought: Sought) -> Result<SearchBody, Problem> {
     let (query, wants_free) = (sought.query, sought.wants_free);
     let zone = query.zone.clone();
     let availability = body::Availability::new(app);
-    let found = app
+    let mut found = app
         .finder
         .run(move |index| {
             let is_free = |key, start| availability.is_free(key, start);
@@ -74,6 +74,8 @@ pub async fn answer(app: &App, sought: Sought) -> Result<SearchBody, Problem> {
         .await
         .ok_or_else(stopping)?
         .map_err(refused)?;
+    found.understood.place = sought.place.or(found.understood.place);
+    let zone = found.understood.zone.take().unwrap_or(zone);
     Ok(SearchBody::new(app, found, &zone))
 }
 

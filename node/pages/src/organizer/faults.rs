@@ -13,6 +13,8 @@ const KNOWN: &[(&str, &str, &[&str])] = &[
     ("must not contain control characters", "org-fault-control", &[]),
     ("must be an ISO 3166 code of two capital letters, such as US", "org-fault-country", &[]),
     ("must be a zone of the IANA database, such as America/New_York", "org-fault-zone", &[]),
+    ("must be said: it does not follow from this city and postal code", "org-fault-place-unknown", &[]),
+    ("must be said, as the place may be *", "org-fault-place-several", &["places"]),
     ("must be between -90 and 90, and between -180 and 180 degrees", "org-fault-point", &[]),
     ("must be a number of degrees such as 37.8083", "org-fault-degrees", &[]),
     ("must be there if the latitude is", "org-fault-both-degrees", &[]),

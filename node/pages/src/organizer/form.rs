@@ -164,6 +164,8 @@ pub(super) struct Group {
     pub(super) legend: String,
     pub(super) hint: String,
     pub(super) fields: Vec<Field>,
+    /// Whether it is seldom needed, and shown by its legend alone while it has no value and no fault.
+    pub(super) is_folded: bool,
 }
 
 /// Something wrong, in the list above the form.
@@ -352,7 +354,11 @@ impl Choice {
 
 impl Group {
     pub(super) fn new(legend: String, fields: Vec<Field>) -> Self {
-        Self { legend, hint: String::new(), fields }
+        Self { legend, hint: String::new(), fields, is_folded: false }
+    }
+
+    pub(super) fn has_content(&self) -> bool {
+        self.fields.iter().any(|field| !field.value.is_empty() || field.fault.is_some())
     }
 
     pub(super) fn hint(mut self, hint: String) -> Self {

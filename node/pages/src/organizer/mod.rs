@@ -28,7 +28,6 @@ mod analytics;
 mod announcing;
 mod buyer;
 mod calling_off;
-mod countries;
 mod dashboard;
 mod dates;
 mod document;

@@ -1,20 +1,21 @@
 //! `/organizer/venues`: places with their halls.
 
 use askama::Template;
+use axum::http::Uri;
 use axum::response::Response;
 use marquee_formats::forms::VenueForm;
-use marquee_formats::forms::venue::PointForm;
+use marquee_formats::forms::venue::{PointForm, complete};
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Page, cursor_of};
 use marquee_ledger::VenueId;
+use marquee_search::places::Country;
 use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::checks::Faults;
 use marquee_state::catalog::command::{Action, Created};
-use marquee_state::catalog::entity::{Venue, VenueFacts};
+use marquee_state::catalog::entity::{Point, Venue, VenueFacts};
 
 use super::super::problems::ProblemView;
 use super::super::visit::{Frame, Here, NoFields, Posted, Visit, go_to};
-use super::countries;
 use super::document;
 use super::filled::Filled;
 use super::form::{Choice, Faulty, Field, Fields, FormView, Group, first_part};
@@ -112,10 +113,14 @@ pub(super) fn place_words(facts: &VenueFacts) -> String {
     parts.join(", ")
 }
 
-/// Asks for what is told of a venue.
-pub(super) async fn blank(visit: Visit) -> Result<Response, Problem> {
+/// Asks for what is told of a venue. The query fills fields in, by which the page learns what follows from an address.
+pub(super) async fn blank(visit: Visit, uri: Uri) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
-    let filled = Filled::with(Fields::of([("kind", "theater")]));
+    let mut fields = Fields::asked(&uri);
+    if !fields.has("kind") {
+        fields.push("kind", "theater");
+    }
+    let filled = Filled::with(fields);
     desk.visit.show(&new_page(&desk, &filled))
 }
 
@@ -133,7 +138,12 @@ pub(super) async fn create(visit: Visit, posted: Posted<Fields>) -> Result<Respo
 
 fn new_page(desk: &Desk, filled: &Filled) -> VenuePage {
     let say = &desk.say;
-    let form = FormView::new(say, "/organizer/venues/new".to_owned(), groups(say, true), filled);
+    let form = FormView::new(
+        say,
+        "/organizer/venues/new".to_owned(),
+        groups(say, true, understood(say, &filled.fields)),
+        filled,
+    );
     VenuePage {
         frame: desk.visit.frame(Here::Organize),
         trail: vec![Crumb::desk(say), Crumb::new("/organizer/venues", say.t("org-venues"))],
@@ -215,7 +225,7 @@ fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
         has_performances: catalog.count_ahead(venue.id, 0) > 0,
         halls: halls.collect(),
     };
-    let form = FormView::new(say, here, groups(say, false), filled);
+    let form = FormView::new(say, here, groups(say, false, understood(say, &filled.fields)), filled);
     VenuePage {
         frame: desk.visit.frame(Here::Organize),
         trail: vec![Crumb::desk(say), Crumb::new("/organizer/venues", say.t("org-venues"))],
@@ -227,7 +237,12 @@ fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
 }
 
 fn written(say: &Say, venue: &Venue) -> Fields {
-    let mut fields = document::written(&groups(say, false), &VenueForm::of(venue));
+    let mut fields = document::written(&groups(say, false, String::new()), &VenueForm::of(venue));
+    // What follows from the address stays empty, so that it follows when the address is changed.
+    let mut bare = VenueFacts { country: String::new(), time_zone: String::new(), ..venue.facts.clone() };
+    if complete(&mut bare).is_ok() && bare == venue.facts {
+        fields.remove(|name| ["country", "time_zone"].contains(&name));
+    }
     fields.push("version", venue.stamp.version.to_string());
     if let Some(point) = venue.facts.point {
         fields.push("lat", point.lat().to_string());
@@ -236,9 +251,10 @@ fn written(say: &Say, venue: &Venue) -> Fields {
     fields
 }
 
-fn groups(say: &Say, is_new: bool) -> Vec<Group> {
+fn groups(say: &Say, is_new: bool, understood: String) -> Vec<Group> {
     let kinds = VenueKind::ALL.iter().map(|kind| Choice::new(kind.word(), say.venue_kind(*kind)));
-    let countries = countries::all().map(|(code, name)| Choice::new(code, name));
+    let countries =
+        Country::all().map(|country| Choice::new(country.code(), country.name(say.texts().language().tag())));
     let zones = jiff::tz::db().available().filter(|name| name.as_str().contains('/'));
     let zones = zones.map(|name| Choice::new(name.as_str(), ""));
     let mut about = vec![
@@ -251,29 +267,47 @@ fn groups(say: &Say, is_new: bool) -> Vec<Group> {
     }
     let place = vec![
         Field::text("address", say.t("org-address")).autocomplete("street-address").wide(),
-        Field::text("city", say.t("org-city")).autocomplete("address-level2").required(),
+        Field::text("city", say.t("org-city")).autocomplete("address-level2"),
         Field::text("zip", say.t("org-zip")).autocomplete("postal-code"),
         Field::text("region", say.t("org-region")).autocomplete("address-level1"),
+    ];
+    let by_hand = vec![
         Field::text("country", say.t("org-country"))
             .hint(say.t("org-country-hint"))
-            .suggest(countries.collect())
-            .chars(2)
-            .required(),
+            .suggest(countries.collect()),
         Field::text("time_zone", say.t("org-time-zone"))
             .hint(say.t("org-time-zone-hint"))
-            .suggest(zones.collect())
-            .wide()
-            .required(),
-    ];
-    let point = vec![
+            .suggest(zones.collect()),
         Field { inputmode: "text", ..Field::text("lat", say.t("org-latitude")).chars(20) },
         Field { inputmode: "text", ..Field::text("lon", say.t("org-longitude")).chars(20) },
     ];
     vec![
         Group::new(say.t("org-venue-about"), about),
-        Group::new(say.t("org-venue-place"), place),
-        Group::new(say.t("org-venue-point"), point).hint(say.t("org-venue-point-hint")),
+        Group::new(say.t("org-venue-place"), place).hint(understood),
+        Group {
+            is_folded: true,
+            ..Group::new(say.t("org-place-by-hand"), by_hand).hint(say.t("org-place-by-hand-hint"))
+        },
     ]
+}
+
+/// What would be saved of the place.
+fn understood(say: &Say, fields: &Fields) -> String {
+    let [city, region, country, zip, time_zone] =
+        ["city", "region", "country", "zip", "time_zone"].map(|name| fields.get(name));
+    if city.is_empty() && zip.is_empty() {
+        return say.t("org-place-follows");
+    }
+    let point =
+        point(fields, &mut Faulty::default()).and_then(|point| Point::from_degrees(point.lat, point.lon));
+    let mut facts = VenueFacts { city, region, country, zip, point, time_zone, ..VenueFacts::default() };
+    if let Err(unsure) = complete(&mut facts) {
+        return say.fault(&unsure.to_string());
+    }
+    if let Some(country) = Country::new(&facts.country) {
+        country.name(say.texts().language().tag()).clone_into(&mut facts.country);
+    }
+    say.with2("org-place-understood", "place", &place_words(&facts), "zone", &facts.time_zone)
 }
 
 fn field_of(pointer: &str) -> String {
@@ -282,11 +316,10 @@ fn field_of(pointer: &str) -> String {
 
 fn read(say: &Say, filled: &mut Filled) -> Option<VenueFacts> {
     let Filled { fields, faulty, .. } = filled;
-    let mut groups = groups(say, true);
+    let mut groups = groups(say, true, String::new());
     // A point is one member of two fields.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
     let mut form: VenueForm = document::read(&groups, fields, faulty)?;
-    form.country.make_ascii_uppercase();
     form.point = point(fields, faulty);
     let mut faults = Faults::default();
     let facts = form.facts(&mut faults);

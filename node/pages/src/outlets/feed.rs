@@ -23,7 +23,7 @@ pub(crate) async fn feed(
     front: Storefront,
     Query(filter): Query<Filter>,
 ) -> Result<Response, Problem> {
-    let wanted = filter.read()?;
+    let wanted = filter.read(&app, None)?;
     let now_ms = app.now_ms();
     let catalog = app.replica.catalog_copy().read();
     let mut found = catalog.events(&wanted, None, now_ms, LOOKED).items;

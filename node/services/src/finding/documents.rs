@@ -132,17 +132,10 @@ fn place_of(venue: &Venue) -> Place {
     }
 }
 
-/// Where a venue is: as it says, else the middle of its zip code.
+/// Where a venue is: as it says, else the middle of its postal code or city.
 #[must_use]
 pub fn point_of(venue: &Venue) -> Option<Point> {
-    let degrees = |micro: i32| f64::from(micro) / 1e6;
-    let said =
-        venue.facts.point.and_then(|point| Point::new(degrees(point.lat_micro), degrees(point.lon_micro)));
-    said.or_else(|| {
-        let is_here = venue.facts.country.eq_ignore_ascii_case("US");
-        let zip = is_here.then(|| venue.facts.zip.parse().ok())??;
-        marquee_search::places::by_zip(zip).ok()?.point
-    })
+    venue.facts.on_the_map()
 }
 
 /// From the cheapest to the dearest ticket, of those in the currency that most have.

@@ -8,8 +8,8 @@
 //! terms in memory when those are equal, as they mostly are.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use fastbloom::AtomicBloomFilter;
 use jiff::tz::TimeZone;
@@ -17,6 +17,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_search::matching::Document;
+use marquee_search::places::{Point, PostalCode};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use super::command::Change;
@@ -135,6 +136,10 @@ pub(super) struct KnownVenue {
     pub(super) zone: TimeZone,
     // Folded.
     pub(super) city: String,
+    // Looked up in the tables of places when a list first asks.
+    pub(super) first_name: OnceLock<String>,
+    pub(super) point: OnceLock<Option<Point>>,
+    pub(super) code: Option<PostalCode>,
     pub(super) words: Document,
 }
 
@@ -396,6 +401,9 @@ impl CatalogIndex {
             // Zones are checked where they enter; a database that lost one since is no reason to stop.
             zone: TimeZone::get(&facts.time_zone).unwrap_or(TimeZone::UTC),
             city: fold(&facts.city),
+            first_name: OnceLock::new(),
+            point: OnceLock::new(),
+            code: PostalCode::new(&facts.zip),
             words: Document::new([facts.name.as_str(), &facts.city]),
             venue: Arc::clone(venue),
         };

@@ -23,6 +23,7 @@ pub mod entity;
 pub mod example;
 pub mod migration;
 mod part;
+mod places;
 pub mod query;
 pub mod seat_map;
 pub mod showcase;

@@ -12,8 +12,8 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::fold::fold;
 use marquee_search::matching::{Document, Query};
+pub use marquee_search::places::CityName;
 use marquee_search::places::Point;
 
 use super::copy::{CatalogIndex, KnownVenue};
@@ -49,19 +49,10 @@ pub struct PlaceFilter {
     pub zip: Option<NearZip>,
 }
 
-/// A city by its name, whatever its case and accents.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CityName {
-    // Folded.
-    name: String,
-    // Of the state or region, if that was said.
-    region: Option<String>,
-}
-
 /// At a postal code or near it.
 #[derive(Debug, Clone)]
 pub struct NearZip {
-    /// The code; venues that have it always fit.
+    /// The code; venues that have it always fit. Empty around a city.
     pub zip: String,
     /// Its centre, if it is known.
     pub centre: Option<Point>,
@@ -277,35 +268,18 @@ impl PlaceFilter {
 
     fn listed(&self, known: &KnownVenue) -> Option<ListedVenue> {
         let facts = &known.venue.facts;
-        if let Some(city) = &self.city {
-            let is_there = known.city == city.name
-                && city.region.as_ref().is_none_or(|region| fold(&facts.region) == *region);
-            if !is_there {
-                return None;
-            }
+        if self.city.as_ref().is_some_and(|city| !known.is_in(city)) {
+            return None;
         }
         let Some(near) = &self.zip else {
             return Some(ListedVenue { venue: Arc::clone(&known.venue), distance_km: None });
         };
-        let point = facts.point.and_then(|point| Point::new(point.lat(), point.lon()));
-        let distance_km = near.centre.zip(point).map(|(centre, point)| centre.distance_km(point));
+        let distance_km = near.centre.zip(known.point()).map(|(centre, point)| centre.distance_km(point));
         let is_near = distance_km.is_some_and(|distance| distance <= near.radius_km);
-        if !is_near && facts.zip != near.zip {
+        if !is_near && (near.zip.is_empty() || facts.zip != near.zip) {
             return None;
         }
         Some(ListedVenue { venue: Arc::clone(&known.venue), distance_km })
-    }
-}
-
-impl CityName {
-    /// Reads `Portland` and `Portland, ME`.
-    #[must_use]
-    pub fn new(text: &str) -> Self {
-        let (name, region) = match text.rsplit_once(',') {
-            Some((name, region)) => (name, Some(fold(region))),
-            None => (text, None),
-        };
-        Self { name: fold(name), region }
     }
 }
 

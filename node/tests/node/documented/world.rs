@@ -99,6 +99,9 @@ impl World {
             "AccountPatch/current_password" => json!(PASSWORD),
             "Deletion" => json!({"current_password": "another"}),
             "EventForm" => json!({"kind": "movie", "title": "Nosferatu"}),
+            "VenueForm" => json!({
+                "kind": "theater", "name": "Fox", "city": "Oakland", "country": "US", "time_zone": "America/Los_Angeles",
+            }),
             "Drawing" => drawing(),
             "PerformanceForm" => json!({
                 "event_id": self.movie["id"], "hall_id": self.hall["id"], "starts_at": "2099-12-05T19:30",

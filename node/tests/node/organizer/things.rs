@@ -34,7 +34,7 @@ async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
     let wrong = [
         ("name", ""),
         ("address", evil),
-        ("country", "Usa"),
+        ("country", "Utopia"),
         ("time_zone", "America/Gotham"),
         ("lat", "91"),
         ("lon", "0"),

@@ -78,7 +78,7 @@ fn every_mistake_has_its_line_and_field() {
     let cases = [
         ("\"name\": \"Fox Theater\"", "\"name\": 7", 4, "7,", "/venues/0/name", "invalid type"),
         ("\"city\"", "\"town\"", 4, "\"Oakland\"", "/venues/0/town", "unknown field `town`"),
-        ("\"US\"", "\"USA\"", 4, "\"USA\"", "/venues/0/country", "must be an ISO 3166 code"),
+        ("\"US\"", "\"Utopia\"", 4, "\"Utopia\"", "/venues/0/country", "must be an ISO 3166 code"),
         ("Los_Angeles", "Gotham", 5, "\"America/G", "/venues/0/time_zone", "must be a zone"),
         (
             "A-C",

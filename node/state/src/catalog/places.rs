@@ -1,0 +1,83 @@
+//! Where the venues of the copy in memory are. For lists only: the tables of places differ between nodes, so no rule asks them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use marquee_search::places::{
+    Address, CityName, Country, Listed, Locality, Point, PostalCode, Reader, UnknownPlace,
+};
+
+use super::copy::{CatalogIndex, KnownVenue};
+use super::entity::VenueFacts;
+use super::query::{NearZip, PlaceFilter};
+
+impl VenueFacts {
+    /// What the tables of places are asked with.
+    #[must_use]
+    pub fn postal_address(&self) -> Address<'_> {
+        Address { city: &self.city, region: &self.region, country: &self.country, zip: &self.zip }
+    }
+
+    /// Where it is: as it says, else the middle of its postal code or city.
+    #[must_use]
+    pub fn on_the_map(&self) -> Option<Point> {
+        self.point
+            .and_then(|point| Point::new(point.lat(), point.lon()))
+            .or_else(|| self.postal_address().point())
+    }
+}
+
+impl CatalogIndex {
+    /// What is around a postal code or a city, as somebody typed it.
+    ///
+    /// # Errors
+    /// [`UnknownPlace`] if neither a venue nor a table has it.
+    pub fn around(&self, text: &str, reader: Reader, radius_km: f64) -> Result<PlaceFilter, UnknownPlace> {
+        let place = reader.read(text, self)?.place;
+        Ok(match place.point {
+            None if place.code.is_empty() => {
+                PlaceFilter { city: Some(CityName::new(&place.label())), zip: None }
+            }
+            None => {
+                PlaceFilter { city: None, zip: Some(NearZip { zip: place.code, centre: None, radius_km }) }
+            }
+            // The same code in another country is another place.
+            centre => {
+                PlaceFilter { city: None, zip: Some(NearZip { zip: String::new(), centre, radius_km }) }
+            }
+        })
+    }
+
+    /// Of the venues that fit, the first of each region.
+    fn localities(&self, fits: impl Fn(&KnownVenue) -> bool) -> Vec<Locality> {
+        let fitting = self.venues.values().rev().filter(|known| fits(known));
+        let firsts: BTreeMap<_, _> =
+            fitting.map(|known| ((&known.venue.facts.country, &known.venue.facts.region), known)).collect();
+        firsts.values().filter_map(|known| known.venue.facts.postal_address().listed(known.point())).collect()
+    }
+}
+
+impl Listed for CatalogIndex {
+    fn with_code(&self, code: &PostalCode) -> Vec<Locality> {
+        self.localities(|known| known.code.as_ref() == Some(code))
+    }
+
+    fn in_city(&self, city: &CityName) -> Vec<Locality> {
+        self.localities(|known| known.is_in(city))
+    }
+
+    fn countries(&self) -> BTreeSet<Country> {
+        self.venues.values().filter_map(|known| Country::new(&known.venue.facts.country)).collect()
+    }
+}
+
+impl KnownVenue {
+    pub(super) fn point(&self) -> Option<Point> {
+        *self.point.get_or_init(|| self.venue.facts.on_the_map())
+    }
+
+    pub(super) fn is_in(&self, city: &CityName) -> bool {
+        let facts = &self.venue.facts;
+        let first_name = self.first_name.get_or_init(|| facts.postal_address().first_name());
+        city.fits(&[&self.city, first_name], &facts.region, &facts.country)
+    }
+}

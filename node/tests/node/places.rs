@@ -1,0 +1,79 @@
+//! A venue abroad: made from its address alone, and found at every door.
+
+use http_body_util::Full;
+
+use crate::house::{House, ask};
+use crate::organizer::{led_on, organizer};
+use crate::pages::{field, text};
+use crate::searching::{found, titles, until};
+use crate::show::Show;
+
+const NEW: &str = "/organizer/venues/new";
+
+#[tokio::test]
+async fn country_and_zone_follow_the_address_also_when_it_changes() {
+    let house = House::open().await;
+    let mut browser = organizer(&house);
+    let form = browser.get(&format!("{NEW}?city=Dresden")).await;
+    assert!(text(&form).contains("Dresden, Germany · time zone Europe/Berlin"));
+    let venue = |city| vec![("name", "Opera"), ("kind", "theater"), ("city", city)];
+    let refused = browser.submit(&form, NEW, &venue("Córdoba")).await;
+    assert!(refused.status == 422 && text(&refused).contains("Córdoba, AR / Córdoba, ES"));
+
+    let here = led_on(&browser.submit(&form, NEW, &venue("Dresden")).await);
+    let stored = async || {
+        let venue = &house.get("/v1/venues").await.json()["items"][0];
+        ["country", "time_zone"].map(|name| venue[name].as_str().unwrap().to_owned())
+    };
+    assert_eq!(stored().await, ["DE", "Europe/Berlin"]);
+    let page = browser.get(&here).await;
+    assert!(!text(&page).contains("<details class=\"disclosure\" open"), "what follows is not filled in");
+    let version = field(&page, "version");
+    led_on(
+        &browser.submit(&page, &here, &[venue("Tokio"), vec![("version", version.as_str())]].concat()).await,
+    );
+    assert_eq!(stored().await, ["JP", "Asia/Tokyo"]);
+    house.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_door_reads_places_alike() {
+    let show = Show::open().await;
+    let house = &show.house;
+    let mut browser = organizer(house);
+    let form = browser.get(NEW).await;
+    let venue = [("name", "Residenz"), ("kind", "theater"), ("city", "München"), ("zip", "80539")];
+    led_on(&browser.submit(&form, NEW, &venue).await);
+    until(&show, async || titles(&found(&show, "q=residenz").await) == ["Residenz"]).await;
+
+    let table = "/v1/venues?zip=80539 | en | Residenz
+        /v1/venues?zip=85221+DE             | en    | Residenz
+        /v1/venues?city=Munich              | en    | Residenz
+        /v1/search?zip=80539                | en    | Residenz
+        /v1/search?city=Munich,+Germany     | en    | Residenz
+        /v1/search?place=Dachau             | en    | Residenz
+        /v1/suggest?q=munich                | en    | München, DE
+        /v1/feed?zip=80539                  | en    | \"lat\":48.1
+        /v1/nearest?zip=80539               | en    | \"lat\":48.1
+        /?place=Berkeley                    | en    | Harbour Lights
+        /search?place=10115                 | de    | value=\"10115 Berlin, DE\"
+        /search?place=10115                 | en-US | >10115 Berlin, DE</a>
+        /search?q=in+Munich+unter+19,50     | de    | value=\"19.50 EUR\"
+        /search?q=4.6.2099                  | de    | name=\"to\" value=\"2099-06-04\"
+        /search?q=residenz+in+Salzburg      | de-AT | radius_km=250
+        /search?place=Munich                | en-US | within 25 mi
+        /search?place=Oakland               | en-AU | within 40 km
+        /search?place=Oakland               | en    | within 25 mi
+        /search?place=Oakland | de,en-US;q=0.7      | 40 km
+        /search?place=Xyzzyville            | es    | No conocemos este lugar";
+    for line in table.lines() {
+        let [path, language, expected] = line.split('|').map(str::trim).collect::<Vec<_>>()[..] else {
+            panic!("{line}")
+        };
+        let answer = house
+            .send(ask("GET", path).header("accept-language", language).body(Full::default()).unwrap())
+            .await;
+        assert!(text(&answer).replace('\u{a0}', " ").contains(expected), "{line}");
+    }
+    show.close().await;
+}

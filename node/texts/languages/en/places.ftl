@@ -1,0 +1,20 @@
+# Places in a search, and in the form of a venue. Parts in brackets are links.
+
+search-filters = Filters
+search-words = Looking for
+search-radius = Within
+any-distance = Any distance
+search-elsewhere = Or did you mean:
+search-approximate = We placed this postal code by its first characters, so distances are approximate.
+search-nothing-near = Nothing nearby
+search-nearest = The nearest match is { $distance } away: { $place }.
+search-farther = Look farther away
+unknown-place = We don’t know this place. Try a nearby city, or add the country: “10115 Germany”.
+places-source = Place data adapted from [GeoNames],
+places-licence = licensed under [CC BY 4.0].
+org-place-follows = Enter the city, the postal code or both. We work out the country and the time zone.
+org-place-understood = Understood: { $place } · time zone { $zone }
+org-place-by-hand = Set country, time zone or map position yourself
+org-place-by-hand-hint = What you leave empty follows from the address. Latitude and longitude, in degrees, make distances exact.
+org-fault-place-unknown = We can’t place this address. Check city and postal code, or enter country and time zone.
+org-fault-place-several = This could be { $places }. Enter both city and postal code, or country and time zone.
