@@ -314,7 +314,7 @@ impl Form {
                 .clone()
                 .map(|text| Link { href: self.address(|form| form.q.clone_from(&text)), text }),
             near_zips,
-            help: self.articles(texts),
+            help: asked.articles(texts),
             next: found.next.clone().map(|cursor| self.address(|form| form.cursor = cursor)),
             cards: found.items.into_iter().map(|item| Card::new(texts, item, now_ms)).collect(),
             asked,

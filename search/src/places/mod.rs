@@ -114,7 +114,9 @@ impl Locality {
     /// `Chicago, IL`, `01067 Dresden, DE`: what a [`Reader`] reads as this place.
     #[must_use]
     pub fn label(&self) -> String {
-        let needs_region = self.country == Country::US || self.code.is_empty() && !self.is_well_known();
+        // `London, CA` would be read as California.
+        let needs_region =
+            matches!(self.country.code(), "US" | "CA") || self.code.is_empty() && !self.is_well_known();
         let wider = if needs_region && !self.region.is_empty() { &self.region } else { self.country.code() };
         format!("{} {}, {wider}", self.code, self.city.replace(',', "")).trim_start().to_owned()
     }

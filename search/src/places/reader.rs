@@ -236,7 +236,7 @@ impl Beside {
     }
 
     fn may_be_in(&self, country: Country) -> bool {
-        country == Country::US
+        matches!(country.code(), "US" | "CA")
             || self.wider.iter().chain([&self.first]).any(|said| Country::named(said) == Some(country))
             || self.cities.iter().any(|city| city.country == country)
     }

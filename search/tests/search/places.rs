@@ -65,14 +65,14 @@ fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
         1010 AT          |    | Table 1010 Vienna, AT
         1012 AB          |    | Prefix 1012 AB Amsterdam, NL
         M1 1AE           |    | Prefix M1 1AE Manchester, GB
-        M5B 1T7          |    | Prefix M5B 1T7 Toronto, CA
+        M5B 1T7          |    | Prefix M5B 1T7 Toronto, ON
         530-0001         |    | Prefix 530-0001 Osaka, JP
-        01158            |    | Prefix 01158 Dresden, DE
+        01214            |    | Prefix 01214 Dresden, DE
         Munich           |    | Venues München, DE
         MUENCHEN         |    | Venues München, DE
         Londres          | ES | Venues London, GB
         london uk        |    | Venues London, GB
-        London, ON       |    | Table London, CA
+        London, ON       |    | Table London, ON
         東京             |    | Venues Tokyo, JP
         Paris, Texas     |    | Table Paris, TX
         Nueva York       |    | Table New York City, NY
