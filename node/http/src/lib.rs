@@ -50,6 +50,7 @@ pub mod page_session;
 pub mod payments;
 mod performances;
 mod pictures;
+pub mod places;
 mod plans;
 pub mod preferences;
 pub mod printing;

@@ -4,7 +4,7 @@ use marquee_ledger::Order;
 use marquee_ledger::command::{Place, PricedPlace};
 use marquee_services::selling::Showing;
 use marquee_services::selling::hall::{HallMap, SeatLabel};
-use marquee_state::catalog::entity::{Performance, Sale};
+use marquee_state::catalog::entity::{Performance, Sale, VenueFacts};
 use marquee_texts::{Texts, When};
 
 /// A place and what it costs.
@@ -66,9 +66,10 @@ pub const fn seat_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
 }
 
 /// A map with the venue on it, from where one gets directions.
-pub fn map_link(showing: &Showing) -> String {
-    let facts = &showing.venue.facts;
-    let place = [facts.address.as_str(), facts.city.as_str(), facts.country.as_str()].join(", ");
+pub fn map_link(facts: &VenueFacts) -> String {
+    // Its point may be no more than the middle of its postal code; the address leads to the door.
+    let first = if facts.address.is_empty() { &facts.name } else { &facts.address };
+    let place = [first.as_str(), facts.city.as_str(), facts.country.as_str()].join(", ");
     let query: String = form_urlencoded::byte_serialize(place.as_bytes()).collect();
     format!("https://www.openstreetmap.org/search?query={query}")
 }

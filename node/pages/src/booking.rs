@@ -243,7 +243,7 @@ fn page(
         moved: moved_from_ms.map(|from_ms| moved(visit, order, standing, when(from_ms).text)).transpose()?,
         venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         street: showing.venue.facts.address.clone(),
-        map_link: map_link(&showing),
+        map_link: map_link(&showing.venue.facts),
         doors: doors_words(texts, &showing),
         problem: problem.map(ProblemView::new),
         hold: order.hold.to_string(),

@@ -2,20 +2,18 @@
 
 use askama::Template;
 use axum::response::Response;
-use jiff::civil::Date;
+use marquee_formats::moments::read_day;
 use marquee_http::Problem;
 use marquee_http::extract::{Client, Page, Query, cursor_of};
 use marquee_ledger::{EventId, PerformanceId};
-use marquee_search::places::{self, Zip};
+use marquee_search::places::Reader;
 use marquee_state::catalog::entity::EventKind;
-use marquee_state::catalog::query::{
-    After, CityName, EventCursor, EventFilter, Moment, NearZip, PlaceFilter,
-};
+use marquee_state::catalog::query::{After, CityName, EventCursor, EventFilter, Moment, PlaceFilter};
 use serde::{Deserialize, Serialize};
 
 use super::billboard::Billboard;
 use super::card::Card;
-use super::problems::{ProblemView, UNKNOWN_ZIP, WRONG_DATE, WRONG_KIND, WRONG_ZIP};
+use super::problems::{ProblemView, UNKNOWN_PLACE, WRONG_DATE, WRONG_KIND};
 use super::visit::{Frame, Here, Visit};
 
 /// How many events a page shows, and how many below shelves.
@@ -71,7 +69,7 @@ pub(super) async fn list(
     let cursor = page
         .position::<(u64, Position)>()?
         .map(|(from_ms, after)| EventCursor { from_ms, after: after.into() });
-    let (wanted, problem) = match filter.read() {
+    let (wanted, problem) = match filter.read(&visit.app, Some(marquee_http::places::reader(texts))) {
         Ok(wanted) => (wanted, None),
         Err(problem) => (EventFilter::default(), Some(ProblemView::new(&problem))),
     };
@@ -137,7 +135,12 @@ impl From<Position> for After {
 }
 
 impl Filter {
-    pub(super) fn read(&self) -> Result<EventFilter, Problem> {
+    /// Without a reader it is for a subscription, to which a city is that city alone, known or not.
+    pub(super) fn read(
+        &self,
+        app: &marquee_http::App,
+        reader: Option<Reader>,
+    ) -> Result<EventFilter, Problem> {
         let invalid = |pointer: &str, words: &str| Problem::invalid(pointer, words);
         let kind = match self.kind.as_str() {
             "" => None,
@@ -146,19 +149,21 @@ impl Filter {
         let from = match self.date.as_str() {
             "" => None,
             text => {
-                let date: Date = text.parse().map_err(|_no_date| invalid("/date", WRONG_DATE))?;
+                let date = read_day(text, None).map_err(|_no_date| invalid("/date", WRONG_DATE))?;
                 Some(Moment::Day(date))
             }
         };
-        let place = self.place.trim();
-        let mut wanted = PlaceFilter::default();
-        if place.starts_with(|letter: char| letter.is_ascii_digit()) {
-            let zip: Zip = place.parse().map_err(|_no_zip| invalid("/place", WRONG_ZIP))?;
-            let centre = places::by_zip(zip).map_err(|_unknown| invalid("/place", UNKNOWN_ZIP))?.point;
-            wanted.zip = Some(NearZip { zip: zip.to_string(), centre, radius_km: NEAR_KM });
-        } else if !place.is_empty() {
-            wanted.city = Some(CityName::new(place));
-        }
+        let wanted = match self.place.trim() {
+            "" => PlaceFilter::default(),
+            city if reader.is_none() && !city.contains(char::is_numeric) => {
+                PlaceFilter { city: Some(CityName::new(city)), zip: None }
+            }
+            place => {
+                let around =
+                    app.replica.catalog_copy().read().around(place, reader.unwrap_or_default(), NEAR_KM);
+                around.map_err(|_unknown| invalid("/place", UNKNOWN_PLACE))?
+            }
+        };
         Ok(EventFilter { kind, place: wanted, from, ..EventFilter::default() })
     }
 

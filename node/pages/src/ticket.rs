@@ -139,7 +139,7 @@ impl Looked {
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
             street: showing.venue.facts.address.clone(),
-            map_link: map_link(showing),
+            map_link: map_link(&showing.venue.facts),
             doors: doors_words(texts, showing),
             place: place_facts(texts, hall, ticket.place.place),
             kind: line(texts, hall, &showing.performance.sale, &ticket.place).kind,

@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Page, cursor_of};
+use marquee_http::wording::map_link;
 use marquee_ledger::VenueId;
 use marquee_state::accounts::Followed;
 use marquee_state::catalog::entity::Venue;
@@ -50,16 +51,12 @@ impl House {
             .filter(|part| !part.is_empty())
             .collect::<Vec<_>>()
             .join(", ");
-        // Its point may be no more than the middle of its postal code; the address leads to the door.
-        let first = if facts.address.is_empty() { &facts.name } else { &facts.address };
-        let sought = format!("{first}, {}, {}", facts.city, facts.country);
-        let sought: String = form_urlencoded::byte_serialize(sought.as_bytes()).collect();
         Self {
             href: format!("/venues/{}", venue.id),
             name: facts.name.clone(),
             place,
             picture: Figure::of_venue(venue),
-            map: format!("https://www.openstreetmap.org/search?query={sought}"),
+            map: map_link(facts),
         }
     }
 }

@@ -42,6 +42,7 @@ mod pages;
 mod payments;
 mod phones;
 mod pictures;
+mod places;
 mod programme;
 mod promoting;
 mod proving;

@@ -151,7 +151,7 @@ enum Naming {
 
 /// What a column is called here.
 fn column(name: &str) -> Option<(&'static str, Naming)> {
-    let mut own = COLUMNS.into_iter().chain([DATE, TIME, STATUS]);
+    let mut own = COLUMNS.into_iter().chain([DATE, TIME, STATUS, "image"]);
     if let Some(ours) = own.clone().find(|ours| ours.eq_ignore_ascii_case(name)) {
         return Some((ours, Naming::Ours));
     }

@@ -6,6 +6,7 @@ use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
+use marquee_formats::moments;
 use marquee_http::programme::preview_path;
 use marquee_http::{Problem, routes};
 use marquee_ledger::EventId;
@@ -105,8 +106,8 @@ fn read(fields: &Fields, now_ms: u64) -> Result<Act, (&'static str, String)> {
         _schedule => {
             let zone =
                 TimeZone::get(&fields.get("time_zone")).map_err(|error| ("time_zone", error.to_string()))?;
-            let at_ms = checks::time_of_day(&fields.get("publish_at"), &zone)
-                .map_err(|detail| ("publish_at", detail))?;
+            let at_ms =
+                moments::start(&fields.get("publish_at"), &zone).map_err(|detail| ("publish_at", detail))?;
             if at_ms <= now_ms {
                 return Err(("publish_at", "lies in the past".to_owned()));
             }

@@ -25,6 +25,7 @@ pub mod example;
 pub mod migration;
 mod part;
 pub mod pictures;
+mod places;
 pub mod programme;
 pub mod query;
 pub mod seat_map;
