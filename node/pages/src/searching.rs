@@ -11,11 +11,13 @@ use marquee_http::search::body::{FoundBody, MarkedBody, SearchBody, UnderstoodBo
 use marquee_http::{Problem, kinds::UNKNOWN_ZIP, places};
 use marquee_search::document::Currency;
 use marquee_search::query::{RADIUS_KM_DEFAULT, RADIUS_KM_MAX};
+use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Aid;
 use marquee_texts::{Texts, When};
 use serde::Deserialize;
 
 use super::articles;
+use super::figure::Figure;
 use super::problems::{ProblemView, UNKNOWN_PLACE};
 use super::visit::{Frame, Here, Visit};
 
@@ -86,6 +88,8 @@ struct NearZips {
 }
 
 struct Card {
+    picture: Option<Figure>,
+    is_promoted: bool,
     class: &'static str,
     href: String,
     kind: String,
@@ -316,7 +320,11 @@ impl Form {
             near_zips,
             help: asked.articles(texts),
             next: found.next.clone().map(|cursor| self.address(|form| form.cursor = cursor)),
-            cards: found.items.into_iter().map(|item| Card::new(texts, item, now_ms)).collect(),
+            cards: found
+                .items
+                .into_iter()
+                .map(|item| Card::new(&visit.app.replica.catalog_copy().read(), texts, item, now_ms))
+                .collect(),
             asked,
             typed: self.q,
         }
@@ -417,7 +425,12 @@ fn understood(texts: Texts, told: &UnderstoodBody, now_ms: u64) -> Vec<String> {
 }
 
 impl Card {
-    fn new(texts: Texts, item: FoundBody, now_ms: u64) -> Self {
+    fn new(catalog: &CatalogIndex, texts: Texts, item: FoundBody, now_ms: u64) -> Self {
+        let picture = match item.class {
+            "event" => item.id.parse().ok().and_then(|id| Some(Figure::poster(catalog.event(id)?))),
+            "venue" => item.id.parse().ok().and_then(|id| Some(Figure::of_venue(catalog.venue(id)?))),
+            _other => None,
+        };
         let zone = item.venue.as_ref().map(|venue| venue.zone());
         let when = item.performance.as_ref().zip(zone);
         let when = when.map(|(shown, zone)| texts.when(shown.starts_at_ms, &zone, now_ms));
@@ -435,6 +448,8 @@ impl Card {
         let rating = item.rating.as_ref().and_then(|rating| rating.mean);
         Self {
             class: item.class,
+            picture,
+            is_promoted: item.is_promoted,
             kind: texts.word("kind", item.kind),
             title: parts(item.title),
             people: texts.list(&item.performers),

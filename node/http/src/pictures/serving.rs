@@ -3,20 +3,25 @@
 use std::time::Duration;
 
 use axum::extract::{Path, State};
-use axum::http::{HeaderValue, header};
+use axum::http::{HeaderValue, Method, header};
 use axum::response::{IntoResponse, Response};
 use marquee_services::pictures::Encoding;
 use marquee_state::catalog::showcase::WIDTHS;
 
 use crate::extract::{ETag, IfNoneMatch};
-use crate::{App, Problem, kinds};
+use crate::{App, Problem, kinds, routes, routing};
 
 /// When a node that has the file may be back.
 pub(super) const RETRY: Duration = Duration::from_secs(5);
 
 /// Whether a path is a picture's. Those have a rate limit of their own, and no header that depends on who asks.
 pub(crate) fn is_picture(path: &str) -> bool {
-    path.starts_with("/pictures/")
+    let art = [&routes::EVENT_POSTER, &routes::EVENT_BACKDROP, &routes::VENUE_BACKDROP];
+    let is_art = || {
+        routing::find(&Method::GET, path)
+            .is_some_and(|found| art.iter().any(|art| art.path == found.route.path))
+    };
+    path.starts_with("/pictures/") || path.ends_with(".svg") && is_art()
 }
 
 pub(crate) async fn serve(

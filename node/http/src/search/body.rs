@@ -51,7 +51,7 @@ pub struct FoundBody {
     #[schema(example = "concert")]
     pub kind: &'static str,
     /// Of the event or venue; a performer's name.
-    pub(crate) id: String,
+    pub id: String,
     /// Its page, from the node's address on.
     pub path: String,
     /// The title or name.

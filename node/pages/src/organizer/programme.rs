@@ -10,10 +10,10 @@ use marquee_formats::moments;
 use marquee_http::programme::preview_path;
 use marquee_http::{Problem, routes};
 use marquee_ledger::EventId;
+use marquee_state::catalog::Event;
 use marquee_state::catalog::command::{Action, EVENTS_MAX};
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::programme::{Act, PROMOTED_MAX, PreviewKey};
-use marquee_state::catalog::{Event, checks};
 
 use super::super::preview::publication_words;
 use super::super::problems::ProblemView;

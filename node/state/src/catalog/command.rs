@@ -391,11 +391,11 @@ impl Action {
                 if offer.formats.is_some() { levels::SHOWCASE } else { offer.schedule.level() }
             }
             Self::Reschedule { schedule, .. } => schedule.level(),
-            Self::EditPictures { .. } => crate::levels::SHOWCASE,
+            Self::EditPictures { .. } => levels::SHOWCASE,
             Self::CreateHall { seat_map, .. } | Self::PutSeatMap { seat_map, .. }
                 if seat_map.best.is_some() =>
             {
-                crate::levels::FOCAL_POINTS
+                levels::FOCAL_POINTS
             }
             Self::CreateVenue { .. }
             | Self::UpdateVenue { .. }

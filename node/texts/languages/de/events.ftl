@@ -45,16 +45,9 @@ rated = Freigabe
 hours-and-minutes = { $hours } Std. { $minutes } Min.
 only-hours = { $hours } Std.
 only-minutes = { $minutes } Min.
-choose-seats = Plätze wählen
 cancelled = Abgesagt
 sale-is-over = Verkauf beendet
 on-sale-from = Verkaufsstart: { $when }
-follow-heading = Folgen
-follow-hint = Ihre Favoriten stehen in Ihren Empfehlungen ganz oben.
-follow-event = Diesem Event folgen
-following-event = Sie folgen diesem Event
-follow = { $name } folgen
-following = Sie folgen { $name }
 reviews-heading = Das sagen Besucher
 from-reviews = { $count ->
     [one] aus { $count } Bewertung

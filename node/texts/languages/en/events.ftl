@@ -49,16 +49,9 @@ rated = Rated
 hours-and-minutes = { $hours } h { $minutes } min
 only-hours = { $hours } h
 only-minutes = { $minutes } min
-choose-seats = Choose seats
 cancelled = Cancelled
 sale-is-over = Sales have ended
 on-sale-from = On sale { $when }
-follow-heading = Follow
-follow-hint = What you follow comes first in your feed.
-follow-event = Follow this event
-following-event = Following this event
-follow = Follow { $name }
-following = Following { $name }
 reviews-heading = Audience reviews
 from-reviews = { $count ->
     [one] from { $count } review

@@ -45,16 +45,9 @@ rated = Clasificación
 hours-and-minutes = { $hours } h { $minutes } min
 only-hours = { $hours } h
 only-minutes = { $minutes } min
-choose-seats = Elegir butacas
 cancelled = Cancelado
 sale-is-over = Venta finalizada
 on-sale-from = A la venta: { $when }
-follow-heading = Seguir
-follow-hint = Lo que sigue aparece primero en sus recomendaciones.
-follow-event = Seguir este evento
-following-event = Sigue este evento
-follow = Seguir a { $name }
-following = Sigue a { $name }
 reviews-heading = Opiniones del público
 from-reviews = { $count ->
     [one] de { $count } opinión
