@@ -304,6 +304,7 @@ routes! {
     GET    "/organizer/venues/{id}/office"                   Id            Organizer Usual Small => ORGANIZER_OFFICE;
     GET    "/organizer/events/new"                           Anywhere      Organizer Usual Small => ORGANIZER_EVENT_NEW;
     POST   "/organizer/events/new"                           Events        Organizer Usual Small => ORGANIZER_EVENT_NEW_POST;
+    GET    "/organizer/drafts"                               Anywhere      Organizer Usual Small => ORGANIZER_DRAFTS;
     POST   "/organizer/drafts"                               Events        Organizer Usual Small => ORGANIZER_DRAFTS_POST;
     GET    "/organizer/programme"                            Events        Organizer Usual Small => ORGANIZER_PROGRAMME;
     POST   "/organizer/programme"                            Events        Organizer Usual Small => ORGANIZER_PROGRAMME_POST;

@@ -116,7 +116,9 @@ async fn written(node: &Node, command: &Command) -> Result<String, Failed> {
             let now_ms = replica.now_ms();
             let catalog = replica.catalog_copy().read();
             let mut shown: Vec<(Arc<Event>, Arc<Performance>)> = Vec::new();
-            for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == owner) {
+            let own = catalog.events_and_drafts().filter(|event| event.stamp.owner == owner);
+            // Calendars and JSON-LD go onto websites, and would say that a draft is on sale.
+            for event in own.filter(|event| *format == ListFormat::Csv || !event.is_draft()) {
                 let performances = catalog.performances_of(event.id);
                 let wanted = performances.filter(|known| *all || known.schedule.starts_at_ms > now_ms);
                 shown.extend(wanted.map(|performance| (Arc::clone(event), Arc::clone(performance))));

@@ -103,7 +103,7 @@ impl Trio {
         let event_owner = Some(AccountId(1));
         let create = Action::CreatePerformance { key: None, event, event_owner, hall, offer };
         let Created::Performance(performance) = self.create(create).await else { panic!() };
-        let is_known = |app: &App| app.replica.catalog_copy().read().performance(performance).is_some();
+        let is_known = |app: &App| app.selling.showing(performance).is_some();
         self.until("the hall is known", is_known).await;
         let map = self.ask(1, "GET", &format!("/v1/performances/{performance}/seats"), &Value::Null).await;
         let map = map.json();

@@ -1,15 +1,20 @@
 //! What schema.org says of films only: the `trailer` of a `Movie`, and the `videoFormat` of a `ScreeningEvent`.
 
+use marquee_state::catalog::checks::{self, Faults};
 use marquee_state::catalog::entity::{EventFacts, Format, Performance};
 use serde_json::{Value, json};
 
 use crate::node::Node;
 
-/// The address of the trailer, if a whole one is named.
+/// The address of the trailer, if one is named that the catalog takes: no screening is refused for its trailer.
 pub(super) fn trailer(screening: &Node<'_>) -> Option<String> {
     let trailer = screening.get("workPresented")?.get("trailer")?.each().first()?.value;
     let named = [trailer, &trailer["url"], &trailer["embedUrl"], &trailer["contentUrl"]];
-    named.into_iter().filter_map(Value::as_str).find(|address| address.starts_with("http")).map(str::to_owned)
+    named.into_iter().filter_map(Value::as_str).find_map(|address| {
+        let (mut address, mut faults) = (address.to_owned(), Faults::default());
+        checks::trailer(&mut address, &mut faults);
+        (faults.finish().is_ok() && !address.is_empty()).then_some(address)
+    })
 }
 
 /// The words of the versions in a free text, such as `IMAX 3D`; none if nothing is said.

@@ -75,6 +75,7 @@ pub(super) fn router(app: &App) -> Routes {
         .on(&routes::ORGANIZER_OFFICE, office::office)
         .on(&routes::ORGANIZER_EVENT_NEW, events::blank)
         .on(&routes::ORGANIZER_EVENT_NEW_POST, events::create)
+        .on(&routes::ORGANIZER_DRAFTS, events::blank)
         .on(&routes::ORGANIZER_DRAFTS_POST, events::create)
         .on(&routes::ORGANIZER_PROGRAMME, programme::show)
         .on(&routes::ORGANIZER_PROGRAMME_POST, programme::change)

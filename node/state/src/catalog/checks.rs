@@ -185,8 +185,8 @@ pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
     }
 }
 
-/// Pages link to it, so it has no other scheme, and no name before its host that passes for another host.
-fn trailer(address: &mut String, faults: &mut Faults) {
+/// Checks a trailer's address. Pages link to it, so it has no other scheme, and no name before its host that passes for another host.
+pub fn trailer(address: &mut String, faults: &mut Faults) {
     *address = address.trim().to_owned();
     if address.is_empty() {
         return;

@@ -129,6 +129,7 @@ async fn a_preview_link_shows_a_draft_until_it_is_renewed() {
     }
 
     let (mut browser, path) = (organizer(&show.house), "/organizer/programme");
+    assert_eq!(browser.get("/organizer/drafts").await.status, 200, "a refused draft is loaded again");
     for (at, status) in [("2001-01-01T10:00", 422), ("soon", 422), ("2098-07-01T10:00", 303)] {
         let page = browser.get(path).await;
         let fields =

@@ -93,7 +93,7 @@ async fn versions_come_by_every_door_and_stay_unless_they_are_said() {
         "@context": "https://schema.org", "@type": "ScreeningEvent", "@id": id, "identifier": event,
         "name": "Zanzibar Nights", "startDate": "2099-05-01T19:30", "videoFormat": "IMAX 3D, 4K",
         "location": {"name": "Fox Theater", "identifier": hall},
-        "workPresented": {"trailer": {"embedUrl": "https://example.com/trailer"}},
+        "workPresented": {"trailer": {"url": "https://example.com/a b.mp4", "embedUrl": "https://example.com/trailer"}},
     });
     import(&show, "screening.jsonld", &screening.to_string(), false).await.unwrap();
     let page = show.get(&format!("/events/{event}"), &[]).await;
