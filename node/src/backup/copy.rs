@@ -159,10 +159,12 @@ fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped
         tracing::warn!("a backup lacks pictures whose files no node gave");
     }
     for file in store.kept().list().map_err(failed)? {
-        if file.name.parse::<PictureHash>().is_ok()
-            && let Some(master) = store.kept().read(&file.name).map_err(failed)?
-        {
-            out.put(&Piece::Picture(master.into()))?;
+        let Ok(hash) = file.name.parse::<PictureHash>() else { continue };
+        match store.kept().read(&file.name) {
+            Ok(Some(master)) => out.put(&Piece::Picture(master.into()))?,
+            Ok(None) => {}
+            // A disk that begins to fail is when the sales need their backup most.
+            Err(error) => tracing::error!(%hash, %error, "a backup lacks a picture that cannot be read"),
         }
     }
     Ok(())

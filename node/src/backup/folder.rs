@@ -216,7 +216,7 @@ impl Writer {
             (group.to_string(), described)
         });
         let description = Description {
-            format: FORMAT,
+            format: beginning.format,
             made_at: instant(beginning.made_ms),
             version: beginning.version,
             node: beginning.node.to_string(),

@@ -52,11 +52,16 @@ impl PictureStore {
         for file in self.kept.list()? {
             let age = now.duration_since(file.touched).unwrap_or_default();
             let is_named = file.name.parse().is_ok_and(|hash| self.is_named(hash));
-            if is_named && age >= SCRUB {
-                self.kept.read(&file.name)?;
-                self.kept.touch(&file.name, now)?;
+            let swept = if is_named && age >= SCRUB {
+                self.kept.read(&file.name).and_then(|_master| self.kept.touch(&file.name, now))
             } else if !is_named && age >= GRACE {
-                self.kept.remove_untouched(&file.name, file.touched)?;
+                self.kept.remove_untouched(&file.name, file.touched)
+            } else {
+                continue;
+            };
+            // The files after it would else never be checked, and lose their grace.
+            if let Err(error) = swept {
+                tracing::error!(file = %file.name, %error, "a picture's file cannot be checked or removed");
             }
         }
         Ok(())
