@@ -66,10 +66,10 @@ export async function call(method, path, body, { headers = {}, attempts = 3, sig
   }
 }
 
-/** Sends one of our pages' forms that have nothing but a token. What it answers is a page, which nobody looks at. */
+/** Sends one of our pages' forms that have nothing but a token. Resolves to the answer, which is a page. */
 export async function sendForm(path) {
   const csrf = document.querySelector('meta[name="csrf-token"]')?.content ?? "";
-  await fetch(base() + path, { method: "POST", body: new URLSearchParams({ csrf }), credentials: credentials() });
+  return fetch(base() + path, { method: "POST", body: new URLSearchParams({ csrf }), credentials: credentials() });
 }
 
 /** Opens one of our pages, at the node that answers. */

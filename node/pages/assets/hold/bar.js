@@ -1,6 +1,6 @@
 /** The bar at the foot of the window with one's own hold: how long it lasts, and after its end the way back to the same show. */
 
-import { sendForm } from "../api.js";
+import { sendForm, visit } from "../api.js";
 import { announcer, make } from "../elements.js";
 import { t } from "../texts.js";
 import { clock } from "../words.js";
@@ -41,7 +41,13 @@ function show() {
 
 /** @param {Hold} hold */
 function running({ id, title }) {
-  const release = () => sendForm(`/checkout/${id}/release`).then(() => amend(id, { state: "over" }), () => say(t("no-connection")));
+  const release = async () => {
+    const answer = await sendForm(`/checkout/${id}/release`).catch(() => undefined);
+    if (!answer) say(t("no-connection"));
+    else if (answer.ok || answer.status === 410) amend(id, { state: "over" });
+    // Refused, so the seats may still be held: the checkout knows, and has a fresh form.
+    else visit(`/checkout/${id}`);
+  };
   return [
     make("p", {}, make("strong", {}, title), timer),
     make("div", { class: "row" },
