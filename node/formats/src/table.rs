@@ -103,8 +103,15 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let currency = prices.and_then(|(name, _ours)| priced_in(name)).map(|(_name, code)| code);
     // Long tables repeat their names on every page.
     let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
-    let mut table =
-        Table { given, header, currency, hand: Hand::default(), only: [None, None], told: BTreeSet::new() };
+    let mut table = Table {
+        given,
+        header,
+        currency,
+        hand: Hand::default(),
+        only: [None, None],
+        told: BTreeSet::new(),
+        statuses: BTreeSet::new(),
+    };
     table.look_through(lines().records().filter_map(Result::ok).filter(is_performance));
     let mut is_empty = true;
     for line in lines().records() {
@@ -151,6 +158,8 @@ struct Table<'t> {
     only: [Option<String>; 2],
     /// What was told, and is not told of every line.
     told: BTreeSet<&'static str>,
+    /// The statuses that were told to be imported, folded: no more than there are notes.
+    statuses: BTreeSet<String>,
 }
 
 impl Table<'_> {
@@ -168,7 +177,10 @@ impl Table<'_> {
                 }
             }
             self.hand.look_at(&self.start(&record));
-            self.hand.look_at(self.field(&record, "on_sale_from"));
+            // Only its day: a sale from 00:00 does not make a morning of a show at 7:30.
+            if let Some((day, _has_time)) = moments::leading_day(self.field(&record, "on_sale_from")) {
+                self.hand.look_at(&day);
+            }
         }
         self.only = named.map(|names| if names.len() == 1 { names.into_iter().next() } else { None });
     }
@@ -188,14 +200,9 @@ impl Table<'_> {
         } else if let Some(why) = NotSold::of(status) {
             self.leave_out(record, at, why, intake);
         } else {
-            if !status.is_empty() {
-                let words = || {
-                    format!(
-                        "{} is imported, as is all that is not cancelled, postponed or sold out",
-                        Quoted(status)
-                    )
-                };
-                self.note(STATUS, at, words, intake);
+            if !status.is_empty() && intake.takes_notes() && self.statuses.insert(fold(status)) {
+                let words = "is imported, as is all that is not cancelled, postponed or sold out";
+                intake.note(&spot(at, STATUS), format!("{} {words}", Quoted(status)));
             }
             self.performance(record, at, intake);
         }

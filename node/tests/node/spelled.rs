@@ -87,6 +87,13 @@ async fn tables() {
         ),
         ("start,price\n2/6/2198 7:30,45.50", "refused", "7:30 may be 07:30 or 19:30"),
         ("date,time,price\n2198-02-06,19:30-21:30,45.50", "refused", "reads as two times"),
+        ("start,on_sale_from,price\n2/6/2198 7:30,1/5/2198 00:00,45.50", "refused", "7:30 may be"),
+        ("date,time,Termin,price\n2198-02-06,19:30,2198-01-05,45.50", EVENING, "is a second one"),
+        (
+            "start,price,status\n6.2.2198 09:30,45.50,Open\n6.2.2198 19:30,45.50,Draft",
+            &twice,
+            "\"Draft\" is imported",
+        ),
         ("date,time,price\n46521,19:30,45.50", "refused", "spreadsheet's number"),
         ("start,price\n2198-02-06 19:30,45,50", "refused", "put quotes around"),
         ("start,price\r\n\r\n\r\n2198-02-06 19:30,1.500", "refused", ":4:1: prices: \"1.500\" may be 1500"),

@@ -92,9 +92,9 @@ fn unsigned(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     let text =
         [",-", ".-", ",--", ".--"].into_iter().find_map(|dash| text.strip_suffix(dash)).unwrap_or(text);
     let (mut whole, mut part) = parts(text).ok_or(NotAnAmount::NoNumber)?;
-    if part.len() == 3 && whole.len() <= 3 && !whole.starts_with('0') {
+    if part.len() == 3 && whole != "0" {
         match digits {
-            0 => whole.push_str(std::mem::take(&mut part)),
+            0 if whole.len() <= 3 => whole.push_str(std::mem::take(&mut part)),
             // Where a currency has three digits, programs write them behind a point.
             3.. if text.contains('.') => {}
             _ => return Err(NotAnAmount::Thousands),
@@ -231,6 +231,8 @@ mod tests {
             ("-x", "USD", NotAnAmount::NoNumber),
             ("1.500", "EUR", NotAnAmount::Thousands),
             ("15,000", "COP", NotAnAmount::Thousands),
+            ("$1'500.000", "COP", NotAnAmount::Thousands),
+            ("1500.000", "VND", NotAnAmount::Thousands),
             ("1.0055", "USD", NotAnAmount::TooFine { digits: 2 }),
             ("1.5", "JPY", NotAnAmount::NotWhole),
             ("99999999999999999999", "USD", NotAnAmount::TooMuch),

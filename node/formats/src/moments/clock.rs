@@ -4,6 +4,8 @@ use jiff::civil::Time;
 
 use super::{Unclear, excerpt};
 
+/// No clock is further behind UTC, although ISO 8601 takes the end of `20:00-24:00` for an offset.
+const HOURS_BEHIND_MAX: u8 = 12;
 /// What may follow the digits, without blanks and points, and the clock that it stands for.
 const SUFFIXES: [(&str, Clock); 13] = [
     ("", Clock::Unsaid),
@@ -99,6 +101,10 @@ pub(super) fn without_offset(text: &str) -> (&str, String) {
     }
     let numbered = text.rfind(['+', '-']).and_then(|at| {
         let (time, sign, digits) = (text[..at].trim_end(), &text[at..=at], &text[at + 1..]);
+        // `20:00 +12` is an age, and `01:00 +1` the next day.
+        if digits.len() <= 2 && before_utc(time).is_none() && time.matches(':').count() < 2 {
+            return None;
+        }
         let packed = || digits.split_at_checked(2).filter(|_parts| digits.len() == 4);
         let (hours, minutes) = digits.split_once(':').or_else(packed).unwrap_or((digits, "0"));
         let (hours, minutes) = (hours.parse::<u8>().ok()?, minutes.parse::<u8>().ok()?);
@@ -111,6 +117,9 @@ pub(super) fn without_offset(text: &str) -> (&str, String) {
 pub(super) fn is_span(text: &str) -> bool {
     text.split_once('-').is_some_and(|(from, until)| {
         let is_time = |text: &str| WrittenTime::of(text.trim()).is_some();
-        from.matches(':').count() < 2 && is_time(from) && (is_time(until) || until.len() <= 2)
+        let hours = until.trim().get(..2).and_then(|hours| hours.parse::<u8>().ok());
+        let is_no_offset = hours.is_some_and(|hours| hours > HOURS_BEHIND_MAX);
+        let is_end = from.matches(':').count() < 2 && (is_time(until) || until.len() <= 2);
+        is_time(from) && (is_no_offset || is_end)
     })
 }

@@ -74,12 +74,18 @@ pub(super) fn begins(text: &str) -> (usize, u8) {
 /// The names of the columns as they are called here; empty for those that are left out.
 pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>) -> Vec<String> {
     let meant: Vec<_> = header.iter().take(COLUMNS_MAX).map(column).collect();
+    let has_better = |ours: &str, naming: Naming| {
+        meant.iter().flatten().any(|(other, its)| *other == ours && *its < naming)
+    };
     let mut named: Vec<String> = Vec::with_capacity(header.len());
     for (nth, name) in header.iter().enumerate() {
         let why = match meant.get(nth).copied().flatten() {
             None => "is not known".to_owned(),
             Some((ours, naming)) => {
-                let is_outranked = meant.iter().flatten().any(|(other, its)| *other == ours && *its < naming);
+                let is_in_two = (ours, naming) == ("starts_at", Naming::Everyday)
+                    && has_better(DATE, naming)
+                    && has_better(TIME, naming);
+                let is_outranked = is_in_two || has_better(ours, naming);
                 let is_second = naming != Naming::Ours && named.iter().any(|other| other == ours);
                 if !is_outranked && !is_second {
                     named.push(ours.to_owned());

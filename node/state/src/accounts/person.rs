@@ -105,7 +105,7 @@ mod tests {
         for (text, code) in [("94612", "94612"), ("94612-1234", "94612-1234"), (" sw1a 1aa ", "SW1A 1AA")] {
             assert_eq!(text.parse::<ZipCode>().unwrap().as_str(), code);
         }
-        for text in ["", " ", "946;12", "９４６１２", &"9".repeat(21)] {
+        for text in ["", " ", "946;12", "9461²", &"9".repeat(21)] {
             assert_eq!(text.parse::<ZipCode>(), Err(NotAZipCode), "{text:?}");
         }
     }
