@@ -49,12 +49,15 @@ async fn every_door_reads_places_alike() {
     let table = "/v1/venues?zip=80539 | en | Residenz
         /v1/venues?zip=85221+DE             | en    | Residenz
         /v1/venues?city=Munich              | en    | Residenz
-        /v1/search?zip=80539                | en    | Residenz
+        /v1/search?zip=80539+DE             | en    | Residenz
+        /v1/search?zip=80539                | en    | 80539 Loveland, CO
+        /v1/nearest?zip=80539               | en    | \"lat\":40.
+        /search?place=80539                 | en-US | Residenz
         /v1/search?city=Munich,+Germany     | en    | Residenz
         /v1/search?place=Dachau             | en    | Residenz
         /v1/suggest?q=munich                | en    | München, DE
-        /v1/feed?zip=80539                  | en    | \"lat\":48.1
-        /v1/nearest?zip=80539               | en    | \"lat\":48.1
+        /v1/feed?zip=80539+DE               | en    | \"lat\":48.1
+        /v1/nearest?zip=80539+DE            | en    | \"lat\":48.1
         /?place=Berkeley                    | en    | Harbour Lights
         /search?place=10115                 | de    | value=\"10115 Berlin, DE\"
         /search?place=10115                 | en-US | >10115 Berlin, DE</a>

@@ -55,9 +55,16 @@ impl Address<'_> {
             let zone = country.only_zone().ok_or(Unsure::Unknown)?.to_owned();
             return Ok(Locality { zone: Some(zone), ..Locality::new("", "", country, None) });
         };
-        places.retain(|place| place.size.saturating_add(SURE_LEAD) >= first.size);
+        // Size does not outweigh a code or a region that may be a namesake's: London, Ontario.
+        if self.zip.is_empty() && (self.region.is_empty() || first.is_in(&fold(self.region))) {
+            places.retain(|place| place.size.saturating_add(SURE_LEAD) >= first.size);
+        }
         if places.iter().all(|place| (place.country, &place.zone) == (first.country, &first.zone)) {
-            return Ok(first);
+            return Ok(if cities::is_zone_disputed(&first) {
+                Locality { zone: None, ..first }
+            } else {
+                first
+            });
         }
         Err(Unsure::Several(places.iter().take(RIVALS_MAX).map(Locality::label).collect()))
     }
@@ -131,13 +138,12 @@ impl Address<'_> {
             (true, false) => {
                 prefer(&mut coded, |place| place.source == Source::Table);
                 coded.sort_by_key(|place| place.country != Country::US);
+                // Or the code is mistyped.
+                coded.extend(cities.into_iter().filter(Locality::is_well_known));
                 coded
             }
-            (false, false) => {
-                cities.retain(Locality::is_well_known);
-                cities
-            }
-            (_, true) => cities,
+            (false, false) if !cities.iter().any(Locality::is_well_known) => Vec::new(),
+            (false, false) | (_, true) => cities,
         }
     }
 }

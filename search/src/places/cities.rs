@@ -2,11 +2,17 @@
 
 use std::cmp::Reverse;
 
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+
 use super::{Country, Locality, state_code, table, us};
 use crate::fold::fold;
 
 /// A city counts for a third of its people under a name that is not its first.
 const OTHER_NAME_LOSS: u8 = 5;
+
+/// A January and a July, at which the clocks of two zones are compared.
+const SEASONS_MS: [i64; 2] = [1_800_000_000_000, 1_815_000_000_000];
 
 /// A city as somebody names it: `Portland, ME`, `Londres`, `Paris, France`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,6 +77,21 @@ pub(super) fn named(name: &str) -> Vec<Locality> {
         }
     }
     distinct
+}
+
+/// Whether the tables give a town of the United States different clocks. Near the edge of a zone each of them has errors.
+pub(super) fn is_zone_disputed(place: &Locality) -> bool {
+    let clocks = |town: &Locality| {
+        let zone = TimeZone::get(town.zone.as_ref()?).ok()?;
+        Some(SEASONS_MS.map(|ms| Timestamp::from_millisecond(ms).ok().map(|at| zone.to_offset(at))))
+    };
+    if place.country != Country::US {
+        return false;
+    }
+    let (name, own) = (fold(&place.city), clocks(place));
+    let towns = table::all().flat_map(|table| table.rows(&name)).chain(us::localities(&name));
+    let same = towns.filter(|town| town.region == place.region && town.is_beside(place));
+    same.filter_map(|town| clocks(&town)).any(|other| Some(other) != own)
 }
 
 /// The largest cities with a name that begins so, each under that name.

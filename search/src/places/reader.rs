@@ -191,9 +191,12 @@ impl Reader {
             }
         }
         places.retain(|place| beside.as_ref().is_none_or(|beside| beside.fits(place)));
+        // A zip code in a program or a subscription must not move when a venue abroad has the same digits.
+        let keeps_zip = self.country.is_none() && beside.is_none() && with_venues.contains(&Country::US);
         places.sort_by_key(|place| {
+            let is_kept = keeps_zip && place.country == Country::US && place.point.is_some();
             // A prefix at home is likelier than a whole code where nothing is on.
-            (!is_likely(place.country), place.source, place.point.is_none(), rank(place.country))
+            (!is_kept, !is_likely(place.country), place.source, place.point.is_none(), rank(place.country))
         });
         places
     }

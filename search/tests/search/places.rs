@@ -128,12 +128,18 @@ fn country_and_zone_follow_from_an_address_or_are_asked_for() {
                     | IL | 60601    |    | US America/Chicago
                     |    | 35001    | ES | ES Atlantic/Canary
                     |    | 10115    |    | several
+        London      | Ontario |     |    | several
+        Perth       | Scotland |    |    | several
+        Naples      |    | 43102    |    | several
+        Chicago     | IL | 90601    | US | several
+        Vincennes   | IN | 47591    |    | US ?
+                    |    | 86040    | US | US ?
         Springfield |    |          | US | several
         Córdoba     |    |          |    | several
         Xyzzyville  |    |          | US | unknown";
     check(table, |[city, region, zip, country, _]| {
         match (Address { city, region, country, zip }).complete(None, "") {
-            Ok(place) => format!("{} {}", place.country, place.zone.unwrap()),
+            Ok(place) => format!("{} {}", place.country, place.zone.as_deref().unwrap_or("?")),
             Err(Unsure::Several(_)) => "several".to_owned(),
             Err(Unsure::Unknown) => "unknown".to_owned(),
         }

@@ -39,7 +39,6 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
 
-use self::documents::point_of;
 use self::nearby::{Nearby, Spot};
 
 /// How much memory the index's writer fills before it writes.
@@ -168,7 +167,8 @@ impl Finder {
         let cell = ((point.lat_deg() * 2.0) as i32, (point.lon_deg() * 2.0) as i32);
         let nearest = || {
             let catalog = self.copy.read();
-            let placed = catalog.venues_all().filter_map(|venue| Some((venue.id, point_of(venue)?)));
+            let placed =
+                catalog.venues_all().filter_map(|venue| Some((venue.id, catalog.venue_point(venue.id)?)));
             let nearest =
                 placed.min_by(|(_, a), (_, b)| point.distance_km(*a).total_cmp(&point.distance_km(*b)));
             nearest.map_or(TimeZone::UTC, |(venue, _at)| catalog.zone(venue))

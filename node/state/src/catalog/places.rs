@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_ledger::VenueId;
 use marquee_search::places::{
     Address, CityName, Country, Listed, Locality, Point, PostalCode, Reader, UnknownPlace,
 };
@@ -27,6 +28,12 @@ impl VenueFacts {
 }
 
 impl CatalogIndex {
+    /// Where a venue is [on the map](VenueFacts::on_the_map). It is looked up once, so loops over venues ask here.
+    #[must_use]
+    pub fn venue_point(&self, venue: VenueId) -> Option<Point> {
+        self.venues.get(&venue)?.point()
+    }
+
     /// What is around a postal code or a city, as somebody typed it.
     ///
     /// # Errors
@@ -40,9 +47,11 @@ impl CatalogIndex {
             None => {
                 PlaceFilter { city: None, zip: Some(NearZip { zip: place.code, centre: None, radius_km }) }
             }
-            // The same code in another country is another place.
             centre => {
-                PlaceFilter { city: None, zip: Some(NearZip { zip: String::new(), centre, radius_km }) }
+                // The same code in another country is another place, unless nothing tells which is meant.
+                let is_open = reader.country.is_none() && place.code == text;
+                let zip = if is_open { place.code } else { String::new() };
+                PlaceFilter { city: None, zip: Some(NearZip { zip, centre, radius_km }) }
             }
         })
     }
