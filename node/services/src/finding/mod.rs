@@ -41,7 +41,6 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
 
-use self::documents::point_of;
 use self::nearby::{Nearby, Spot};
 use self::shelves::Shelves;
 
@@ -198,7 +197,8 @@ impl Finder {
         let cell = ((point.lat_deg() * 2.0) as i32, (point.lon_deg() * 2.0) as i32);
         let nearest = || {
             let catalog = self.copy.read();
-            let placed = catalog.venues_all().filter_map(|venue| Some((venue.id, point_of(venue)?)));
+            let placed =
+                catalog.venues_all().filter_map(|venue| Some((venue.id, catalog.venue_point(venue.id)?)));
             let nearest =
                 placed.min_by(|(_, a), (_, b)| point.distance_km(*a).total_cmp(&point.distance_km(*b)));
             nearest.map_or(TimeZone::UTC, |(venue, _at)| catalog.zone(venue))
