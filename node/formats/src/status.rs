@@ -25,9 +25,12 @@ pub(crate) enum NotSold {
 impl NotSold {
     /// What a status says: `Postponed`, `https://schema.org/EventCancelled`, `abgesagt (Krankheit)`.
     pub(crate) fn of(status: &str) -> Option<Self> {
-        // Only at its beginning: what is "almost sold out" is sold.
+        // "Show cancelled" is not sold, "almost sold out" is.
         let mut parts = status.split(['/', ':']).map(fold);
-        parts.find_map(|part| Self::find(|word| part.starts_with(word)))
+        parts.find_map(|part| {
+            let at_end = Self::find(|word| part.ends_with(word)).filter(|why| *why != Self::SoldOut);
+            Self::find(|word| part.starts_with(word)).or(at_end)
+        })
     }
 
     /// What a title says apart from its words: `POSTPONED: Hamlet`, `Hamlet (abgesagt)`.
@@ -52,5 +55,21 @@ impl NotSold {
 
     fn find(is_said: impl Fn(&str) -> bool) -> Option<Self> {
         WORDS.iter().find(|(_why, words)| words.split(',').any(&is_said)).map(|(why, _words)| *why)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_status_is_read_by_its_first_or_last_words() {
+        for (status, expected) in [
+            ("Show cancelled", Some(NotSold::Cancelled)),
+            ("Sold out!", Some(NotSold::SoldOut)),
+            ("Almost sold out", None),
+        ] {
+            assert_eq!(NotSold::of(status), expected, "{status}");
+        }
     }
 }

@@ -109,7 +109,8 @@ pub(crate) fn sheet(
     asker: &Asker,
     texts: Texts,
 ) -> Result<Sheet, Problem> {
-    let showing = app.selling.showing(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let showing =
+        app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = app.selling.map_of(&showing.performance)?;
     let schedule = &showing.performance.schedule;
     // Paper is read in another year too: all dates have theirs.

@@ -131,8 +131,17 @@ impl<'de> Visitor<'de> for SeatWishVisitor {
 impl Shop {
     /// Where the seats of a performance are sold.
     pub(crate) fn open(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
-        let performance =
-            app.selling.performance(performance).ok_or_else(|| Problem::not_found("performance"))?;
+        Self::of(app, app.selling.performance(performance))
+    }
+
+    /// The same for a door, which admits what was sold even if this copy of the catalog has not heard of the publication.
+    pub(crate) fn at_door(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
+        let performance = app.replica.catalog_copy().read().performance_or_draft(performance).cloned();
+        Self::of(app, performance)
+    }
+
+    fn of(app: &App, performance: Option<Arc<Performance>>) -> Result<Self, Problem> {
+        let performance = performance.ok_or_else(|| Problem::not_found("performance"))?;
         let map = app.selling.map_of(&performance)?;
         Ok(Self { performance, map, selling: app.selling.clone() })
     }

@@ -218,7 +218,7 @@ fn page(
     let order = &proved.order;
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let selling = &visit.app.selling;
-    let showing = selling.showing(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let showing = selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = selling.map_of(&showing.performance)?;
     let is_guest = order.buyer.account.is_none() && standing == Standing::Buyer;
     let hall_name = hall_words(&showing);
@@ -290,7 +290,7 @@ fn moved(visit: &Visit, order: &Order, standing: Standing, before: String) -> Re
     let is_buyer = standing == Standing::Buyer;
     let can_say = is_buyer && !has_said && has_own;
     let is_noted = visit.app.replica.group().level() >= levels::HOLDERS;
-    let zone = visit.app.selling.showing(order.performance).map(|showing| showing.zone);
+    let zone = visit.app.selling.showing_or_draft(order.performance).map(|showing| showing.zone);
     let when = |at_ms| texts.when(at_ms, zone.as_ref().unwrap_or(&TimeZone::UTC), now_ms);
     Ok(Moved {
         words: format!("{moved} {}", refund_words_of(texts, order, when, now_ms)),

@@ -72,7 +72,7 @@ pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> 
 
 /// The order, if the account placed it; and the tickets of it that the account was given.
 fn cards_of(visit: &Visit, order: &Order, account: AccountId) -> Vec<Card> {
-    let Some(showing) = visit.app.selling.showing(order.performance) else { return Vec::new() };
+    let Some(showing) = visit.app.selling.showing_or_draft(order.performance) else { return Vec::new() };
     let bought = (order.buyer.account == Some(account)).then(|| Card::bought(visit, order, &showing));
     let given = given(order, account).filter_map(|index| Card::given(visit, order, index, &showing));
     bought.into_iter().chain(given).collect()

@@ -104,7 +104,7 @@ fn page(
     let (proved, standing) = order_of(visit, id)?;
     let order = &proved.order;
     let selling = &visit.app.selling;
-    let showing = selling.showing(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let showing = selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = selling.map_of(&showing.performance)?;
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let for_buyer = standing == Standing::Buyer;

@@ -19,7 +19,7 @@ impl Letters {
         // A node that has just started may not know everything yet: then the letter is written later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
-        let showing = self.0.selling.showing(order.performance).ok_or_else(unknown)?;
+        let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
         let is_it = |status: &RefundStatus| matches!(status, RefundStatus::AtGateway { name: known, act: stands } if known == name && *stands == act);
         let Some(dispute) = order.refunds.iter().find(|refund| is_it(&refund.status)) else {
             return Ok(None);

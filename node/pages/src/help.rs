@@ -146,7 +146,7 @@ async fn bookings(visit: &Visit) -> Option<Vec<OwnBooking>> {
 impl OwnBooking {
     fn new(visit: &Visit, order: &Order) -> Option<Self> {
         let (texts, now_ms) = (visit.texts(), visit.app.now_ms());
-        let showing = visit.app.selling.showing(order.performance)?;
+        let showing = visit.app.selling.showing_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         if starts_at_ms.saturating_add(OVER_MS) < now_ms {
             return None;

@@ -169,7 +169,7 @@ impl Letters {
         // A node that has just started may not know everything yet: then the letter is written later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
-        let showing = self.0.selling.showing(order.performance).ok_or_else(unknown)?;
+        let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
         if let Notice::Moved { from_ms } = notice
             && !self.is_moved(&showing, from_ms, written_ms)?
         {
@@ -394,7 +394,7 @@ impl Letters {
 
     /// What an address has of an order: its page, and those of the tickets that it was given.
     fn listed(&self, texts: Texts, order: &Order, to: &EmailAddress) -> Vec<Fact> {
-        let Some(showing) = self.0.selling.showing(order.performance) else { return Vec::new() };
+        let Some(showing) = self.0.selling.showing_or_draft(order.performance) else { return Vec::new() };
         let when = texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
         let words = format!("{}, {}", showing.event.facts.title, when.text);
         let bought = is_at(&order.buyer, to).then(|| self.page_of(order));

@@ -125,7 +125,7 @@ impl Letters {
         // A node that has just started may not know everything yet: then the letter is written later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![held.order]).await?.pop().ok_or_else(unknown)?;
-        let showing = self.0.selling.showing(order.performance).ok_or_else(unknown)?;
+        let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
         let hall = self.0.selling.map_of(&showing.performance)?;
         let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.given {
             None if to_buyer => is_at(&order.buyer, to),

@@ -62,7 +62,8 @@ pub(super) fn calendar_text<'t>(
     (id, page): (String, String),
     front: &str,
 ) -> Result<String, Problem> {
-    let showing = app.selling.showing(order.performance).ok_or_else(|| Problem::not_found("order"))?;
+    let showing =
+        app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = app.selling.map_of(&showing.performance)?;
     let places: Vec<_> =
         valid.into_iter().map(|(_index, ticket)| place_words(ENGLISH, &hall, ticket.place.place)).collect();
@@ -72,7 +73,12 @@ pub(super) fn calendar_text<'t>(
     if places.is_empty() {
         entry.status(EventStatus::Cancelled);
     }
-    entry.description(&format!("{}\nBooking {}", places.join("\n"), BookingNumber::from(order.id)));
+    let named = if id == order.id.to_string() {
+        format!("Booking {}", BookingNumber::from(order.id))
+    } else {
+        format!("Ticket {id}")
+    };
+    entry.description(&format!("{}\n{named}", places.join("\n")));
     let mut document = calendar::begin(&showing.event.facts.title);
     document.push(entry.done());
     Ok(document.to_string())

@@ -13,7 +13,7 @@ use marquee_http::wording::line;
 use marquee_http::wording::{doors_words, hall_words, map_link, title_words, venue_words};
 use marquee_http::{Problem, bookings, kinds, tickets, tokens};
 use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
-use marquee_ledger::{BookingNumber, Order, TicketId};
+use marquee_ledger::{Order, TicketId};
 use marquee_services::selling::Showing;
 use marquee_services::selling::codes::admits_until_ms;
 use marquee_services::selling::hall::HallMap;
@@ -36,7 +36,6 @@ use super::wallets;
 struct TicketPage {
     frame: Frame,
     id: String,
-    number: String,
     here: String,
     shown: Shown,
     status: Status,
@@ -112,7 +111,7 @@ impl Looked {
         if usize::from(index) >= order.tickets.len() {
             return Ok(None);
         }
-        Ok(selling.showing(order.performance).map(|showing| Self { order, index, showing }))
+        Ok(selling.showing_or_draft(order.performance).map(|showing| Self { order, index, showing }))
     }
 
     fn hand(&self, visit: &Visit, asker: &Asker) -> Option<Hand> {
@@ -219,7 +218,6 @@ fn ticket_page(visit: &Visit, looked: &Looked, problem: Option<&Problem>) -> Res
     Ok(TicketPage {
         frame: visit.frame(Here::Bookings),
         id: id.to_string(),
-        number: BookingNumber::from(id.order()).to_string(),
         shown: looked.shown(visit, &hall),
         status: ticket_status(visit.texts(), ticket),
         problem: problem.map(ProblemView::new),

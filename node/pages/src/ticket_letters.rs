@@ -37,7 +37,7 @@ impl Letters {
         let index = id.index().ok_or_else(unknown)?;
         let order = self.orders(vec![id.order()]).await?.pop().ok_or_else(unknown)?;
         let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
-        let showing = self.0.selling.showing(order.performance).ok_or_else(unknown)?;
+        let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
         let to = &message.draft.to;
         if !concerns(ticket, what, to) {
             return Ok(None);

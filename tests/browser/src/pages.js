@@ -6,6 +6,7 @@
  */
 
 import { api, signedIn } from "./marquee.js";
+import { addStills } from "./stills.js";
 
 /** @typedef {{name: string, path: (world: World) => Promise<string> | string, as?: string, unlisted?: boolean, status?: number, ready?: string}} PageKind */
 
@@ -56,6 +57,8 @@ export const CUSTOMER_PAGES = [
 /** The organizer's pages. @type {PageKind[]} */
 export const ORGANIZER_PAGES = [
   { name: "organizer", path: () => "/organizer" },
+  { name: "organizer-programme", path: () => "/organizer/programme" },
+  { name: "organizer-pictures", path: ({ event }) => `/organizer/events/${event}/pictures`, ready: ".album[data-ready]" },
   { name: "organizer-venues", path: () => "/organizer/venues" },
   { name: "organizer-venue-new", path: () => "/organizer/venues/new" },
   { name: "organizer-venue", path: ({ venue }) => `/organizer/venues/${venue}` },
@@ -89,6 +92,7 @@ export async function furnish(node) {
   const guest = api(node.url);
   const customer = await signedIn(node, "customer");
   const picturesque = await mostPicturesque(guest);
+  await addStills(node, picturesque.event);
   const performance = await guest("GET", `/v1/performances/${picturesque.performance}`);
   const best = { best_available: { quantity: 2 } };
   let booked, hold, giving, offer, given, conversation, letters;

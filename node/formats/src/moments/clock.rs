@@ -49,9 +49,11 @@ impl<'t> WrittenTime<'t> {
         let lower =
             if text.eq_ignore_ascii_case("noon") { "12 noon".to_owned() } else { text.to_lowercase() };
         let digits = lower.trim_end_matches(|letter: char| !letter.is_ascii_digit());
-        let clock = match suffix(&lower[digits.len()..])? {
-            Clock::Unsaid if digits.contains(['h', '時']) => Clock::WholeDay,
-            clock => clock,
+        let said = suffix(&lower[digits.len()..])?;
+        let clock = if matches!(said, Clock::Unsaid) && digits.contains(['h', '時']) {
+            Clock::WholeDay
+        } else {
+            said
         };
         let parts: Vec<&str> = digits.split([':', '.', 'h', '時']).map(str::trim).take(4).collect();
         let [hours, minutes, seconds] = match parts[..] {

@@ -222,7 +222,8 @@ pub struct Frame<'a> {
 impl<'a> Frame<'a> {
     pub(crate) fn of(app: &'a App, performance: PerformanceId) -> Result<Self, Problem> {
         // What has orders is never removed from the catalog.
-        let showing = app.selling.showing(performance).ok_or_else(|| Problem::not_found("performance"))?;
+        let showing =
+            app.selling.showing_or_draft(performance).ok_or_else(|| Problem::not_found("performance"))?;
         let map = app.selling.map_of(&showing.performance)?;
         Ok(Self { app, showing, map })
     }

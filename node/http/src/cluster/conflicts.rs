@@ -244,8 +244,10 @@ pub(super) fn conflict_body(
 }
 
 fn places(app: &App, order: &Order, owners: &[(u8, u128)]) -> Vec<ConflictPlace> {
-    let map =
-        app.selling.showing(order.performance).and_then(|shown| app.selling.map_of(&shown.performance).ok());
+    let map = app
+        .selling
+        .showing_or_draft(order.performance)
+        .and_then(|shown| app.selling.map_of(&shown.performance).ok());
     let mut owners = owners.iter();
     let place = |place: Place| match place {
         Place::Seat(seat) => {

@@ -159,7 +159,7 @@ impl ScannedTicket {
         performance_id: PerformanceId,
         texts: Texts,
     ) -> Result<Option<Self>, Problem> {
-        let Some(showing) = app.selling.showing(performance_id) else { return Ok(None) };
+        let Some(showing) = app.selling.showing_or_draft(performance_id) else { return Ok(None) };
         let known = read(&app.replica, |ledger| {
             ledger.order(id.order())?.map(|order| Ok((ledger.note(&order)?, order))).transpose()
         })?;

@@ -148,7 +148,7 @@ async fn door_manifest(
 }
 
 fn manifest(app: &App, id: PerformanceId, gate: &str, since_ms: u64) -> Result<DoorManifest, Problem> {
-    let (shop, now_ms) = (Shop::open(app, id)?, app.replica.now_ms());
+    let (shop, now_ms) = (Shop::at_door(app, id)?, app.replica.now_ms());
     let (rules, revoked, used) = read(&app.replica, |ledger| {
         Ok((ledger.door_rules(id.office(), Some(id))?, revoked(ledger, id)?, ledger.attendances(id)?))
     })?;

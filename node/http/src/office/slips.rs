@@ -48,7 +48,7 @@ fn slip_of(app: &App, till: TillId, receipt: &Receipt, texts: Texts) -> Result<S
     ];
     for (sign, traded) in [(-1, &body.returned), (1, &body.sold)] {
         let Some(traded) = traded else { continue };
-        if let Some(showing) = app.selling.showing(traded.performance_id) {
+        if let Some(showing) = app.selling.showing_or_draft(traded.performance_id) {
             lines.push(Line::Text(showing.event.facts.title.clone()));
             lines.push(Line::Text(texts.when(showing.performance.schedule.starts_at_ms, &zone, 0).text));
         }

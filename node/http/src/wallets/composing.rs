@@ -19,7 +19,7 @@ use crate::wording::{doors_words, format_words, hall_words, line, seat_parts, ve
 impl Composer for App {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
         let ticket = id.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
-        let Some((ticket, showing)) = ticket.zip(self.selling.showing(order.performance)) else {
+        let Some((ticket, showing)) = ticket.zip(self.selling.showing_or_draft(order.performance)) else {
             return Ok(None);
         };
         let performance = &showing.performance;
@@ -45,7 +45,11 @@ impl Composer for App {
         let [section, row, seat] = place.unwrap_or_default();
         let mut notes = vec![
             field("printed-kind", &line(texts, &hall, &performance.sale, &ticket.place).kind),
-            field("booking-number", &BookingNumber::from(order.id).to_string()),
+            // A till hands out a whole booking by its number: who was given one ticket is not told that.
+            match ticket.gift {
+                Some(_) => field("ticket-number", &id.ticket.to_string()),
+                None => field("booking-number", &BookingNumber::from(order.id).to_string()),
+            },
         ];
         if !performance.formats.is_empty() {
             notes.push(field("org-formats", &format_words(texts, performance)));

@@ -126,7 +126,8 @@ fn later(
 
 fn tell(app: &App, order: &Order, records: &mut Vec<[String; TICKET_COLUMNS.len()]>) -> Result<(), Problem> {
     // What has orders is never removed from the catalog.
-    let showing = app.selling.showing(order.performance).ok_or_else(|| Problem::not_found("performance"))?;
+    let showing =
+        app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = app.selling.map_of(&showing.performance)?;
     // An order has at most 200 tickets.
     let tickets = (0..).zip(&order.tickets);

@@ -222,7 +222,7 @@ async fn bookings(
 impl OrderView {
     fn new(visit: &Visit, order: &Order, known: &Conversation, root: &str) -> Option<Self> {
         let texts = visit.texts();
-        let showing = visit.app.selling.showing(order.performance)?;
+        let showing = visit.app.selling.showing_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         let is_theirs = match (order.buyer.account, known.requester.account) {
             (Some(buyer), requester) => Some(buyer) == requester,

@@ -163,7 +163,7 @@ pub(super) async fn queue(
 
 impl OrderRow {
     fn new(visit: &Visit, order: &Order, root: &str) -> Option<Self> {
-        let showing = visit.app.selling.showing(order.performance)?;
+        let showing = visit.app.selling.showing_or_draft(order.performance)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
         Some(Self {
             href: format!("{root}/orders/{}", order.id),

@@ -16,8 +16,6 @@ use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::query::ListedEvent;
 
-use super::documents::point_of;
-
 /// How many events a shelf has.
 pub const SHELF_EVENTS: usize = 6;
 /// How many of the nearest venues are looked at.
@@ -118,7 +116,8 @@ impl Shelves {
 fn venues(catalog: &CatalogIndex, near: Option<Point>, now_ms: u64) -> Vec<VenueId> {
     let playing = catalog.venues_all().filter_map(|venue| {
         let next_ms = catalog.ahead_at(venue.id, now_ms).next()?.schedule.starts_at_ms;
-        let km = near.zip(point_of(venue)).map_or(f64::INFINITY, |(near, at)| near.distance_km(at));
+        let km =
+            near.zip(catalog.venue_point(venue.id)).map_or(f64::INFINITY, |(near, at)| near.distance_km(at));
         Some((km, next_ms, venue.id))
     });
     let mut playing: Vec<_> = playing.collect();

@@ -14,8 +14,6 @@ use marquee_state::accounts::Followed;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance};
 
-use super::documents::point_of;
-
 /// How many candidates are weighed for each place in the feed.
 const CANDIDATES_EACH: usize = 8;
 /// How much less something is worth for each one before it that is of the same kind, by the same people, or in the same
@@ -135,7 +133,7 @@ impl Taste {
                 && is_free(shown.id)
                 && !self.booked.contains(&shown.id)
         };
-        let km = |shown: &Performance| Some(near?.distance_km(point_of(catalog.venue(shown.venue)?)?));
+        let km = |shown: &Performance| Some(near?.distance_km(catalog.venue_point(shown.venue)?));
         let nearest = |event: EventId| {
             let ahead = catalog.ahead_of(event, now_ms).take(LOOKED_AT_MAX).filter(takes_place);
             ahead.min_by_key(|shown| km(shown).map_or(u64::MAX, |km| km as u64))
@@ -211,7 +209,7 @@ impl Taste {
             let is_there = shown.venue.0 == candidate.key.at && !self.booked.contains(&shown.id);
             is_there && is_free(shown.id)
         })?;
-        let at = catalog.venue(performance.venue).and_then(|venue| point_of(venue));
+        let at = catalog.venue_point(performance.venue);
         let distance_km = from.point.zip(at).map(|(from, at)| from.distance_km(at));
         let because = self.because(catalog, &event, performance.venue, distance_km.is_some());
         let is_far = from.radius_km > 0.0 && distance_km.is_some_and(|km| km > from.radius_km);

@@ -184,7 +184,7 @@ impl Selling {
         self.0.replica.catalog_copy().read().performance(id).cloned()
     }
 
-    /// The same, published or not: for its owner's eyes.
+    /// The same, published or not: for its owner, and for what was sold already, of whose publication this copy may not have heard.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<Arc<Performance>> {
         self.0.replica.catalog_copy().read().performance_or_draft(id).cloned()

@@ -57,3 +57,4 @@ letter-offered = Ein Ticket für Sie: { $title }
 letter-offered-words = { $name } hat Ihnen ein Ticket geschickt. Es gehört Ihnen, sobald Sie es annehmen.
 letter-offered-foot = Sie bekommen diese E-Mail, weil jemand diese Adresse für das Ticket angegeben hat. Wenn Sie es nicht möchten, müssen Sie nichts tun.
 letter-given = Ihr Ticket: { $title }
+ticket-number = Ticketnummer

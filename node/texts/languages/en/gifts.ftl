@@ -57,3 +57,4 @@ letter-offered = A ticket for you: { $title }
 letter-offered-words = { $name } has sent you a ticket. Accept it to make it yours.
 letter-offered-foot = You are receiving this e-mail because somebody sent a ticket to this address. If you do not want it, you can ignore this message.
 letter-given = Your ticket: { $title }
+ticket-number = Ticket number

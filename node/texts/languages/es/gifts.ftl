@@ -57,3 +57,4 @@ letter-offered = Una entrada para usted: { $title }
 letter-offered-words = { $name } le cede una entrada. Será suya cuando la acepte.
 letter-offered-foot = Recibe este correo porque alguien indicó esta dirección para la entrada. Si no la quiere, puede ignorar este correo.
 letter-given = Su entrada: { $title }
+ticket-number = Número de entrada
