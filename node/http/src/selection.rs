@@ -1,6 +1,7 @@
 //! What a customer wants to hold, as they write it; and what was refused of it, in the ids that they used.
 
 use std::fmt;
+use std::sync::Arc;
 
 use marquee_ledger::command::{AreaWish, BestAvailable, Selection};
 use marquee_ledger::{PerformanceId, Refusal};
@@ -92,8 +93,8 @@ pub(crate) struct AreaPlaces {
 
 /// A performance, and the map by which its seats are named.
 pub(crate) struct Shop {
-    pub(crate) performance: std::sync::Arc<Performance>,
-    pub(crate) map: std::sync::Arc<HallMap>,
+    pub(crate) performance: Arc<Performance>,
+    pub(crate) map: Arc<HallMap>,
     selling: Selling,
 }
 

@@ -144,7 +144,7 @@ pub(super) async fn search(
     let page = match found {
         Ok(found) => SearchPage {
             farther: form.farther(&visit, &asker, &found).await,
-            ..form.page(frame, found, now_ms)
+            ..form.page(&visit, frame, found, now_ms)
         },
         Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
             form.refused(frame, &Problem::invalid("/place", UNKNOWN_PLACE))
@@ -277,7 +277,7 @@ impl Form {
         format!("/search?{}", query.finish())
     }
 
-    fn page(self, frame: Frame, mut found: SearchBody, now_ms: u64) -> SearchPage {
+    fn page(self, visit: &Visit, frame: Frame, mut found: SearchBody, now_ms: u64) -> SearchPage {
         // The index knows articles in one language. These are named in the reader's.
         let count_before = found.items.len();
         found.items.retain(|item| item.class != "help");
