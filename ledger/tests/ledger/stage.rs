@@ -3,7 +3,7 @@
 use marquee_ledger::audit::{Report, audit};
 use marquee_ledger::change::Change;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
-use marquee_ledger::layout::{Area, Layout, Row, Seat, SeatIndex, SeatKind};
+use marquee_ledger::layout::{Area, Layout, Row, Seat, SeatIndex, SeatKind, Sight};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
@@ -108,7 +108,8 @@ impl Stage {
 
 /// A hall in letters: rows parted by blanks, from the best to the worst. `.` and `,` are seats of the first and second
 /// category, `@` is an accessible place and `c` a companion's seat (both of the first category), `|` an aisle, and
-/// `area:N` an area of the first category that admits N. Rows after a `/` are in the next section.
+/// `area:N` an area of the first category that admits N. Rows after a `/` are in the next section. `*` is the seat at the
+/// focal point, `x` one with a restricted view.
 pub(crate) fn hall(text: &str) -> Layout {
     let mut layout = Layout {
         sections: vec!["S0".to_owned()],
@@ -129,7 +130,31 @@ pub(crate) fn hall(text: &str) -> Layout {
             layout.rows.push(Row { section, label: format!("R{rank}"), rank, seats: seats(word) });
         }
     }
-    layout
+    Layout { sight: sight(text), ..layout }
+}
+
+fn sight(text: &str) -> Option<Sight> {
+    let mut seats = Vec::new();
+    for (row, y) in
+        text.split_whitespace().filter(|word| *word != "/" && !word.starts_with("area:")).zip(0_u32..)
+    {
+        seats.extend(
+            row.chars().zip(0_u32..).filter(|(letter, _x)| *letter != '|').map(|(letter, x)| (letter, x, y)),
+        );
+    }
+    let (_focus, at_x, at_y) = *seats.iter().find(|(letter, ..)| *letter == '*')?;
+    Some(Sight {
+        remoteness: seats
+            .iter()
+            .map(|(_letter, x, y)| x.abs_diff(at_x).pow(2) + y.abs_diff(at_y).pow(2))
+            .collect(),
+        restricted: seats
+            .iter()
+            .zip(0..)
+            .filter(|((letter, ..), _seat)| *letter == 'x')
+            .map(|(_at, seat)| seat)
+            .collect(),
+    })
 }
 
 fn seats(word: &str) -> Vec<Seat> {
@@ -140,7 +165,7 @@ fn seats(word: &str) -> Vec<Seat> {
                 apart = true;
                 continue;
             }
-            '.' => (0, SeatKind::Standard),
+            '.' | '*' | 'x' => (0, SeatKind::Standard),
             ',' => (1, SeatKind::Standard),
             '@' => (0, SeatKind::Accessible),
             'c' => (0, SeatKind::Companion),

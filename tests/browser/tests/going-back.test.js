@@ -125,9 +125,9 @@ async function changesInTwoTabs({ context, page }, { path, save, first, second }
 
 test("a venue", async () => {
   const desk = await atDesk();
-  const typed = { name: "Gasworks", city: "Chicago", country: "US", time_zone: "America/Chicago" };
+  const typed = { name: "Gasworks", city: "Chicago", zip: "60601" };
   const address = await makesOne(desk.page, {
-    path: "/organizer/venues/new", save: "venue-form-save", typed, wrong: { country: "U" }, made: /\/venues\/ven_\w+$/,
+    path: "/organizer/venues/new", save: "venue-form-save", typed, wrong: { city: "Xqzzy", zip: "" }, made: /\/venues\/ven_\w+$/,
     list: ({ name } = typed) => count("/v1/venues?limit=200", name), named: { name: "Gasworks II" },
   });
   const path = new URL(address).pathname;

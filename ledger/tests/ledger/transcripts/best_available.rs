@@ -172,3 +172,36 @@ fn quantities_have_bounds() {
         ",
     );
 }
+
+#[test]
+fn around_a_focal_point_the_middle_of_the_next_row_goes_before_the_end_of_the_best() {
+    transcript(
+        "
+        > hall ......... ......... ....*....
+        > sale
+        > best ann 3
+        h1 keeps 21,22,23 for 3000 until 600
+        > best bob 3
+        h2 keeps 12,13,14 for 3000 until 600
+        > release h1 ann
+        > best cid 3
+        h3 keeps 21,22,23 for 3000 until 600
+        ",
+    );
+}
+
+#[test]
+fn restricted_views_go_last_however_near_they_are() {
+    transcript(
+        "
+        > hall ... xxx .*.
+        > sale
+        > best ann 3
+        h1 keeps 6,7,8 for 3000 until 600
+        > best bob 3
+        h2 keeps 0,1,2 for 3000 until 600
+        > best cid 3
+        h3 keeps 3,4,5 for 3000 until 600
+        ",
+    );
+}

@@ -63,6 +63,9 @@ impl FromStr for ZipCode {
     type Err = NotAZipCode;
 
     fn from_str(text: &str) -> Result<Self, NotAZipCode> {
+        if text.trim().contains(char::is_control) {
+            return Err(NotAZipCode);
+        }
         let text = plain(text);
         let is_fit = |letter: char| letter.is_ascii_alphanumeric() || letter == ' ' || letter == '-';
         let fit = (1..=ZIP_CHARS_MAX).contains(&text.len()) && text.chars().all(is_fit);
@@ -105,7 +108,7 @@ mod tests {
         for (text, code) in [("94612", "94612"), ("94612-1234", "94612-1234"), (" sw1a 1aa ", "SW1A 1AA")] {
             assert_eq!(text.parse::<ZipCode>().unwrap().as_str(), code);
         }
-        for text in ["", " ", "946;12", "9461²", &"9".repeat(21)] {
+        for text in ["", " ", "946;12", "946\n12", "9461²", &"9".repeat(21)] {
             assert_eq!(text.parse::<ZipCode>(), Err(NotAZipCode), "{text:?}");
         }
     }

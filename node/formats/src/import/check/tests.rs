@@ -145,7 +145,7 @@ fn every_mistake_has_its_line_and_field() {
 
 #[test]
 fn all_mistakes_are_told_at_once_and_their_number_is_bounded() {
-    let two = HALL.replace("\"US\"", "\"usa\"").replace("\"Hamlet\"", "\"\"");
+    let two = HALL.replace("\"US\"", "\"Atlantis\"").replace("\"Hamlet\"", "\"\"");
     let told = mistakes(&[&two]);
     assert_eq!(told.len(), 2, "{told:#?}");
     let twice = mistakes(&[
