@@ -34,7 +34,7 @@ use super::{App, kinds, pictures, siblings};
 const COMPRESS_BYTES_MIN: u64 = 1_024;
 /// Pages have their style with them: at this level most of them fit into what a server sends before it waits for the
 /// client, and it takes a few tenths of a millisecond.
-const COMPRESSION: CompressionLevel = CompressionLevel::Precise(4);
+const COMPRESSION: CompressionLevel = CompressionLevel::Precise(6);
 /// A request id that a client sends is taken over up to this length.
 const REQUEST_ID_BYTES_MAX: usize = 64;
 

@@ -13,7 +13,8 @@ async function read() {
     // Nobody answers: they are new the next time as well, and the button is there.
     return;
   }
-  form.querySelector("button").hidden = true;
+  // It keeps its room: on a phone the list would jump up by a line.
+  form.querySelector("button").style.visibility = "hidden";
 }
 
 async function count() {

@@ -238,10 +238,10 @@ impl Asset {
     }
 }
 
-/// A script or style sheet without those comments that have lines of their own. Nothing else is changed, so what a browser
-/// shows to who looks for a mistake reads like the file.
-pub(super) fn without_comments(name: &str, bytes: Vec<u8>) -> Vec<u8> {
-    if !name.ends_with(".js") && !name.ends_with(".css") {
+/// A script without indentation, and without those comments that have lines of their own. Nothing else is changed, so what a
+/// browser shows to who looks for a mistake reads like the file.
+fn without_comments(name: &str, bytes: Vec<u8>) -> Vec<u8> {
+    if !name.ends_with(".js") {
         return bytes;
     }
     let Ok(text) = std::str::from_utf8(&bytes) else { return bytes };
@@ -253,7 +253,7 @@ pub(super) fn without_comments(name: &str, bytes: Vec<u8>) -> Vec<u8> {
         let is_comment = is_inside || begins || code.starts_with("//") || code.is_empty();
         is_inside = (is_inside || begins) && !code.ends_with("*/");
         if !is_comment {
-            kept.push_str(line);
+            kept.push_str(code);
             kept.push('\n');
         }
     }
@@ -351,14 +351,14 @@ mod tests {
     }
 
     #[test]
-    fn comments_are_left_out_and_nothing_else() {
-        let written = "/** What it\n * does. */\nimport { a } from \"./a.js\";\n\n// Why.\nconst b = a / 2; // half\n  /* one line */\nexport { b };\n";
+    fn comments_and_indentation_are_left_out_and_nothing_else() {
+        let written = "/** What it\n * does. */\nimport { a } from \"./a.js\";\n\n// Why.\n  const b = a / 2; // half\n  /* one line */\nexport { b };\n";
         let sent = without_comments("a.js", written.as_bytes().to_vec());
         let left = "import { a } from \"./a.js\";\nconst b = a / 2; // half\nexport { b };\n";
         assert_eq!(String::from_utf8(sent).unwrap(), left);
         assert_eq!(without_comments("icon.svg", b"// a\n".to_vec()), b"// a\n");
         // Where a comment has code behind it on its last line, that would be lost.
-        for name in Files::iter().filter(|name| name.ends_with(".js") || name.ends_with(".css")) {
+        for name in Files::iter().filter(|name| name.ends_with(".js")) {
             let file = Files::get(&name).unwrap();
             let text = std::str::from_utf8(&file.data).unwrap();
             let behind = |line: &&str| {

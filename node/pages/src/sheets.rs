@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 use data_encoding::BASE64;
 use sha2::{Digest, Sha256};
 
-use super::assets::{named, source, without_comments};
+use super::assets::{named, source};
 
 /// The folder whose files, in order, are the sheet of all pages.
 const SHARED: &str = "style/";
@@ -19,10 +19,9 @@ const SHARED: &str = "style/";
 static SHEETS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     let mut sheets = BTreeMap::<String, String>::new();
     for name in named(".css") {
-        let text = without_comments(&name, source(&name).into_bytes());
+        let text = compact(&source(&name));
         let sheet = if name.starts_with(SHARED) { SHARED.to_owned() } else { name };
-        // The files are text.
-        sheets.entry(sheet).or_default().push_str(&String::from_utf8_lossy(&text));
+        sheets.entry(sheet).or_default().push_str(&text);
     }
     sheets
 });
@@ -47,6 +46,30 @@ pub fn sources() -> &'static str {
     &SOURCES
 }
 
+/// A sheet without comments, and without the blanks that mean nothing. One before a colon does: `a :hover`.
+fn compact(mut rest: &str) -> String {
+    let (mut kept, mut is_apart) = (String::with_capacity(rest.len()), false);
+    while let Some(next) = rest.chars().next() {
+        if let Some(comment) = rest.strip_prefix("/*") {
+            rest = comment.split_once("*/").map_or("", |(_comment, after)| after);
+            continue;
+        }
+        let quoted =
+            matches!(next, '"' | '\'').then(|| rest[1..].find(next).map_or(rest.len(), |end| end + 2));
+        let token;
+        (token, rest) = rest.split_at(quoted.unwrap_or_else(|| next.len_utf8()));
+        if next.is_ascii_whitespace() {
+            is_apart = !kept.is_empty() && !kept.ends_with(['{', '}', ';', ':', ',']);
+            continue;
+        }
+        if std::mem::take(&mut is_apart) && !matches!(next, '{' | '}') {
+            kept.push(' ');
+        }
+        kept.push_str(token);
+    }
+    kept
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -55,9 +78,21 @@ mod tests {
     fn the_layers_come_in_order() {
         let style = shared();
         let places =
-            ["@layer tokens {", "@layer base {", "@layer layout {", "@layer components {", "@layer pages {"]
+            ["@layer tokens{", "@layer base{", "@layer layout{", "@layer components{", "@layer pages{"]
                 .map(|layer| style.find(layer).unwrap());
         assert!(places.is_sorted(), "{places:?}");
+    }
+
+    #[test]
+    fn only_what_means_nothing_is_left_out() {
+        for (written, sent) in [
+            ("/* It's so. */\na, b {\n  top: 0; /* Why. */\n}\n", "a,b{top:0;}"),
+            ("a :is(b, c) > d { top: calc(1px + 2px) }", "a :is(b,c) > d{top:calc(1px + 2px)}"),
+            ("@media (a: 1) and (b: 2) { a { b: c\n    d; } }", "@media (a:1) and (b:2){a{b:c d;}}"),
+            ("a { content: \"✓, it's: /* { \" / \"\"; }", "a{content:\"✓, it's: /* { \" / \"\";}"),
+        ] {
+            assert_eq!(compact(written), sent);
+        }
     }
 
     #[test]
