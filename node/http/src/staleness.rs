@@ -45,12 +45,13 @@ impl Staleness {
     }
 
     fn oldest(&self, look: impl FnOnce() -> Duration) -> Duration {
-        let mut seen = self.seen.lock();
-        match *seen {
+        // Not locked while it is looked: that reads the catalog, and a reader of the catalog may be asking here.
+        let seen = *self.seen.lock();
+        match seen {
             Some((at, age)) if at.elapsed() < LOOK => age,
             Some(_) | None => {
                 let age = look();
-                *seen = Some((Instant::now(), age));
+                *self.seen.lock() = Some((Instant::now(), age));
                 age
             }
         }
@@ -132,5 +133,14 @@ mod tests {
         tokio::time::advance(LOOK).await;
         assert_eq!(staleness.oldest(|| Duration::from_secs(9)), Duration::from_secs(9));
         assert_eq!(staleness.since_start(), LOOK);
+    }
+
+    #[test]
+    fn nobody_waits_for_a_look() {
+        let staleness = Staleness::default();
+        staleness.oldest(|| {
+            assert!(!staleness.seen.is_locked());
+            Duration::ZERO
+        });
     }
 }

@@ -11,6 +11,7 @@
 //! what only an owner has: the dates of an event that was looked up before, an owner's keys, and who has a hall.
 
 mod drafts;
+mod guard;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -26,6 +27,7 @@ use marquee_search::matching::Document;
 use marquee_search::places::{Point, PostalCode};
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
+pub use self::guard::CatalogGuard;
 use super::command::Change;
 use super::entity::{Event, Hall, Performance, Stamp, Venue};
 use super::pictures::PictureIndex;
@@ -88,7 +90,12 @@ impl CatalogCopy {
     }
 
     /// The catalog with everything that was published before the call. Keep it for a moment only, never over an await.
-    pub fn read(&self) -> RwLockReadGuard<'_, CatalogIndex> {
+    /// A thread that is reading already sees what it saw.
+    pub fn read(&self) -> CatalogGuard<'_> {
+        CatalogGuard::of(&self.index, || self.current())
+    }
+
+    fn current(&self) -> RwLockReadGuard<'_, CatalogIndex> {
         if !self.waiting.load(Ordering::Acquire) {
             return self.index.read();
         }

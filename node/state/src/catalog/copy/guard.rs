@@ -1,0 +1,74 @@
+//! Reading the copy twice in one thread. A lock that prefers writers would make the second read wait for the first, for ever.
+
+use std::cell::RefCell;
+use std::ops::Deref;
+
+use parking_lot::{RwLock, RwLockReadGuard};
+
+use super::CatalogIndex;
+
+thread_local! {
+    /// The address of the lock, for each guard of this thread. Guards cannot be sent to another.
+    static HELD: RefCell<Vec<usize>> = const { RefCell::new(Vec::new()) };
+}
+
+/// The index, which does not change while this lives.
+pub struct CatalogGuard<'c>(RwLockReadGuard<'c, CatalogIndex>);
+
+impl<'c> CatalogGuard<'c> {
+    /// Locks by `first`; a thread that has the lock already gets it again at once.
+    pub(super) fn of(
+        lock: &'c RwLock<CatalogIndex>,
+        first: impl FnOnce() -> RwLockReadGuard<'c, CatalogIndex>,
+    ) -> Self {
+        let is_held = HELD.with_borrow(|held| held.contains(&address(lock)));
+        let guard = if is_held { lock.read_recursive() } else { first() };
+        HELD.with_borrow_mut(|held| held.push(address(lock)));
+        Self(guard)
+    }
+}
+
+impl Deref for CatalogGuard<'_> {
+    type Target = CatalogIndex;
+
+    fn deref(&self) -> &CatalogIndex {
+        &self.0
+    }
+}
+
+impl Drop for CatalogGuard<'_> {
+    fn drop(&mut self) {
+        let own = address(RwLockReadGuard::rwlock(&self.0));
+        HELD.with_borrow_mut(|held| held.iter().position(|lock| *lock == own).map(|at| held.swap_remove(at)));
+    }
+}
+
+fn address(lock: &RwLock<CatalogIndex>) -> usize {
+    std::ptr::from_ref(lock).addr()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    use marquee_ledger::EventId;
+
+    use crate::catalog::command::Change;
+    use crate::catalog::copy::CatalogCopy;
+
+    #[test]
+    fn a_second_read_sees_what_the_first_does_and_waits_for_nobody() {
+        let (tell, told) = mpsc::channel();
+        std::thread::spawn(move || {
+            let copy = CatalogCopy::default();
+            let first = copy.read();
+            copy.publish([Change::EventGone(EventId(1))]);
+            let second = copy.read();
+            let during = [first.generation(), second.generation()];
+            drop((first, second));
+            tell.send((during, copy.read().generation())).unwrap();
+        });
+        assert_eq!(told.recv_timeout(Duration::from_secs(30)), Ok(([0, 0], 1)));
+    }
+}
