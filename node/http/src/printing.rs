@@ -172,11 +172,13 @@ impl Bearer<'_> {
         let Self { order, texts, .. } = self;
         let words = line(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
         let holder = order.holder(ticket);
+        // A till hands out a whole booking by its number: who was given one ticket is not told that.
+        let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
         let facts = [
             self.fact("printed-kind", &words.kind),
             self.fact("printed-price", &texts.money(ticket.place.price, order.currency)),
             self.fact("printed-name", &holder.name),
-            self.fact("printed-booking", &BookingNumber::from(order.id).to_string()),
+            self.fact("printed-booking", &number.unwrap_or_default()),
         ];
         ticket::Ticket {
             counted,

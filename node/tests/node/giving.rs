@@ -136,6 +136,12 @@ async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
         assert_eq!((shown.status.as_u16(), shown.header("content-type")), (200, kind));
     }
 
+    let paper = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&paper, show.get(&format!("{}/ticket.pdf", gift.path), &grace).await.body).unwrap();
+    let words = std::process::Command::new("pdftotext").arg(paper.path()).arg("-").output().unwrap().stdout;
+    let words = String::from_utf8(words).unwrap();
+    assert!(words.contains("Grace Hopper") && !words.contains(text_of(&gift.order["number"])), "{words}");
+
     // It is in her list and her export; the order stays the buyer's.
     let listed = until(show, "/v1/accounts/me/tickets", grace[0].1, |list| list["items"] != json!([])).await;
     assert_eq!(listed["items"], json!([gift.read(&grace).await]));
