@@ -135,8 +135,8 @@ impl Shop {
         Self::of(app, app.selling.performance(performance))
     }
 
-    /// The same for a door, which admits what was sold even if this copy of the catalog has not heard of the publication.
-    pub(crate) fn at_door(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
+    /// The same for what was sold, which is admitted and printed even if this copy of the catalog has not heard of the publication.
+    pub(crate) fn of_sold(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
         let performance = app.replica.catalog_copy().read().performance_or_draft(performance).cloned();
         Self::of(app, performance)
     }

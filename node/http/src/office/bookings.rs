@@ -181,7 +181,7 @@ impl OfficeBooking {
     }
 
     fn new(app: &App, order: &Order, texts: Texts, bearer: Option<&Asker>) -> Result<Self, Problem> {
-        let shop = Shop::open(app, order.performance)?;
+        let shop = Shop::of_sold(app, order.performance)?;
         let (note, tickets) = read(&app.replica, |ledger| {
             let mut tickets = Vec::with_capacity(order.tickets.len());
             for (index, ticket) in (0..).zip(&order.tickets) {

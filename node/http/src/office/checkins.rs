@@ -163,7 +163,7 @@ impl ScannedTicket {
         let known = read(&app.replica, |ledger| {
             ledger.order(id.order())?.map(|order| Ok((ledger.note(&order)?, order))).transpose()
         })?;
-        let shop = Shop::open(app, performance_id)?;
+        let shop = Shop::of_sold(app, performance_id)?;
         Ok(Some(Self {
             id,
             booking_number: BookingNumber::from(id.order()).to_string(),

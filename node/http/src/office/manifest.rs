@@ -148,7 +148,7 @@ async fn door_manifest(
 }
 
 fn manifest(app: &App, id: PerformanceId, gate: &str, since_ms: u64) -> Result<DoorManifest, Problem> {
-    let (shop, now_ms) = (Shop::at_door(app, id)?, app.replica.now_ms());
+    let (shop, now_ms) = (Shop::of_sold(app, id)?, app.replica.now_ms());
     let (rules, revoked, used) = read(&app.replica, |ledger| {
         Ok((ledger.door_rules(id.office(), Some(id))?, revoked(ledger, id)?, ledger.attendances(id)?))
     })?;
@@ -243,7 +243,7 @@ async fn door_names(
 ) -> Result<axum::Json<List<SealedBearer>>, Problem> {
     who.at(&app, id.office(), Work::Scanning)?;
     aside(move || {
-        let (shop, after) = (Shop::open(&app, id)?, page.position()?);
+        let (shop, after) = (Shop::of_sold(&app, id)?, page.position()?);
         let orders = read(&app.replica, |ledger| ledger.orders_of(id, after, page.limit))?;
         let starts = [Some(shop.performance.schedule.starts_at_ms), shop.performance.moved_from_ms];
         let mut items = Vec::new();

@@ -279,7 +279,7 @@ impl ReceiptBody {
 
 impl LinesBody {
     fn new(app: &App, lines: &Lines, texts: Texts) -> Result<Self, Problem> {
-        let shop = Shop::open(app, lines.performance)?;
+        let shop = Shop::of_sold(app, lines.performance)?;
         Ok(Self {
             booking_id: lines.order,
             booking_number: BookingNumber::from(lines.order).to_string(),

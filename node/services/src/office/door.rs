@@ -34,7 +34,7 @@ pub fn is_for(replica: &Replica, named: &[PerformanceId], performance: Performan
     }
     let (catalog, now_ms) = (replica.catalog_copy().read(), replica.now_ms());
     if catalog
-        .performance(performance)
+        .performance_or_draft(performance)
         .is_some_and(|known| known.schedule.starts_at_ms.abs_diff(now_ms) <= TODAY_MS)
     {
         return true;

@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 use marquee_config::Settings;
+use marquee_node::catalog::{Change, Event};
 use serde_json::{Value, json};
 
 use super::{counter, text, till};
@@ -92,5 +93,29 @@ async fn a_device_is_set_up_once_reports_what_it_did_alone_and_is_revoked() {
 
     organizer.does("DELETE", &format!("offices/{office}/members/{}", member["number"]), Value::Null).await;
     phone.tries("POST", "checkins/batch", batch).await.problem(401, "key-ended");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn what_was_sold_is_admitted_where_its_publication_was_missed() {
+    let (show, office, _organizer, clerk) = counter(Settings::default()).await;
+    let sold = clerk.sells(office, show.performance, 1).await;
+    let copy = show.house.app.replica.catalog_copy();
+    let mut event = Event::clone(copy.read().event(show.event).unwrap());
+    event.showcase.draft =
+        serde_json::from_value(json!({"preview": vec![7; 16], "publish_at_ms": null})).unwrap();
+    copy.publish([Change::Event(event.into())]);
+    assert!(show.house.app.selling.performance(show.performance).is_none());
+    assert_eq!(clerk.scans(json!({"code": sold["tickets"][0]["code"]})).await, "admitted");
+    clerk.reads(&till(office, "/receipts")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_camera_is_for_the_door_alone() {
+    let (show, ..) = counter(Settings::default()).await;
+    for (page, camera) in [("/door", "camera=(self)"), ("/till", "camera=()"), ("/", "camera=()")] {
+        assert!(show.house.get(page).await.header("permissions-policy").contains(camera), "{page}");
+    }
     show.close().await;
 }
