@@ -98,6 +98,13 @@ struct Station<'a> {
     troubles: Troubles,
 }
 
+/// Whether a card has yet to pay for a receipt, or for its tickets: a return of some of them moves the debt to a later receipt.
+fn awaits_card(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
+    let tickets = receipt_of(app, till, number)?.0.tickets();
+    let unpaid = read(&app.replica, |ledger| ledger.till(till))?.unpaid;
+    Ok(unpaid.iter().any(|due| due.receipt == number || (due.amount > 0 && Some(due.order) == tickets)))
+}
+
 impl Station<'_> {
     async fn serve(mut self) {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
@@ -142,7 +149,7 @@ impl Station<'_> {
             }
             if let Some(language) = job.prints
                 && self.troubles.printer.is_none()
-                && super::receipts::card_due(app, till, number)?.is_none()
+                && !awaits_card(app, till, number)?
             {
                 self.troubles.printer = self
                     .print(number, Texts::of(Language::by_tag(&language).unwrap_or(Language::English)))

@@ -70,3 +70,36 @@ async fn the_sale_stands_and_its_paper_comes_when_the_devices_are_back() {
     assert_eq!((codes.map(printed), printed("signed-4500"), printed("SIMULATED")), ([1, 1], 1, 1));
     show.close().await;
 }
+
+#[tokio::test]
+async fn a_ticket_waits_for_its_card_when_a_return_has_moved_the_debt() {
+    let (listener, roll) =
+        (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Mutex::new(Some(Vec::new()))));
+    let devices = TillDevices {
+        id: OfficeId::own(1).till(1).to_string(),
+        printer: Some(listener.local_addr().unwrap()),
+        drawer: Drawer::None,
+        terminal: None,
+        signer: None,
+    };
+    tokio::spawn(printer(listener, Arc::clone(&roll)));
+    let (show, office, _organizer, clerk) =
+        counter(Settings { tills: vec![devices], ..Settings::default() }).await;
+    let (state, trades) = (till(office, ""), till(office, "/trades"));
+    let sold =
+        clerk.posts(&trades, json!({"sale": best(show.performance, 2), "tender": "card"})).await["booking"]
+            .take();
+    let back =
+        json!({"booking_id": sold["id"], "ticket_ids": [sold["tickets"][0]["id"]], "reason": "One less"});
+    clerk.posts(&trades, json!({"return": back, "tender": "card"})).await;
+    // Jobs are done in order: when this one is, the others have been looked at.
+    clerk.sells(office, show.performance, 1).await;
+    clerk.awaits(&state, "/unprinted", json!([2, 3])).await;
+    let is_printed =
+        || String::from_utf8_lossy(roll.lock().as_ref().unwrap()).contains(text(&sold["tickets"][1]["code"]));
+    assert!(!is_printed());
+    clerk.posts(&till(office, "/receipts/3/card"), json!({"is_confirmed": true})).await;
+    clerk.awaits(&state, "/unprinted", json!([])).await;
+    assert!(is_printed());
+    show.close().await;
+}
