@@ -7,6 +7,7 @@
 //! command line or the settings are wrong, 3 when a check found something (`ledger verify`, `mail check`).
 
 mod account;
+mod allocator;
 mod backup;
 mod clock;
 mod cluster;

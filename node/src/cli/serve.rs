@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use marquee_cluster::geo::public_url;
 use marquee_cluster::identity::Belonging;
-use marquee_config::{GatewayKind, Settings};
+use marquee_config::{GatewayKind, NodeGroup, Settings};
 use marquee_replication::{PutAside, StoreOptions, put_rotten_state_aside};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use super::{Failed, load, logging, output, runtime, signals};
+use super::{Failed, allocator, load, logging, output, runtime, signals};
 use crate::node::{Node, is_kept_elsewhere, store_options};
 
 pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<ExitCode, Failed> {
@@ -19,6 +19,9 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
     if check {
         output::line(&format!("{} is fine", config.display()));
         return Ok(ExitCode::SUCCESS);
+    }
+    if is_box_office(&settings) {
+        allocator::restart_frugal();
     }
     let payments = &settings.cluster.payments;
     if payments.gateway == GatewayKind::Sandbox && payments.url.is_none() {
@@ -36,6 +39,13 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         }
         served
     })
+}
+
+/// A data folder that cannot be read is complained of when the node is opened.
+fn is_box_office(settings: &Settings) -> bool {
+    settings.node.group == NodeGroup::Solo
+        || Belonging::read(&settings.storage.data_dir)
+            .is_ok_and(|read| read.is_some_and(|it| it.is_confined()))
 }
 
 async fn serve(

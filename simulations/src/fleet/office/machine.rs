@@ -60,6 +60,11 @@ pub struct Restart {
 pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> anyhow::Result<Report> {
     ensure!(seats as usize > RESTARTS.len(), "each restart needs a seat to sell");
     let joined_mb = resident_mb_peak(fleet)?;
+    let environment = about_process(fleet, "environ")?;
+    ensure!(
+        environment.contains("MIMALLOC_PURGE_DELAY="),
+        "the box office has not told its allocator to be frugal"
+    );
     let at = fleet.address(BOX_OFFICE);
     let mut house = House::build(fleet, "machine", seats, BOX_OFFICE).await?;
     let (mut scanner, mut till) = (house.scanner("North", at).await?, Outlet::till(at, &house.venue).await?);
@@ -137,10 +142,15 @@ async fn scan_all(
 
 /// `VmHWM` of `proc_pid_status(5)`, of the box office's process.
 fn resident_mb_peak(fleet: &Fleet) -> anyhow::Result<f64> {
-    let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
+    let status = about_process(fleet, "status")?;
     let kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
     Ok(kib.context("the system tells no peak of memory")?.trim().parse::<f64>()? * 1_024.0 / 1e6)
+}
+
+/// A file of `proc(5)` about the box office's process.
+fn about_process(fleet: &Fleet, file: &str) -> anyhow::Result<String> {
+    let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
+    Ok(String::from_utf8_lossy(&std::fs::read(format!("/proc/{pid}/{file}"))?).into_owned())
 }
 
 /// The program with its clock so many hours ahead; none if that takes libfaketime, and it is not installed.
