@@ -1,6 +1,7 @@
 //! Holding places, and letting go of them.
 
 use super::effects::{FREE, held, places_of};
+use super::office::RESERVED;
 use super::{Decided, LedgerEntry, Stop, selection};
 use crate::broken::Broken;
 use crate::command::{Held, HoldRequest, Outcome, PricedPlace, Secret};
@@ -157,7 +158,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count })
     }
 
-    /// The log's time is so far ahead of the right one. Open holds last as long as they would have.
+    /// The log's time is so far ahead of the right one. Open holds last as long as they would have; a reservation ends
+    /// by its performance's start, which no clock has moved.
     pub(super) fn set_back(&mut self, ahead_ms: u64) -> Result<(), Broken> {
         let before_ms = self.next_limits.map_or(self.limits.ahead_ms, |next| next.ahead_ms);
         if before_ms == ahead_ms {
@@ -169,6 +171,9 @@ impl LedgerEntry<'_> {
         for (at_ms, id) in open {
             let mut hold = tables::hold_of(&*self.tables.holds, id.0)?
                 .ok_or_else(|| Broken::contradiction(format!("{id} is to lapse but is gone")))?;
+            if self.guards_counter_sales && hold.holder == RESERVED {
+                continue;
+            }
             self.set_expiry(id, &mut hold, at_ms.saturating_add(before_ms).saturating_sub(ahead_ms));
             self.save_hold(id, &hold)?;
         }

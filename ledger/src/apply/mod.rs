@@ -108,6 +108,7 @@ pub struct LedgerEntry<'a> {
     changes: Vec<Change>,
     tells_programs: bool,
     writes_to_all: bool,
+    guards_counter_sales: bool,
 }
 
 /// The ledger's counters; the journal keeps them.
@@ -187,6 +188,7 @@ impl Ledger {
             changes: Vec::new(),
             tells_programs: false,
             writes_to_all: false,
+            guards_counter_sales: false,
         })
     }
 
@@ -219,6 +221,12 @@ impl LedgerEntry<'_> {
     /// payment failed.
     pub const fn write_to_all(&mut self, writes: bool) {
         self.writes_to_all = writes;
+    }
+
+    /// Says whether the entry's group goes by rules under which a reservation keeps its end when the time is set back, and a
+    /// performance keeps its seat map while a branch may report sales of a seized allotment.
+    pub const fn guard_counter_sales(&mut self, guards: bool) {
+        self.guards_counter_sales = guards;
     }
 
     /// Applies a command, or repeats the answer that its key was given before.

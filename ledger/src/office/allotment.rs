@@ -303,4 +303,6 @@ pub enum BranchAct {
     Relinquish(AllotmentId),
     /// Notes that the venue has reclaimed it.
     Settle(AllotmentId),
+    /// [`Relinquish`](Self::Relinquish), refused while a card has yet to pay for one of its sales: that sale may need a void.
+    GiveBack(AllotmentId),
 }

@@ -35,6 +35,8 @@ pub(crate) struct Stage {
     pub(crate) tells_programs: bool,
     /// Whether the rules are those by which whoever has a ticket is written to.
     pub(crate) writes_to_all: bool,
+    /// See [`LedgerEntry::guard_counter_sales`](marquee_ledger::LedgerEntry::guard_counter_sales).
+    pub(crate) guards_counter_sales: bool,
 }
 
 impl Stage {
@@ -47,8 +49,17 @@ impl Stage {
         let ledger = Ledger::new(NAMESPACE, options);
         let (now_ms, changes) = (START_MS, Vec::new());
         let (tells_programs, writes_to_all) = (false, false);
-        let mut stage =
-            Self { state, ledger, options, index: 0, now_ms, changes, tells_programs, writes_to_all };
+        let mut stage = Self {
+            state,
+            ledger,
+            options,
+            index: 0,
+            now_ms,
+            changes,
+            tells_programs,
+            writes_to_all,
+            guards_counter_sales: true,
+        };
         stage.reopen();
         stage
     }
@@ -69,6 +80,7 @@ impl Stage {
         let mut entry = self.ledger.begin(&transaction, at).unwrap();
         entry.tell_programs(self.tells_programs);
         entry.write_to_all(self.writes_to_all);
+        entry.guard_counter_sales(self.guards_counter_sales);
         let answers = requests.iter().map(|request| entry.apply(request).unwrap()).collect();
         self.changes.clear();
         entry.finish(&mut self.changes).unwrap();

@@ -16,7 +16,7 @@
 //! | 5 | format 6 | Whoever needs help has a conversation with support. People are reminded, and choose of what. What was sold is counted as it is sold. An order names its seller. The books have refunds and disputes that are made at the gateway. |
 //! | 6 | format 7 | Whoever has an account proves its address. Programs hear of sales. What gateways said of an order's money is kept; organizers hear of disputes; what was restored counts on the day on which it was paid. Letters come back. Organizers write at set times, and choose when people are reminded. Who waits for returned tickets is told. Whoever has a ticket hears what becomes of it, and who did not see that their payment failed; buyers say whether they come to another start. An order gets another name or address, and keeps who cancelled what costs nothing. Who helps hears of questions. Accounts get SMS and push, and further reminders. Views of seat maps are counted. An order keeps its places while its payment waits for its turn. |
 //! | 7 | format 8 | Box offices have tills, doors and allotments; their nodes can be confined, and shut out. Passes in wallets follow their tickets. |
-//! | 8 | format 9 | Events and venues have pictures; events have trailers, and can be drafts or promoted; performances name their version. The best seats are those near a focal point. Accounts keep lists. |
+//! | 8 | format 9 | Events and venues have pictures; events have trailers, and can be drafts or promoted; performances name their version. The best seats are those near a focal point. Accounts keep lists. A branch keeps an allotment until its cards have paid; a seized allotment keeps its seat map; a reservation keeps its end when the time is set back. |
 //!
 //! **To add one**: raise [`LATEST`], add a row here, let the part name the commands that need it ([`Part::level`]), and let
 //! whatever answers differently ask the level of the entry. A field that is new in a command or record is the last one, has a default, and
@@ -25,6 +25,8 @@
 
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::migration::{Act, News};
+use marquee_ledger::office::OfficeAct;
+use marquee_ledger::office::allotment::BranchAct;
 #[cfg(doc)]
 use marquee_ledger::order::Buyer;
 use marquee_ledger::order::{Refund, RefundStatus, Ticket};
@@ -108,6 +110,8 @@ pub const SHOWCASE: Level = Level(8);
 pub const FOCAL_POINTS: Level = Level(8);
 /// The level from which on accounts keep a watchlist, and lists to share.
 pub const LISTS: Level = Level(8);
+/// The level from which on what a counter sold or reserved outlasts an allotment's end, another seat map and a corrected clock.
+pub const COUNTER_SALES: Level = Level(8);
 
 /// Under which key nodes tell the highest level that they know. One that tells none knows the first only.
 pub const KEY: &str = "level";
@@ -126,8 +130,12 @@ pub(crate) fn of_ledger(command: &marquee_ledger::Command) -> Level {
     {
         return FOCAL_POINTS;
     }
-    if let Of::Office(..) = command {
-        return OFFICES;
+    if let Of::Office(_office, act) = command {
+        return if matches!(**act, OfficeAct::Branch(BranchAct::GiveBack(_))) {
+            COUNTER_SALES
+        } else {
+            OFFICES
+        };
     }
     if let Of::AmendPerformance { keeps_kinds: true, .. } = command {
         return COUNTS;

@@ -79,7 +79,8 @@ impl LedgerEntry<'_> {
         let is_replanned = (before.hall, before.layout_version) != (after.hall, after.layout_version);
         let is_in_the_way = (is_replanned
             && self.tables.offices.allotments(performance)?.iter().any(Allotment::is_open))
-            || (before.currency != after.currency && self.is_allotted(performance)?);
+            || ((before.currency != after.currency || (is_replanned && self.guards_counter_sales))
+                && self.is_allotted(performance)?);
         if is_in_the_way { Err(OfficeRefusal::Allotted.into()) } else { Ok(()) }
     }
 

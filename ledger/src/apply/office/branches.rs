@@ -8,7 +8,7 @@ use crate::ids::{AllotmentId, OfficeId, OrderId};
 use crate::layout::{SeatIndex, SeatKind};
 use crate::office::allotment::{BranchAct, Consignment, CounterSale, Grant, Lot};
 use crate::office::rows::{BranchOrder, Founded, Logged, Lots, OfficeRows, Open, entry_item, group_scope};
-use crate::office::till::{Sale, Wanted};
+use crate::office::till::{Sale, Till, Wanted};
 use crate::office::{OfficeOutcome, OfficeRefusal};
 use crate::order::Buyer;
 use crate::refusal::Refusal;
@@ -35,10 +35,10 @@ impl LedgerEntry<'_> {
                 let (consignment, sold) = self.check_void(branch, *order, None)?;
                 self.void(branch, consignment, sold)?;
             }
-            BranchAct::Relinquish(id) => {
-                let consignment = Consignment { is_relinquished: true, ..self.consignment(branch, *id)? };
-                self.tables.offices.keep(branch.0, id.0, &consignment)?;
-                self.tables.offices.discard::<Lots>(branch.0, id.0)?;
+            BranchAct::Relinquish(id) => self.relinquish(branch, *id)?,
+            BranchAct::GiveBack(id) => {
+                self.check_paid(branch, *id)?;
+                self.relinquish(branch, *id)?;
             }
             BranchAct::Settle(id) => self.settle_consignment(branch, *id)?,
         }
@@ -169,6 +169,23 @@ impl LedgerEntry<'_> {
         rows.keep(branch.0, order.0, sold)?;
         rows.keep(branch.0, entry_item(id, number), &Logged { order, is_void: sold.is_void })?;
         rows.keep(branch.0, id.0, &consignment)
+    }
+
+    /// Refuses a consignment with a sale that its card has not paid.
+    fn check_paid(&self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {
+        let Consignment { orders, is_relinquished, .. } = self.consignment(branch, id)?;
+        let tills = self.tables.offices.all::<Till>(branch.0)?;
+        let mut unpaid = tills.iter().flat_map(|(_number, till)| &till.unpaid);
+        if !is_relinquished && unpaid.any(|due| due.amount > 0 && id.has_order(due.order, orders)) {
+            return Err(OfficeRefusal::CardsOpen.into());
+        }
+        Ok(())
+    }
+
+    fn relinquish(&mut self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {
+        let consignment = Consignment { is_relinquished: true, ..self.consignment(branch, id)? };
+        self.tables.offices.keep(branch.0, id.0, &consignment)?;
+        Ok(self.tables.offices.discard::<Lots>(branch.0, id.0)?)
     }
 
     fn settle_consignment(&mut self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {

@@ -84,6 +84,39 @@ fn a_voided_seat_returns_to_the_venue() {
 }
 
 #[test]
+fn a_branch_keeps_an_allotment_until_its_cards_have_paid_or_are_void() {
+    check(
+        "....",
+        "
+        allot 0,1
+        allot 2,3
+        branch accept 0
+        branch accept 1
+        branch open 0        => #1 0
+        branch sell 0 card   => #2 1000
+        branch give-back 0   => CardsOpen
+        branch give-back 1
+        branch return 0 card => #3 -1000
+        branch sell 1 card   => #4 1000
+        branch paid 4 of 1000
+        branch give-back 0
+        branch give-back 0
+        report 0             => has 3
+        reclaim 0
+        seats                => .Bxx
+        ",
+    );
+}
+
+#[test]
+fn a_seat_map_stays_while_a_seized_branch_may_report_seats_of_it() {
+    let seized = "allot 0,1 \n branch accept 0 \n seize 0";
+    check("...", &format!("{seized} \n replan => Allotted"));
+    check("...", &format!("{seized} \n branch relinquish 0 \n reclaim 0 \n replan"));
+    check("...", &format!("{seized} \n earlier-rules \n replan"));
+}
+
+#[test]
 fn a_branch_sells_on_the_terms_that_it_heard_last() {
     check(
         "...",

@@ -13,7 +13,9 @@ use marquee_ledger::office::till::{
 use marquee_ledger::office::{OfficeAct, OfficeOutcome};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{AllotmentId, Command, HoldId, OfficeId, OrderId, Outcome, Refusal, TicketId};
+use marquee_ledger::{
+    AllotmentId, Command, HoldId, Limits, OfficeId, Options, OrderId, Outcome, Refusal, TicketId,
+};
 
 use crate::mover::Mover;
 use crate::stage::{
@@ -295,6 +297,7 @@ impl House {
             "resell" => OfficeAct::Branch(BranchAct::Resell(Box::new(self.sale(words, "resell")))),
             "void" => OfficeAct::Branch(BranchAct::Void(self.ticket(words.0[1]).order())),
             "relinquish" => OfficeAct::Branch(BranchAct::Relinquish(id())),
+            "give-back" => OfficeAct::Branch(BranchAct::GiveBack(id())),
             "settle" => OfficeAct::Branch(BranchAct::Settle(id())),
             _others => return None,
         })
@@ -324,6 +327,21 @@ impl House {
                 let mut terms = Terms { starts_at_ms: words.instant("start").unwrap_or(SHOW_MS), ..terms() };
                 terms.prices[0].amount = words.after("price").unwrap_or(1_000);
                 Command::AmendPerformance { performance, terms, keeps_kinds: true }
+            }
+            "replan" => {
+                self.venue
+                    .command(Command::DefineLayout { hall: HALL, version: 2, layout: hall("....") })
+                    .unwrap();
+                let terms = Terms { layout_version: 2, ..terms() };
+                Command::AmendPerformance { performance, terms, keeps_kinds: true }
+            }
+            "set-back" => {
+                let ahead_ms = words.first::<u64>() * MINUTE_MS.unsigned_abs();
+                Command::SetLimits(Limits { ahead_ms, ..Options::default().into() })
+            }
+            "earlier-rules" => {
+                self.venue.guards_counter_sales = false;
+                return "ok".to_owned();
             }
             "call-off" => {
                 self.venue.command(Command::CancelPerformance { performance, reason }).unwrap();

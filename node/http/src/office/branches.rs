@@ -5,6 +5,7 @@ use axum::http::StatusCode;
 use marquee_ledger::office::allotment::BranchAct;
 use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::{AllotmentId, OrderId, PerformanceId};
+use marquee_services::office::branches::giving_back;
 use marquee_services::office::{act, read};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -127,7 +128,8 @@ async fn stock(
 
 /// Give an allotment back
 ///
-/// The branch never sells it again. The venue does, once it has heard.
+/// The branch never sells it again. The venue does, once it has heard. Refused as `cards-open` while a card has yet to pay for
+/// one of its sales.
 #[utoipa::path(
     post, path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = RelinquishmentForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -140,7 +142,7 @@ async fn relinquish(
     Json(form): Json<RelinquishmentForm>,
 ) -> Result<StatusCode, Problem> {
     who.at(&app, branch, Work::Look)?;
-    act(&app.replica, None, branch, OfficeAct::Branch(BranchAct::Relinquish(form.allotment_id))).await?;
+    act(&app.replica, None, branch, OfficeAct::Branch(giving_back(&app.replica, form.allotment_id))).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

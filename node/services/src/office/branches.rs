@@ -11,8 +11,9 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::queries::branches::{AllottedTo, BranchNews, due_back_ms, fingerprint};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::allotment::{BranchAct, Claim, Consignment, StandingRule, VenueAct};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome};
-use marquee_ledger::{AllotmentId, OfficeId, PerformanceId};
+use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
+use marquee_ledger::{AllotmentId, OfficeId, PerformanceId, Refusal};
+use marquee_state::levels;
 use tokio::time::{sleep, timeout};
 
 use super::read;
@@ -43,6 +44,16 @@ pub async fn tend_all(replica: Replica) {
             Some(()) = tending.next() => {}
             () = sleep(2 * ROUND) => {}
         }
+    }
+}
+
+/// How a branch of this group gives an allotment back in good order.
+#[must_use]
+pub fn giving_back(replica: &Replica, id: AllotmentId) -> BranchAct {
+    if replica.group().level() >= levels::COUNTER_SALES {
+        BranchAct::GiveBack(id)
+    } else {
+        BranchAct::Relinquish(id)
     }
 }
 
@@ -119,7 +130,12 @@ impl Keeper<'_> {
         }
         if (is_wanted || has_forgotten) && !held.is_relinquished {
             // Its last entries are those that a later round reads together with this mark.
-            self.here(BranchAct::Relinquish(id)).await?;
+            let act = if has_forgotten { BranchAct::Relinquish(id) } else { giving_back(self.replica, id) };
+            match self.here(act).await {
+                // The till shows the card that is open. Its other sales are reported meanwhile.
+                Err(NotDone::Refused(Refusal::Office(OfficeRefusal::CardsOpen))) => {}
+                done => done?,
+            }
         }
         while reported < held.entries {
             let entries =

@@ -156,6 +156,7 @@ impl Machine {
         let mut ledger = self.ledger.begin(state, at)?;
         ledger.tell_programs(level >= levels::WEBHOOKS);
         ledger.write_to_all(level >= levels::HOLDERS);
+        ledger.guard_counter_sales(level >= levels::COUNTER_SALES);
         let parts_at = self.journal.begin(at)?;
         // As the ledger's rules go.
         let parts_at =
