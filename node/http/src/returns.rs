@@ -1,4 +1,4 @@
-//! Who wants to hear when tickets come back to a date that is sold out.
+//! Who wants to hear when there are tickets for a date that is sold out, or not on sale yet.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
@@ -62,7 +62,8 @@ pub async fn wish(
             Wisher::Guest(email)
         }
     };
-    if app.selling.full([id])?.is_empty() && !app.is_box_office_only(id.partition()) {
+    let has_begun = app.now_ms() >= performance.schedule.on_sale_from_ms;
+    if has_begun && app.selling.full([id])?.is_empty() && !app.is_box_office_only(id.partition()) {
         return Err(Problem::new(kinds::NOT_SOLD_OUT));
     }
     let wished = waiting::wish(&app.replica, id, who, language.tag()).await?;
@@ -71,7 +72,7 @@ pub async fn wish(
 
 /// Ask to hear when tickets come back
 ///
-/// For a date that is sold out, or whose box office is cut off. You are written to once each time that seats come back, in the order in which people asked: five people
+/// For a date that is sold out, not on sale yet, or whose box office is cut off. You are written to once each time that seats come back, in the order in which people asked: five people
 /// for each seat, and others half an hour later if it is free still. It ends when you buy, when the date is over, or when you refuse by
 /// the link in such an e-mail.
 #[utoipa::path(

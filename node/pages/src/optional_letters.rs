@@ -96,7 +96,7 @@ impl Letters {
         })
     }
 
-    /// That tickets came back; none if they are gone again.
+    /// That there are tickets for who waits; none if they are gone again.
     fn returned(&self, texts: Texts, id: PerformanceId) -> Result<Option<Words>, Problem> {
         let showing = self.0.selling.showing(id).ok_or_else(|| Problem::not_found("performance"))?;
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;

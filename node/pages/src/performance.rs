@@ -36,7 +36,7 @@ struct PerformancePage {
     hall: String,
     problem: Option<ProblemView>,
     closed: Option<Closed>,
-    /// For who wants to hear when tickets come back, if all are sold: whether they have just asked.
+    /// For who wants to hear when there are tickets, if there are none now: whether they have just asked.
     returns: Option<bool>,
     /// Whether the box office sells with its line cut: the map is the last one known.
     is_box_office_only: bool,
@@ -140,9 +140,11 @@ fn page(visit: &Visit, id: PerformanceId, problem: Option<&Problem>) -> Result<P
         limit => limit.min(selling.places_max()),
     };
     let closed = closed(texts, &showing, now_ms);
-    let is_told = closed.is_none() && visit.app.settings.cluster.mail.is_sent();
+    let is_soon =
+        showing.performance.status == PerformanceStatus::Scheduled && now_ms < schedule.on_sale_from_ms;
     let is_box_office_only = closed.is_none() && visit.app.is_box_office_only(id.partition());
-    let returns = (is_told && (is_box_office_only || !selling.full([id])?.is_empty())).then_some(false);
+    let is_awaited = is_soon || is_box_office_only || (closed.is_none() && !selling.full([id])?.is_empty());
+    let returns = (is_awaited && visit.app.settings.cluster.mail.is_sent()).then_some(false);
     let mut frame = visit.frame(Here::Events);
     // That banner promises that buying works again in a moment.
     frame.stale.take_if(|_age| is_box_office_only);

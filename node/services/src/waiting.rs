@@ -1,4 +1,4 @@
-//! Waiting: who waits for tickets of a performance that is sold out hears when some come back, by the home of the performance's line.
+//! Waiting: who waits for tickets of a performance that is sold out, or not on sale yet, hears when there are some, by the home of the performance's line.
 //!
 //! Five people a seat are written to in the order in which they asked, and as many again every half hour while seats stay free. Who
 //! bought meanwhile, or refused such letters, is passed over and leaves the line. A message's id is made of the performance, the round
@@ -146,6 +146,9 @@ fn state_of(replica: &Replica, id: PerformanceId) -> Result<Seats, Failure> {
     let is_off = performance.status == PerformanceStatus::Cancelled;
     if is_off || performance.schedule.sold_until_ms() <= replica.now_ms() {
         return Ok(Seats::Over);
+    }
+    if replica.now_ms() < performance.schedule.on_sale_from_ms {
+        return Ok(Seats::Free(0));
     }
     let free = match replica.replica_for(Partition::Venue(id.partition())) {
         Some(home) => home.snapshot()?.ledger()?.performance(id)?.map(|sold| free_of(&sold)),

@@ -272,6 +272,44 @@ async fn an_organizer_sets_times_by_page_and_program() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn who_asks_before_the_sale_is_reminded_when_it_begins() {
+    let (show, catcher) = open().await;
+    let (replica, event) = (&show.house.app.replica, format!("/events/{}", show.event));
+    let sells_from = async |on_sale_from_ms| {
+        let schedule = Schedule {
+            on_sale_from_ms,
+            ..show.house.app.selling.performance(show.performance).unwrap().schedule
+        };
+        let action = Action::Reschedule { performance: show.performance, version: None, schedule };
+        let by = By { account: ORGANIZER, operator: false };
+        replica.catalog(None, Command { by, action }).await.unwrap().unwrap();
+    };
+    let called = async || {
+        let mut free = BTreeSet::new();
+        for _look in 0..2 {
+            call_now(replica, &mut free).await.unwrap();
+        }
+        replica.snapshot().unwrap().messages().calls(show.performance).unwrap().place > 0
+    };
+    let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
+    assert!(!text(&browser.get(&event).await).contains("Remind me"), "there are tickets");
+
+    sells_from(replica.now_ms() + 3_600_000).await;
+    assert!(text(&browser.get(&event).await).contains(&format!("href=\"{page}#returns-heading\"")));
+    let form = browser.get(&page).await;
+    assert!(text(&form).contains("Remind me") && !text(&form).contains("Sold out"), "{}", text(&form));
+    led_on(&browser.submit(&form, &format!("{page}/returns"), &[("email", "bob@example.com")]).await);
+    assert!(!called().await);
+
+    sells_from(0).await;
+    assert!(called().await);
+    assert!(
+        letter(&catcher, "bob@example.com", "Tickets are available: Harbour Lights").await.contains(&page)
+    );
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_asks_at_a_sold_out_date_is_written_to_until_they_refuse() {
     let (show, catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
@@ -307,7 +345,7 @@ async fn who_asks_at_a_sold_out_date_is_written_to_until_they_refuse() {
         }
     };
     lets_go(seats).await;
-    let subject = "Tickets are back: Harbour Lights";
+    let subject = "Tickets are available: Harbour Lights";
     for to in ["ann@example.com", "bob@example.com"] {
         assert!(letter(&catcher, to, subject).await.contains(&page), "it leads to the seats");
     }

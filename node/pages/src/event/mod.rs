@@ -65,6 +65,8 @@ pub(super) struct EventPage {
     reviews: Vec<ReviewView>,
     reviewing: Reviewing,
     follow: Option<Followable>,
+    /// The page on which people ask to hear when there are tickets.
+    remind: Option<String>,
     listing: Option<Listing>,
 }
 
@@ -145,6 +147,8 @@ pub(super) async fn event_page(
     let (poster, backdrop) = (Figure::poster(event), Figure::backdrop(event));
     let brought = [&backdrop, &poster].into_iter().find(|figure| !figure.srcset.is_empty());
     let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
+    let showtimes = Showtimes::new(&catalog, texts, &dates, &free, now_ms);
+    let can_remind = visit.app.settings.cluster.mail.is_sent() && !event.is_draft();
     Ok(EventPage {
         frame,
         id,
@@ -166,7 +170,8 @@ pub(super) async fn event_page(
         summary: about::summary(texts, event),
         facts: about::facts(texts, &event.facts),
         houses: houses.filter_map(|venue| Some(House::new(catalog.venue(*venue)?))).take(HOUSES).collect(),
-        showtimes: Showtimes::new(&catalog, texts, &dates, &free, now_ms),
+        remind: showtimes.awaited().filter(|_href| can_remind),
+        showtimes,
         preview_key: visit.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
         structured: structured::event(&catalog, event, described, &full, now_ms, &front.0),

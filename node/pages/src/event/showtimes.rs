@@ -173,6 +173,16 @@ impl Showtimes {
             next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),
         }
     }
+
+    /// The page of the first date that is not on sale yet; else, if nothing can be bought, of the first that is sold out.
+    pub(super) fn awaited(&self) -> Option<String> {
+        let first = |states: &[&str]| {
+            let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
+            all.find(|showing| states.contains(&showing.state))
+        };
+        let sold_out = first(&["full"]).filter(|_full| first(&["open", "few"]).is_none());
+        first(&["soon"]).or(sold_out)?.href.clone()
+    }
 }
 
 impl Showing {

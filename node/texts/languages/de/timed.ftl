@@ -40,20 +40,23 @@ org-timed-categories-hint = Ohne Auswahl gilt sie für alle.
 org-reminder = Erinnerung, Stunden vorher
 org-reminder-hint = 24 ist der Tag davor, wie ohne Angabe; 72 sind drei Tage davor; bei 0 wird nur erinnert, wer es selbst einstellt.
 
-letters-returns = Zurückgegebene Tickets, nach denen Sie gefragt haben
+letters-returns = Tickets, auf die Sie warten
 # $title: der Veranstaltung.
-letter-returned = Es gibt wieder Tickets: { $title }
-letter-returned-words = Zu diesem Termin, der ausverkauft war, sind Tickets zurückgekommen. Wir schreiben für jeden Platz mehreren Menschen: Wer zuerst kommt, bekommt ihn.
-letter-returned-foot = Sie bekommen diese E-Mail, weil Sie nach zurückgegebenen Tickets gefragt haben. Wenn Sie kaufen, kommt keine mehr.
+letter-returned = Es gibt Tickets: { $title }
+letter-returned-words = Für den Termin, nach dem Sie gefragt haben, gibt es Tickets. Wir schreiben für jeden Platz mehreren Menschen: Wer zuerst kommt, bekommt ihn.
+letter-returned-foot = Sie bekommen diese E-Mail, weil Sie erfahren wollten, wann es Tickets gibt. Wenn Sie kaufen, kommt keine mehr.
 letter-returned-see = Plätze wählen
-org-letter-returned = Zurückgegebene Tickets
+org-letter-returned = Tickets verfügbar
 
 box-office-only = Nur an der Kasse
 box-office-only-words = Das Haus ist gerade offline, deshalb gibt es Tickets nur an seiner Kasse. Der Plan zeigt den letzten bekannten Stand.
 box-office-only-tell = Bescheid geben, wenn ich online buchen kann
 returns-words = Vielleicht gibt jemand Tickets zurück. Dann schreiben wir Ihnen, in der Reihenfolge der Anfragen.
 returns-tell = Auf die Warteliste
-returns-asked = Wir schreiben Ihnen, wenn Tickets zurückkommen. Haben Sie solche E-Mails abbestellt, erlauben Sie sie über den Link am Ende einer davon.
+returns-asked = Wir schreiben Ihnen, wenn es Tickets gibt. Haben Sie solche E-Mails abbestellt, erlauben Sie sie über den Link am Ende einer davon.
+remind-heading = Erinnerung zum Verkaufsstart
+remind-words = Wir schreiben Ihnen, sobald der Verkauf für diesen Termin beginnt.
+remind-me = Erinnern
 
 problem-messages-enough = Zu viele Nachrichten an diesem Tag
 problem-messages-enough-words = Höchstens drei Nachrichten gehen am selben Tag vor oder nach einem Termin hinaus. Ändern Sie eine davon, oder wählen Sie einen anderen Tag.

@@ -40,13 +40,13 @@ org-timed-categories-hint = Leave all unticked to include every category.
 org-reminder = Reminder, hours before
 org-reminder-hint = 24 (the default) is the day before; 72 is three days before; 0 reminds only people who ask for it.
 
-letters-returns = Returned tickets that you asked for
+letters-returns = Tickets that you are waiting for
 # $title: of the event.
-letter-returned = Tickets are back: { $title }
-letter-returned-words = Tickets are available again for this sold-out date. We notify several people for each seat: first come, first served.
-letter-returned-foot = You are receiving this e-mail because you joined the waiting list. These e-mails stop when you buy.
+letter-returned = Tickets are available: { $title }
+letter-returned-words = There are tickets for the date that you asked about. We notify several people for each seat: first come, first served.
+letter-returned-foot = You are receiving this e-mail because you asked to hear when there are tickets. These e-mails stop when you buy.
 letter-returned-see = Choose seats
-org-letter-returned = Returned tickets
+org-letter-returned = Tickets available
 
 box-office-only = Box office only
 box-office-only-words = The venue is offline right now, so tickets are only sold at its box office. The map shows the last known availability.
@@ -54,6 +54,9 @@ box-office-only-tell = Tell me when I can book online
 returns-words = Join the waiting list and we will e-mail you if tickets are returned, in the order people joined.
 returns-tell = Join the waiting list
 returns-asked = We will e-mail you if tickets become available. If you unsubscribed from these e-mails, turn them back on with the link at the bottom of an earlier one.
+remind-heading = Get a reminder
+remind-words = We will e-mail you when tickets for this date go on sale.
+remind-me = Remind me
 
 problem-messages-enough = Too many messages for that day
 problem-messages-enough-words = Three messages at most go out on the same day before or after a date. Change one of them, or choose another day.

@@ -40,20 +40,23 @@ org-timed-categories-hint = No marque ninguna para incluirlas todas.
 org-reminder = Recordatorio, horas antes
 org-reminder-hint = 24 es el día anterior, igual que si lo deja vacío; 72 son tres días antes; con 0 solo se avisa a quien lo pida.
 
-letters-returns = Entradas devueltas por las que preguntó
+letters-returns = Entradas que está esperando
 # $title: del evento.
-letter-returned = Vuelve a haber entradas: { $title }
-letter-returned-words = Han vuelto entradas para esta fecha, que estaba agotada. Escribimos a varias personas por cada asiento: es para quien llegue primero.
-letter-returned-foot = Recibe este correo porque preguntó por entradas devueltas. Si compra, no recibirá más.
+letter-returned = Hay entradas: { $title }
+letter-returned-words = Hay entradas para la fecha por la que preguntó. Escribimos a varias personas por cada asiento: es para quien llegue primero.
+letter-returned-foot = Recibe este correo porque pidió que le avisáramos cuando hubiera entradas. Si compra, no recibirá más.
 letter-returned-see = Elegir asientos
-org-letter-returned = Entradas devueltas
+org-letter-returned = Entradas disponibles
 
 box-office-only = Solo en taquilla
 box-office-only-words = El recinto está sin conexión, así que las entradas solo se venden en su taquilla. El plano muestra el último estado conocido.
 box-office-only-tell = Avisarme cuando pueda reservar en línea
 returns-words = Puede que alguien devuelva entradas. Entonces le escribimos, por orden de solicitud.
 returns-tell = Apuntarme a la lista de espera
-returns-asked = Le escribimos si vuelven entradas. Si rechazó estos correos, permítalos con el enlace al final de uno de ellos.
+returns-asked = Le escribimos cuando haya entradas. Si rechazó estos correos, permítalos con el enlace al final de uno de ellos.
+remind-heading = Aviso de inicio de venta
+remind-words = Le escribimos cuando salgan a la venta las entradas de esta fecha.
+remind-me = Avisarme
 
 problem-messages-enough = Demasiados mensajes para ese día
 problem-messages-enough-words = Como mucho se envían tres mensajes el mismo día antes o después de una fecha. Cambie uno de ellos o elija otro día.
