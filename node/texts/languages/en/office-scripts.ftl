@@ -113,7 +113,7 @@ office-recall = Recall
 office-seize = Seize
 office-seize-words = The seats go on sale at once, without asking { $name }. What it has sold and not yet reported can be sold again: two people would come for one seat. Do this only if its machine is lost for good. Otherwise recall the seats, and wait.
 office-seize-accept = I accept that seats may be sold twice
-office-clashes = See to these bookings: their seats were gone when the branch reported them, or they were paid back twice.
+office-clashes = See to these bookings: their seats were gone when the branch reported them, or they were refunded twice.
 
 office-refused-offline = No connection to the box office’s computer. Check the network, and that it is running.
 office-refused-not-home = The node that keeps these books cannot be reached. Try again when its line is back.

@@ -18,8 +18,8 @@ till-busy = The entry before is still under way, so this one was not booked. Con
 till-stop-waiting = Stop waiting
 
 till-date-search = Title, day or hall
-till-called-off = Called off
-till-called-off-words = This date was called off. Find a booking to pay out what it is owed.
+till-called-off = Cancelled
+till-called-off-words = This date was cancelled. Find a booking to pay out what it is owed.
 till-best = Best seats
 till-where = Where the best seats are taken from
 till-anywhere = Anywhere
@@ -58,7 +58,7 @@ till-reason = Reason
 till-void = Void
 till-void-title = Void receipt { $number }
 till-void-reason = Sale voided
-till-void-unpaid = Cancel the payment on the terminal first. If it went through, confirm it here before you void, so that it is paid back.
+till-void-unpaid = Cancel the payment on the terminal first. If it went through, confirm it here before you void, so that it is refunded.
 till-void-exchange = The tickets that were given back in this exchange stay cancelled.
 
 till-card-asking = Ask the customer to use the terminal.
