@@ -50,10 +50,11 @@ function tiled({ slices = 3 } = {}) {
   const frame = () => {
     const screen = canvas().getContext();
     const begun = now;
-    const isMore = tiles.draw(screen, view, 2);
+    const ratio = tiles.begin(view, 2, now);
+    const isMore = tiles.draw(screen, view, ratio);
     const took = now - begun;
     now += 16;
-    return { isMore, took, drawn: screen.drawn };
+    return { isMore, took, ratio, drawn: screen.drawn };
   };
   const rest = () => {
     for (let frames = 0; frame().isMore; frames++) assert.ok(frames < 1000, "it never rests");
@@ -94,6 +95,22 @@ test("while somebody zooms, what there is grows; when they rest, it is painted a
     assert.ok(frame().took <= 3);
   }
   assert.ok(painted.at(-1) > 2 * shown);
+});
+
+test("only a device that loses frames zooms with fewer pixels, and it rests with all", () => {
+  const { view, frame, rest } = tiled();
+  const zoom = (lostMs) => [1, 2, 3, 4].map(() => {
+    view.zoom(1.05);
+    now += lostMs;
+    return frame().ratio;
+  });
+  rest();
+  assert.deepEqual(zoom(0), [2, 2, 2, 2]);
+  rest();
+  assert.deepEqual(zoom(16), [2, 2, 1, 1]);
+  rest();
+  assert.equal(frame().ratio, 2);
+  assert.deepEqual(zoom(0), [2, 1, 1, 1], "a button's single step stays sharp");
 });
 
 test("every place is drawn once, from what there is", () => {

@@ -45,9 +45,9 @@ export class Picture {
 
   /** Draws in the browser's next frame. */
   draw() {
-    this.isDue ||= requestAnimationFrame(() => {
+    this.isDue ||= requestAnimationFrame((at) => {
       this.isDue = 0;
-      if (this.#paint()) this.draw();
+      if (this.#paint(at)) this.draw();
     });
   }
 
@@ -68,9 +68,9 @@ export class Picture {
   }
 
   /** True if something is still to be painted. */
-  #paint() {
+  #paint(at) {
     const { canvas, context, view, colours } = this;
-    const ratio = Math.min(2, window.devicePixelRatio || 1);
+    const ratio = this.tiles.begin(view, Math.min(2, window.devicePixelRatio || 1), at);
     const [width, height] = [Math.round(view.width * ratio), Math.round(view.height * ratio)];
     if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
     context.setTransform(1, 0, 0, 1, 0, 0);

@@ -6,7 +6,7 @@
  * overview, a picture of the whole hall, and is painted in the next frames, in slices, a few milliseconds in each. While
  * somebody zooms, what there is grows and shrinks with their fingers; another step is painted only when it is far from the
  * one that is shown, or when the fingers rest. What changed stays as it was until it is painted again: nothing flickers.
- * Tiles of scales below the overview's are copies of it.
+ * Tiles of scales below the overview's are copies of it. A device that loses frames all the same zooms with a quarter of the pixels.
  */
 
 const SIDE = 256;
@@ -20,6 +20,9 @@ const RESTS_AFTER_MS = 120;
 /** While somebody zooms: so many steps what is shown may be too fine, or too coarse. */
 const TOO_FINE = 1;
 const TOO_COARSE = 2;
+/** A frame that begins so long after the one before is late; a device is slow when so many of a zoom were. */
+const LATE_MS = 25;
+const LATE_FRAMES_MAX = 2;
 /** So much of the overview is painted before the time is looked at. */
 const OVERVIEW_SEATS = 250;
 const OVERVIEW_ROWS = 50;
@@ -36,6 +39,8 @@ export class Tiles {
     this.work = undefined;
     this.spare = undefined;
     this.zoomed = { scale: 0, at: -Infinity };
+    this.isZooming = this.isCoarse = false;
+    this.frames = { at: 0, late: 0 };
     const scale = Math.min(OVERVIEW_SIDE_MAX / hall.width, OVERVIEW_SIDE_MAX / hall.height, OVERVIEW_SCALE_MAX);
     const canvas = document.createElement("canvas");
     canvas.width = Math.ceil(hall.width * scale);
@@ -83,15 +88,33 @@ export class Tiles {
   }
 
   /**
-   * Draws what is seen; true if something is still to be painted.
-   * @param context with the map's lengths as units
+   * Begins a frame; tells how many pixels of the canvas it has for one of the page.
+   * @param ratio the same of the screen
+   * @param at the frame's time
    */
-  draw(context, view, ratio) {
+  begin(view, ratio, at) {
     if (this.ratio !== ratio) this.reset();
     this.ratio = ratio;
-    const now = performance.now();
-    const isZooming = this.#isZooming(view.scale, now);
-    const until = now + (isZooming ? BUDGET_MS.zooming : BUDGET_MS.resting);
+    const { frames } = this;
+    if (this.isZooming && at - frames.at > LATE_MS) frames.late += 1;
+    frames.at = at;
+    // A button changes the scale once, fingers again and again.
+    const goesOn = this.isZooming && view.scale !== this.zoomed.scale;
+    this.isZooming = this.#isZooming(view.scale, at);
+    const isSlow = frames.late >= LATE_FRAMES_MAX;
+    if (!this.isZooming && !isSlow) frames.late = 0;
+    this.isCoarse = this.isZooming && isSlow && (goesOn || this.isCoarse);
+    return this.isCoarse ? Math.max(1, ratio / 2) : ratio;
+  }
+
+  /**
+   * Draws what is seen; true if something is still to be painted.
+   * @param context with the map's lengths as units
+   * @param ratio what `begin` said
+   */
+  draw(context, view, ratio) {
+    const { isZooming } = this;
+    const until = performance.now() + (isZooming ? BUDGET_MS.zooming : BUDGET_MS.resting);
     const wantedStep = stepFor(view.scale * ratio);
     const step = isZooming ? this.#stepWhileZooming(wantedStep) : wantedStep;
     const isCopied = scaleOf(step) <= this.overview.scale;
