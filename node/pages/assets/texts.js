@@ -6,8 +6,8 @@
 export const language = document.documentElement.lang || "en";
 
 const messages = {};
-const plurals = new Intl.PluralRules(language);
-const numbers = new Intl.NumberFormat(language);
+// Made when they are needed: the first of them takes a phone 50 ms, and most pages' scripts say no number.
+let plurals, numbers;
 
 await learn("");
 
@@ -44,7 +44,7 @@ function write(parts, values) {
     if (typeof part === "string") return part;
     const [name, variants] = part;
     const value = values[name];
-    if (variants) return write(variants[value] ?? variants[plurals.select(value)] ?? variants.other, values);
-    return typeof value === "number" ? numbers.format(value) : String(value);
+    if (variants) return write(variants[value] ?? variants[(plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
+    return typeof value === "number" ? (numbers ??= new Intl.NumberFormat(language)).format(value) : String(value);
   }).join("");
 }

@@ -4,7 +4,7 @@ import { digitsOf } from "./currency.js";
 import { known, language, t } from "./texts.js";
 
 const formats = new Map();
-const lists = new Intl.ListFormat(language);
+let lists;
 
 /** An amount of minor units (cents) in its currency. */
 export function money(amount, currency) {
@@ -24,7 +24,7 @@ export function tickets(count) {
 
 /** `a`, `a and b`, `a, b, and c`. */
 export function list(items) {
-  return lists.format(items);
+  return (lists ??= new Intl.ListFormat(language)).format(items);
 }
 
 /** `4:05`; minutes and seconds that are left. */
