@@ -88,7 +88,7 @@ pub enum Unclear {
         /// 10 January.
         month_first: Date,
     },
-    /// An hour of one digit, and no word of the half of the day.
+    /// An hour of one digit, or among times with AM and PM, and no word of the half of the day.
     #[error("{text} may be {morning} or {evening}: write the one that is meant")]
     MorningOrEvening {
         /// `7:30`
@@ -138,6 +138,14 @@ impl Hand {
             Some(Clock::Morning | Clock::Afternoon) => self.has_12_hours = true,
             Some(Clock::Unsaid) | None => {}
         }
+    }
+
+    /// What is unclear of a day with its time only because this hand writes AM and PM elsewhere: `07:30`.
+    pub(crate) fn doubt(self, text: &str) -> Option<Unclear> {
+        let text = plain(text);
+        let (_day, rest) = WrittenDay::leading(&text)?;
+        let time = WrittenTime::of(time_in(rest)).filter(|_time| self.has_12_hours && !rest.starts_with('T'));
+        time?.in_either_half()
     }
 
     /// Its habits, for a place in a country.
@@ -279,6 +287,13 @@ pub(crate) fn leading_day(text: &str) -> Option<(String, bool)> {
     Some((day.text.to_owned(), !rest.is_empty() && time(time_in(rest)) != Some(Time::midnight())))
 }
 
+/// Refuses what is no time, with or without an offset, although ISO 8601 may read it behind a day: `1930`, `20:00+12`.
+pub(crate) fn no_time(text: &str) -> Option<Unclear> {
+    spelled_time(&plain(text), Habits::default())
+        .err()
+        .filter(|unclear| matches!(unclear, Unclear::NoTime(_)))
+}
+
 /// ISO 8601 as nobody misreads it: `Friday, 7 May 2027, 19:30`.
 pub(crate) fn in_words(iso: &str) -> String {
     let words = |at: DateTime| at.strftime("%A, %-d %B %Y, %H:%M").to_string();
@@ -305,6 +320,11 @@ fn spelled_moment(text: &str, habits: Habits) -> Result<String, Unclear> {
     if rest.is_empty() {
         return Ok(day.to_string());
     }
+    Ok(format!("{day}T{}", spelled_time(rest, habits)?))
+}
+
+/// What follows a day as ISO 8601, with its offset if it has one.
+fn spelled_time(rest: &str, habits: Habits) -> Result<String, Unclear> {
     // Only programs write a T, and they count to 24 and mean offsets.
     let (is_of_program, rest) = (rest.starts_with('T'), time_in(rest));
     if !is_of_program && clock::is_span(rest) {
@@ -312,7 +332,7 @@ fn spelled_moment(text: &str, habits: Habits) -> Result<String, Unclear> {
     }
     let (time, offset) = clock::without_offset(rest);
     let time = WrittenTime::of(time).ok_or_else(|| Unclear::NoTime(excerpt(rest)))?;
-    Ok(format!("{day}T{}{offset}", written(time.time(habits.counts_to_24 || is_of_program)?)))
+    Ok(format!("{}{offset}", written(time.time(habits.counts_to_24 || is_of_program)?)))
 }
 
 /// What follows a day, without the words that lead to its time.

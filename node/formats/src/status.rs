@@ -14,6 +14,9 @@ const WORDS: [(NotSold, &str); 3] = [
     (NotSold::SoldOut, "sold out,soldout,ausverkauft,agotado,agotada,agotadas"),
 ];
 
+/// What sets a word off from the rest of a title.
+const SETS_OFF: [char; 11] = [':', '(', ')', '[', ']', '-', '–', '—', '*', '!', '|'];
+
 /// Why a date is left out. An import never calls off what is on sale: that pays people back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NotSold {
@@ -35,8 +38,17 @@ impl NotSold {
 
     /// What a title says apart from its words: `POSTPONED: Hamlet`, `Hamlet (abgesagt)`.
     pub(crate) fn in_title(title: &str) -> Option<Self> {
-        let mut parts = title.split([':', '(', ')', '[', ']', '-', '–', '—', '*', '!', '|']).map(fold);
-        parts.find_map(|part| Self::find(|word| word == part))
+        title.split(SETS_OFF).find_map(Self::of_part)
+    }
+
+    /// The title without what [`Self::in_title`] finds in it.
+    pub(crate) fn bare_title(title: &str) -> String {
+        if Self::in_title(title).is_none() {
+            return title.to_owned();
+        }
+        let rest: String =
+            title.split_inclusive(SETS_OFF).filter(|part| Self::of_part(part).is_none()).collect();
+        rest.trim_matches(|letter: char| letter.is_whitespace() || SETS_OFF.contains(&letter)).to_owned()
     }
 
     /// The note for whoever imports the file.
@@ -51,6 +63,11 @@ impl NotSold {
             Some(known) => format!("{title} is {state} here and still on sale as {known}: {remedy}"),
             None => format!("{title} is {state}, and its date is left out"),
         }
+    }
+
+    fn of_part(part: &str) -> Option<Self> {
+        let part = fold(part);
+        Self::find(|word| word == part)
     }
 
     fn find(is_said: impl Fn(&str) -> bool) -> Option<Self> {
@@ -70,6 +87,19 @@ mod tests {
             ("Almost sold out", None),
         ] {
             assert_eq!(NotSold::of(status), expected, "{status}");
+        }
+    }
+
+    #[test]
+    fn a_title_is_known_without_its_mark() {
+        for (title, bare) in [
+            ("CANCELLED: Swan Lake", "Swan Lake"),
+            ("Hamlet (fällt aus)", "Hamlet"),
+            ("** Sold out ** Spider-Man", "Spider-Man"),
+            ("The Cancelled Wedding!", "The Cancelled Wedding!"),
+            ("Sold Out!", ""),
+        ] {
+            assert_eq!(NotSold::bare_title(title), bare);
         }
     }
 }

@@ -29,6 +29,7 @@
 //! What the table has no column for is what who imports it gives; without prices it is sold as the event was sold last in the hall.
 
 mod header;
+mod start;
 
 use std::collections::BTreeSet;
 
@@ -43,10 +44,11 @@ use marquee_state::quoted::Quoted;
 pub use self::header::ALIASES;
 pub(crate) use self::header::is_table;
 use self::header::{DATE, STATUS, TIME, begins, check_header, columns, priced_in};
+use self::start::StartCells;
 use super::amount::{decimal, minor};
 use crate::counts;
 use crate::forms::TermsForm;
-use crate::forms::amount::currency_code;
+use crate::forms::amount::{currency_beside, currency_code, currency_named, units};
 use crate::forms::terms::{PriceForm, RefundPolicyForm};
 use crate::import::intake::{Intake, Reader, Spot, Wanted, local};
 use crate::import::{Checked, Mistake};
@@ -103,13 +105,13 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
         return intake.finish();
     }
     let prices = names.iter().zip(&header).find(|(_name, ours)| *ours == "prices");
-    let currency = prices.and_then(|(name, _ours)| priced_in(name)).map(|(_name, code)| code);
+    let unit = prices.and_then(|(name, _ours)| priced_in(name)).map(|(_name, unit)| unit);
     // Long tables repeat their names on every page.
     let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
     let mut table = Table {
         given,
         header,
-        currency,
+        unit,
         hand: Hand::default(),
         only: [None, None],
         told: BTreeSet::new(),
@@ -153,8 +155,8 @@ fn spot(line: u64, field: &str) -> Spot {
 struct Table<'t> {
     given: &'t Given,
     header: Vec<String>,
-    /// The currency that the name of the column of prices has.
-    currency: Option<String>,
+    /// The code or sign of a currency in the name of the column of prices.
+    unit: Option<String>,
     /// How its days are written.
     hand: Hand,
     /// The only event and the only hall that it names, if all lines name the same.
@@ -174,12 +176,13 @@ impl Table<'_> {
             }
             for (names, column) in named.iter_mut().zip(["event", "hall"]) {
                 let name = self.field(&record, column);
+                let name = if column == "event" { NotSold::bare_title(name) } else { name.to_owned() };
                 // Whether there is more than one is enough to know.
                 if !name.is_empty() && names.len() < 2 {
-                    names.insert(name.to_owned());
+                    names.insert(name);
                 }
             }
-            self.hand.look_at(&self.start(&record));
+            self.hand.look_at(&self.start(&record).text());
             // Only its day: a sale from 00:00 does not make a morning of a show at 7:30.
             if let Some((day, _has_time)) = moments::leading_day(self.field(&record, "on_sale_from")) {
                 self.hand.look_at(&day);
@@ -200,8 +203,11 @@ impl Table<'_> {
                 ""
             };
             intake.mistake(&spot(at, ""), format!("has {fields} fields, and the first line {columns}{hint}"));
+        } else if let Some(why) = self.marked(record, intake) {
+            let title = NotSold::bare_title(self.field(record, "event"));
+            self.leave_out(record, &title, &spot(at, "event"), why, intake);
         } else if let Some(why) = NotSold::of(status) {
-            self.leave_out(record, at, why, intake);
+            self.leave_out(record, self.field(record, "event"), &spot(at, STATUS), why, intake);
         } else {
             if !status.is_empty() && intake.takes_notes() && self.statuses.insert(fold(status)) {
                 let words = "is imported, as is all that is not cancelled, postponed or sold out";
@@ -213,36 +219,59 @@ impl Table<'_> {
 
     fn is_sum(&self, record: &StringRecord) -> bool {
         let first = record.iter().find(|field| !field.is_empty()).unwrap_or_default();
-        SUMS.contains(&fold(first).as_str()) && moments::leading_day(&self.start(record)).is_none()
+        SUMS.contains(&fold(first).as_str()) && moments::leading_day(&self.start(record).text()).is_none()
     }
 
-    fn leave_out(&mut self, record: &StringRecord, at: u64, why: NotSold, intake: &mut Intake<'_>) {
-        let (event, hall) = (self.event(record, at, intake).ok(), self.hall(record, at, intake).ok());
+    /// What the title of a line says of its date, unless the event itself is called so.
+    fn marked(&self, record: &StringRecord, intake: &mut Intake<'_>) -> Option<NotSold> {
+        let title = self.field(record, "event");
+        let why = NotSold::in_title(title).filter(|_why| intake.event_called(title).is_err())?;
+        let given = self.given.event.as_deref().and_then(|given| intake.event(given).ok());
+        given.is_none_or(|given| NotSold::in_title(&intake.facts(given).title) != Some(why)).then_some(why)
+    }
+
+    fn leave_out(
+        &mut self,
+        record: &StringRecord,
+        title: &str,
+        told_at: &Spot,
+        why: NotSold,
+        intake: &mut Intake<'_>,
+    ) {
+        let at = told_at.line as u64;
+        let (event, hall) = (self.event(title, at, intake).ok(), self.hall(record, at, intake).ok());
         let named = ["id", "key"].into_iter().find_map(|name| intake.on_sale(self.field(record, name)));
         let on_sale = named.or_else(|| {
-            let start = self.moment(&self.start(record), hall?, at, intake);
+            let start = self.moment(&self.start(record).text(), hall?, at, intake);
             intake.performance_at(event?, hall?, &start)
         });
-        let title = event.map_or(self.field(record, "event"), |event| &intake.facts(event).title);
-        let words = why.note(title, on_sale);
-        intake.note(&spot(at, STATUS), words);
+        let words = why.note(event.map_or(title, |event| &intake.facts(event).title), on_sale);
+        intake.note(told_at, words);
     }
 
-    /// Day and time of a line in one text. A column that is called "start" may have either, or both.
-    fn start(&self, record: &StringRecord) -> String {
+    fn start<'r>(&self, record: &'r StringRecord) -> StartCells<'r> {
         let [start, date, time] = ["starts_at", DATE, TIME].map(|name| self.field(record, name));
-        let (day, time) = match start {
-            "" => (date, time),
-            _alone if date.is_empty() && time.is_empty() => return start.to_owned(),
-            _time if !date.is_empty() && moments::leading_day(start).is_none() => (date, start),
-            _day => (start, time),
-        };
-        match moments::leading_day(day) {
-            // Spreadsheets give a day its midnight.
-            Some((day, false)) if !time.is_empty() => format!("{day} {time}"),
-            Some((_day, true)) if day == start => day.to_owned(),
-            _other => format!("{day} {time}"),
+        StartCells { start, date, time: self.has(TIME).then_some(time) }
+    }
+
+    /// The start of a line as [`Self::moment`] gives it, or what is wrong with its cells.
+    fn starts_at(
+        &mut self,
+        record: &StringRecord,
+        hall: usize,
+        at: u64,
+        intake: &mut Intake<'_>,
+    ) -> Result<String, String> {
+        let cells = self.start(record);
+        if let Some(words) = cells.mistake(self.hand, intake.zone(hall)) {
+            return Err(words);
         }
+        if cells.overrules_time() && self.told.insert("two times") {
+            let (start, time) = (Quoted(cells.start), Quoted(self.field(record, TIME)));
+            intake
+                .note(&spot(at, TIME), format!("the start is {start}: {time} is left out, and others alike"));
+        }
+        Ok(self.moment(&cells.text(), hall, at, intake))
     }
 
     fn performance(&mut self, record: &StringRecord, at: u64, intake: &mut Intake<'_>) {
@@ -250,7 +279,7 @@ impl Table<'_> {
         let mut need = |name: &'static str, found: Result<usize, String>| {
             found.map_err(|words| wrong.push((name, words))).ok()
         };
-        let event = need("event", self.event(record, at, intake));
+        let event = need("event", self.event(self.field(record, "event"), at, intake));
         let hall = need("hall", self.hall(record, at, intake));
         let terms = self.terms((record, at), event.zip(hall), &mut wrong, intake);
         let id = self.field(record, "id");
@@ -260,9 +289,11 @@ impl Table<'_> {
         }
         let doors_minutes = self.number(record, "doors_minutes", &mut wrong);
         let on_sale_days = self.number(record, "on_sale_days", &mut wrong);
-        if let (Some(event), Some(hall), Some(terms)) = (event, hall, terms) {
+        let starts_at = hall.map(|hall| self.starts_at(record, hall, at, intake));
+        let starts_at =
+            starts_at.and_then(|read| read.map_err(|words| wrong.push(("starts_at", words))).ok());
+        if let (Some(event), Some(hall), Some(terms), Some(starts_at)) = (event, hall, terms, starts_at) {
             intake.image(event, self.field(record, "image"));
-            let starts = self.start(record);
             let on_sale_from = Some(self.field(record, "on_sale_from")).filter(|from| !from.is_empty());
             let on_sale_from = on_sale_from.map(|from| self.moment(from, hall, at, intake));
             let wanted = Wanted {
@@ -270,7 +301,7 @@ impl Table<'_> {
                 key: Some(self.field(record, "key").to_owned()).filter(|key| !key.is_empty()),
                 event,
                 hall,
-                starts_at: self.moment(&starts, hall, at, intake),
+                starts_at,
                 doors_minutes,
                 on_sale_days,
                 on_sale_from,
@@ -298,20 +329,19 @@ impl Table<'_> {
     }
 
     /// The event of a line. One that the catalog does not have is the one that was given, if it is the only one of the table.
-    fn event(&mut self, record: &StringRecord, at: u64, intake: &mut Intake<'_>) -> Result<usize, String> {
-        let word = self.field(record, "event").to_owned();
+    fn event(&mut self, word: &str, at: u64, intake: &mut Intake<'_>) -> Result<usize, String> {
         let given = self.given.event.as_deref();
         match given {
             Some(given) if word.is_empty() => return intake.event(given),
             None if word.is_empty() => return Err("must name an event".to_owned()),
             _both => {}
         }
-        let unknown = match intake.event_called(&word) {
+        let unknown = match intake.event_called(word) {
             Ok(event) => return Ok(event),
             Err(unknown) => unknown,
         };
         let given = given.filter(|_given| self.only[0].is_some()).ok_or(unknown)?;
-        self.note("event", at, || format!("{} is sold as {}", Quoted(&word), Quoted(given)), intake);
+        self.note("event", at, || format!("{} is sold as {}", Quoted(word), Quoted(given)), intake);
         intake.event(given)
     }
 
@@ -389,6 +419,30 @@ impl Table<'_> {
         number
     }
 
+    /// The code of the currency of a line's prices. `usual` is the one in which its event was last sold.
+    fn currency(
+        &self,
+        record: &StringRecord,
+        usual: impl FnOnce() -> Option<String>,
+    ) -> Result<String, String> {
+        let said = Some(self.field(record, "currency").to_owned()).filter(|said| !said.is_empty());
+        let given = || (!self.has("currency")).then(|| self.given.currency.clone().or_else(usual)).flatten();
+        let currency = said
+            .or_else(|| currency_named(self.unit.as_deref()?))
+            .or_else(given)
+            .or_else(|| currency_beside(self.field(record, "prices")));
+        let remedy = "fill in a column currency, or give --currency without one";
+        match (currency_code(&currency.unwrap_or_default()), &self.unit) {
+            (none, _) if none.is_empty() => Err(format!("the prices have no currency: {remedy}")),
+            (code, Some(unit)) if units(&format!("0 {unit}"), &code).is_err() => Err(format!(
+                "the column of prices is in {}, another currency than {}: correct its name, {remedy}",
+                Quoted(unit),
+                Quoted(&code)
+            )),
+            (code, _) => Ok(code),
+        }
+    }
+
     /// The terms of a line; none if it has no prices and nobody knows any.
     fn terms(
         &mut self,
@@ -400,23 +454,13 @@ impl Table<'_> {
         let usual = || of.and_then(|(event, hall)| intake.usual_terms(event, hall));
         let mut terms = TermsForm::default();
         if self.has("prices") {
-            let currency = match self.field(record, "currency") {
-                "" if self.has("currency") => String::new(),
-                "" => self
-                    .currency
-                    .clone()
-                    .or_else(|| self.given.currency.clone())
-                    .or_else(|| usual().map(|usual| usual.currency))
-                    .unwrap_or_default(),
-                currency => currency.to_owned(),
+            let currency = match self.currency(record, || usual().map(|usual| usual.currency)) {
+                Ok(currency) => currency,
+                Err(words) => {
+                    wrong.extend(of.map(|_known| ("currency", words)));
+                    return None;
+                }
             };
-            let currency = currency_code(&currency);
-            if currency.is_empty() {
-                let words =
-                    "the prices have no currency: fill in a column currency, or give --currency without one";
-                wrong.extend(of.map(|_known| ("currency", words.to_owned())));
-                return None;
-            }
             let text = self.field(record, "prices");
             let read = match (minor(text, &currency), of) {
                 // One amount is what every place costs.

@@ -7,7 +7,7 @@ use marquee_texts::currency::exponent;
 /// More digits than any amount that something costs.
 const DIGITS_MAX: usize = 15;
 /// What stands for a currency beside an amount.
-const SIGNS: [char; 17] =
+pub(crate) const SIGNS: [char; 17] =
     ['$', '€', '£', '¥', '₣', '₹', '₩', '₺', '₽', '₪', '₫', '฿', '₴', '₦', '₱', '₡', '₲'];
 
 /// What people call currencies beside their codes and signs, in capitals.
@@ -69,13 +69,37 @@ pub fn currency_code(text: &str) -> String {
         "€" | "EURO" | "EUROS" => "EUR",
         "£" => "GBP",
         "US$" => "USD",
+        "₹" => "INR",
+        "₩" => "KRW",
+        "₺" => "TRY",
+        "₪" => "ILS",
+        "₴" => "UAH",
         code => code,
     }
     .to_owned()
 }
 
+/// The code of the only currency that a word or a sign names.
+pub(crate) fn currency_named(word: &str) -> Option<String> {
+    let code = currency_code(word);
+    // In small letters, `all` and `top` are words, not the money of Albania and Tonga.
+    let is_word = code != word && !word.contains(SIGNS) && !["EUR", "GBP", "USD"].contains(&code.as_str());
+    (!is_word && iso_currency::Currency::from_code(&code).is_some()).then_some(code)
+}
+
+/// The code of the only currency that the first of some prices names: `45 €`, `stalls=CHF 45; floor=30`.
+pub(crate) fn currency_beside(prices: &str) -> Option<String> {
+    let amount = prices.split([';', '\n']).next()?.rsplit(['=', ':']).next()?;
+    plain(amount)
+        .split(|letter: char| letter.is_ascii_digit() || " .,-".contains(letter))
+        .find_map(currency_named)
+}
+
 /// As [`minor_units`], by the code of a currency that may not exist.
-pub(crate) fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
+///
+/// # Errors
+/// When it is no such amount.
+pub fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     let text = plain(text).to_uppercase();
     match text.strip_prefix('-') {
         // What is no number without its sign is none with it.
@@ -239,6 +263,28 @@ mod tests {
         ] {
             assert_eq!(read(text, code), Err(wrong), "{text} {code}");
         }
+    }
+
+    #[test]
+    fn a_currency_is_taken_from_a_sign_that_names_only_one() {
+        for (text, code) in [
+            ("45 €", Some("EUR")),
+            ("£45.50", Some("GBP")),
+            ("CHF 45.-", Some("CHF")),
+            ("₹450", Some("INR")),
+            ("₩4500", Some("KRW")),
+            ("₺45", Some("TRY")),
+            ("₪45", Some("ILS")),
+            ("45 ₴", Some("UAH")),
+            ("$45", None),
+            ("¥4500", None),
+            ("45 all", None),
+            ("TOP=45", None),
+        ] {
+            assert_eq!(currency_beside(text).as_deref(), code, "{text}");
+            assert!(code.is_none_or(|code| units(text, code).is_ok()), "{text}");
+        }
+        assert_eq!(currency_beside("stalls=45 €; floor=30 €").as_deref(), Some("EUR"));
     }
 
     #[test]

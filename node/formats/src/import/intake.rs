@@ -430,10 +430,13 @@ impl<'k> Intake<'k> {
         wanted.starts_at = moments::moment(&wanted.starts_at, None);
         let at_ms = faults.take("/starts_at", moments::instant(&wanted.starts_at, zone));
         if at_ms.is_some() && !wanted.starts_at.contains(':') {
-            let words = format!(
-                "{0} is a date: a performance needs a time of day, such as {0}T19:30",
-                wanted.starts_at
-            );
+            let words = match wanted.starts_at.split_once(['T', 't', ' ']) {
+                Some((_day, time)) => moments::Unclear::NoTime(time.to_owned()).to_string(),
+                None => format!(
+                    "{0} is a date: a performance needs a time of day, such as {0}T19:30",
+                    wanted.starts_at
+                ),
+            };
             faults.add("/starts_at", words);
         } else if at_ms.is_some_and(|at_ms| at_ms <= self.reader.now_ms) {
             self.over += 1;

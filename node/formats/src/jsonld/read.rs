@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use jiff::civil::DateTime;
+use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;
 use marquee_ledger::PerformanceId;
 use marquee_search::fold::fold;
@@ -127,7 +127,7 @@ fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
     let mut titles: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for (node, _kind) in events {
         if let (Some(key), Some(name)) = (named(node), name(node)) {
-            titles.entry(key).or_default().insert(name);
+            titles.entry(key).or_default().insert(NotSold::bare_title(&name));
         }
     }
     let key = |node: &Node<'_>| {
@@ -186,6 +186,13 @@ fn read_event(
     let Some(name) = node.need("name", faults).and_then(|node| node.text(faults)) else { return };
     let name = facts::decoded(&name);
     let known = intake.event(&key).ok();
+    if let Some(why) = marked(&name, known.map(|known| intake.facts(known))) {
+        // The marked name must neither make an event nor become the title of one.
+        let title = NotSold::bare_title(&name);
+        let event = known.or_else(|| intake.event_called(&title).ok());
+        let on_sale = event.and_then(|event| on_sale(node, event, given, intake));
+        return note(text, node, why.note(&title, on_sale), intake);
+    }
     let before = known.map_or_else(EventFacts::default, |known| intake.facts(known).clone());
     let mut facts = facts::read(node, (kind, name.clone()), &before, faults);
     let mut wrong = Faults::default();
@@ -234,6 +241,7 @@ fn read_event(
     let doors_minutes = doors(node, &starts_at, intake.zone(hall));
     // What was exported knows which performance it is.
     let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
+    let starts_at = whole_day(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
     let id = id.or_else(|| moved(node, (event, hall), &starts_at, intake));
     let on_sale_from =
         node.get("offers").and_then(|offers| on_sale_from(&offers, intake.zone(hall), intake.now_ms()));
@@ -242,6 +250,25 @@ fn read_event(
     if let Err(list) = intake.performance(wanted) {
         list.into_iter().for_each(|fault| faults.add(property(node, &fault.pointer), fault.detail));
     }
+}
+
+/// What a name says of its date, unless the event itself is called so: in the catalog, or since the name has no other words.
+pub(super) fn marked(name: &str, known: Option<&EventFacts>) -> Option<NotSold> {
+    NotSold::in_title(name).filter(|why| match known {
+        Some(known) => NotSold::in_title(&known.title) != Some(*why),
+        None => !NotSold::bare_title(name).is_empty(),
+    })
+}
+
+/// The first day of an entry from 00:00 until 23:59, which is how calendar plug-ins write one without a time of day.
+pub(super) fn whole_day(node: &Node<'_>) -> Option<String> {
+    let written = |name: &str| {
+        let text = moments::moment(node.get(name)?.value.as_str()?, None);
+        text.trim_end_matches('Z').parse::<DateTime>().ok()
+    };
+    let (start, end) = (written("startDate")?, written("endDate")?);
+    (start.time() == Time::midnight() && (end.hour(), end.minute()) == (23, 59))
+        .then(|| start.date().to_string())
 }
 
 /// The performance of the catalog that an entry stands for: by its id, or by hall and start.

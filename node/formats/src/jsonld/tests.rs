@@ -1,4 +1,4 @@
-//! What is written is schema.org's vocabulary.
+//! What is written is schema.org's vocabulary, and what others write beside it is understood.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,10 @@ use marquee_state::catalog::{
 use marquee_state::reviews::Summary;
 use serde_json::Value;
 
+use super::read::{marked, whole_day};
 use super::{Told, graph};
+use crate::node::Node;
+use crate::status::NotSold;
 
 /// Classes with their parents and properties, and enumerations with their members.
 fn vocabulary() -> Value {
@@ -198,4 +201,30 @@ fn everything_that_is_written_is_schema_org_s() {
 fn a_property_of_another_class_is_seen() {
     let thing = serde_json::json!({"@type": "MusicEvent", "name": "x", "videoFormat": "3D"});
     check(&vocabulary(), &thing, "");
+}
+
+#[test]
+fn a_name_calls_a_date_off_unless_the_event_is_called_so() {
+    for (name, own, why) in [
+        ("CANCELLED: Swan Lake", None, Some(NotSold::Cancelled)),
+        ("Swan Lake (postponed)", Some("Swan Lake"), Some(NotSold::Postponed)),
+        ("Sold Out: The Musical", Some("Sold Out: The Musical"), None),
+        ("Sold Out!", None, None),
+    ] {
+        let own = own.map(|title: &str| EventFacts { title: title.to_owned(), ..EventFacts::default() });
+        assert_eq!(marked(name, own.as_ref()), why, "{name}");
+    }
+}
+
+#[test]
+fn an_entry_of_a_whole_day_has_no_time() {
+    for (start, end, day) in [
+        ("2027-05-08T00:00:00-04:00", "2027-05-08T23:59:59-04:00", Some("2027-05-08")),
+        ("2027-05-08T00:00Z", "2027-05-10T23:59Z", Some("2027-05-08")),
+        ("2027-05-08T00:00", "2027-05-08T02:00", None),
+        ("2027-05-08T20:00", "2027-05-08T23:59", None),
+    ] {
+        let entry = serde_json::json!({"startDate": start, "endDate": end});
+        assert_eq!(whole_day(&Node::root(&entry)).as_deref(), day, "{start}");
+    }
 }

@@ -50,6 +50,9 @@ impl<'t> WrittenTime<'t> {
             if text.eq_ignore_ascii_case("noon") { "12 noon".to_owned() } else { text.to_lowercase() };
         let digits = lower.trim_end_matches(|letter: char| !letter.is_ascii_digit());
         let said = suffix(&lower[digits.len()..])?;
+        // Databases write `19:30:00.000`.
+        let whole = digits.trim_end_matches('0').strip_suffix('.');
+        let digits = whole.filter(|whole| whole.matches(':').count() == 2).unwrap_or(digits);
         let clock = if matches!(said, Clock::Unsaid) && digits.contains(['h', '時']) {
             Clock::WholeDay
         } else {
@@ -88,6 +91,16 @@ impl<'t> WrittenTime<'t> {
         }
         Ok(self.time)
     }
+
+    /// Both readings of an hour before noon, for a writer who says AM or PM elsewhere and does not here.
+    pub(super) fn in_either_half(self) -> Option<Unclear> {
+        let [morning, evening] = ["AM", "PM"].map(|half| format!("{} {half}", self.time.strftime("%-H:%M")));
+        (self.clock == Clock::Unsaid && self.time.hour() < 12).then(|| Unclear::MorningOrEvening {
+            text: excerpt(self.text),
+            morning,
+            evening,
+        })
+    }
 }
 
 /// The clock that a word in small letters stands for.
@@ -115,13 +128,15 @@ pub(super) fn without_offset(text: &str) -> (&str, String) {
     numbered.or_else(|| Some((before_utc(text)?, "Z".to_owned()))).unwrap_or((text, String::new()))
 }
 
-/// Whether a text reads as from a time until another: `19:30-21:30`, `19:30-22`. Programs that mean an offset write seconds.
+/// Whether a text reads as from a time until another: `19:30-21:30`, `19:30-22`. Programs that mean an offset write seconds
+/// in the time, and none in the offset.
 pub(super) fn is_span(text: &str) -> bool {
     text.split_once('-').is_some_and(|(from, until)| {
         let is_time = |text: &str| WrittenTime::of(text.trim()).is_some();
         let hours = until.trim().get(..2).and_then(|hours| hours.parse::<u8>().ok());
         let is_no_offset = hours.is_some_and(|hours| hours > HOURS_BEHIND_MAX);
-        let is_end = from.matches(':').count() < 2 && (is_time(until) || until.len() <= 2);
+        let has_seconds = |text: &str| text.matches(':').count() >= 2;
+        let is_end = has_seconds(until) || !has_seconds(from) && (is_time(until) || until.len() <= 2);
         is_time(from) && (is_no_offset || is_end)
     })
 }

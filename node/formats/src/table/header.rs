@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use csv::StringRecord;
 use marquee_search::fold::fold;
 use marquee_state::quoted::Quoted;
+use marquee_state::visible::plain;
 
 use super::{COLUMNS, spot};
-use crate::forms::amount::currency_code;
+use crate::forms::amount::{SIGNS, currency_named};
 use crate::import::intake::Intake;
 use crate::reading::Given;
 
@@ -52,6 +53,10 @@ const EVERYDAY: [(&str, &str); 8] = [
     ("currency", "wahrung,moneda"),
     (STATUS, "event status,estado"),
 ];
+/// A name for the start that also heads a deadline or a remark, folded. It counts only where other columns lack day or time.
+const VAGUE_START: &str = "termin";
+/// The longest sign of a currency with its country: `CA$`.
+const SIGN_CHARS_MAX: usize = 3;
 /// Within so many lines stand the names of the columns.
 const LINES_ABOVE_MAX: usize = 30;
 /// What may part fields. Of several that are there as often, the last.
@@ -77,14 +82,14 @@ pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>
     let has_better = |ours: &str, naming: Naming| {
         meant.iter().flatten().any(|(other, its)| *other == ours && *its < naming)
     };
+    let count = |ours: &str| meant.iter().flatten().filter(|(other, _its)| *other == ours).count();
+    let has_day_and_time = count(DATE) > 0 && (count(TIME) > 0 || count("starts_at") > 1);
     let mut named: Vec<String> = Vec::with_capacity(header.len());
     for (nth, name) in header.iter().enumerate() {
         let why = match meant.get(nth).copied().flatten() {
             None => "is not known".to_owned(),
             Some((ours, naming)) => {
-                let is_in_two = (ours, naming) == ("starts_at", Naming::Everyday)
-                    && has_better(DATE, naming)
-                    && has_better(TIME, naming);
+                let is_in_two = has_day_and_time && fold(name) == VAGUE_START;
                 let is_outranked = is_in_two || has_better(ours, naming);
                 let is_second = naming != Naming::Ours && named.iter().any(|other| other == ours);
                 if !is_outranked && !is_second {
@@ -106,16 +111,18 @@ pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>
     named
 }
 
-/// A column's name without the currency that it ends in, and the code of that: `Price (EUR)`, `Preis in €`.
-pub(super) fn priced_in(name: &str) -> Option<(&str, String)> {
-    let (name, unit) = name.trim_end_matches([')', ']']).rsplit_once([' ', '(', '[', '_'])?;
-    let code = currency_code(unit);
-    // In small letters, `all` and `top` are words, not the money of Albania and Tonga.
-    if code != unit && !["EUR", "GBP", "USD"].contains(&code.as_str()) {
-        return None;
-    }
-    iso_currency::Currency::from_code(&code)
-        .map(|_known| (name.trim_end_matches(" in").trim_end_matches(" en"), code))
+/// A column's name without its currency, and that as it is written: `Price (EUR)`, `Preis in €`, `Preis/€`, `$ Price`.
+pub(super) fn priced_in(name: &str) -> Option<(String, String)> {
+    let name = plain(name);
+    let is_unit = |unit: &str| {
+        currency_named(unit).is_some() || unit.ends_with(SIGNS) && unit.chars().count() <= SIGN_CHARS_MAX
+    };
+    let last = name.trim_end_matches([')', ']']).rsplit_once([' ', '(', '[', '_', '/']);
+    // Folding drops a sign wherever it stands, so the name is known with it.
+    let anywhere = || Some((name.as_str(), name.matches(SIGNS).next()?));
+    let (name, unit) = last.filter(|(_name, unit)| is_unit(unit)).or_else(anywhere)?;
+    let name = name.trim_end_matches(|letter: char| !letter.is_alphanumeric());
+    Some((name.trim_end_matches(" in").trim_end_matches(" en").to_owned(), unit.to_owned()))
 }
 
 /// Whether the columns that are needed are there, each once.
@@ -161,7 +168,7 @@ fn column(name: &str) -> Option<(&'static str, Naming)> {
     if let Some(ours) = own.clone().find(|ours| ours.eq_ignore_ascii_case(name)) {
         return Some((ours, Naming::Ours));
     }
-    let name = fold(priced_in(name).map_or(name, |(name, _code)| name)).replace(' ', "");
+    let name = priced_in(name).map_or_else(|| fold(name), |(name, _unit)| fold(&name)).replace(' ', "");
     let is_it = |known: &str| known.chars().filter(char::is_ascii_alphanumeric).eq(name.chars());
     let alias = ALIASES.iter().find(|(alias, _ours)| is_it(alias)).map(|(_alias, ours)| *ours);
     let everyday = EVERYDAY.iter().find(|(_ours, names)| names.split(',').any(is_it));
@@ -178,4 +185,29 @@ fn known_names(line: &str) -> usize {
 fn separator(line: &str) -> u8 {
     let count = |separator: &u8| line.bytes().filter(|byte| byte == separator).count();
     SEPARATORS.into_iter().max_by_key(count).unwrap_or(b',')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_currency_in_the_name_of_the_prices_is_kept() {
+        for (name, unit) in [
+            ("Price", None),
+            ("Price (EUR)", Some("EUR")),
+            ("price_usd", Some("usd")),
+            ("Preis in €", Some("€")),
+            ("Preis/€", Some("€")),
+            ("Preis / CHF", Some("CHF")),
+            ("Preis€", Some("€")),
+            ("€-Preis", Some("€")),
+            ("Price (￥)", Some("¥")),
+            ("Price ( $ )", Some("$")),
+            ("Price [CA$]", Some("CA$")),
+        ] {
+            assert_eq!(column(name).map(|(ours, _naming)| ours), Some("prices"), "{name}");
+            assert_eq!(priced_in(name).map(|(_name, unit)| unit).as_deref(), unit, "{name}");
+        }
+    }
 }
