@@ -190,7 +190,9 @@ impl Asking<'_> {
             currency: query.currency,
             is_day_first: query.country.is_some_and(|country| country != Country::US),
         };
-        let all = understand::read(chunks, &habits, &InText { snapshot, reader });
+        // A radius that is none is refused where it is used.
+        let radius_km = radius(query.radius_km).unwrap_or(RADIUS_KM_DEFAULT);
+        let all = understand::read(chunks, &habits, &InText { snapshot, reader, radius_km });
         let mut readings = outside_names(snapshot, chunks, &all)?;
         self.located = readings.iter().find_map(|reading| match &reading.meaning {
             Meaning::Code(text) => reader.code(text, snapshot).ok(),

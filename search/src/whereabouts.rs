@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tantivy::schema::IndexRecordOption;
-use tantivy::{DocAddress, DocSet as _, TERMINATED, TantivyDocument, TantivyError};
+use tantivy::{DocAddress, DocSet as _, TERMINATED, TantivyDocument, TantivyError, Term};
 
 use crate::analysis::words;
 use crate::collect::Area;
 use crate::expand::documents_with;
 use crate::index::{Index, Snapshot};
-use crate::places::{CityName, Country, Listed, Locality, PostalCode, Reader, Source};
+use crate::places::{CityName, Country, Listed, Locality, PostalCode, Reader, Source, cities};
 use crate::schema::tag;
 use crate::understand::Gazetteer;
 
@@ -18,6 +18,13 @@ const CELLS_MAX: i64 = 150;
 
 /// The most tags that begin alike: more than there are countries, or cities of one name.
 const TAGS_MAX: usize = 300;
+
+/// A reader knows the villages so far around.
+const FAMILIAR_KM: f64 = 100.0;
+
+/// Seasons and languages, folded: they follow "in" more often than the towns of their names do.
+const RATHER_WORDS: &str = "spring summer fall autumn winter fruhling sommer herbst primavera verano otono invierno \
+    english german spanish french italian englisch deutsch spanisch ingles espanol aleman castellano frances";
 
 /// As of the last commit.
 impl Listed for Index {
@@ -107,22 +114,60 @@ impl Snapshot {
 pub(crate) struct InText<'a> {
     pub(crate) snapshot: &'a Snapshot,
     pub(crate) reader: Reader,
+    /// How far around a place is searched.
+    pub(crate) radius_km: f64,
+}
+
+impl InText<'_> {
+    /// Whether a name without a region means this town. Nearly every word is a village somewhere.
+    fn is_meant(&self, name: &str, town: &Locality) -> bool {
+        if town.source == Source::Venues {
+            return true;
+        }
+        if RATHER_WORDS.split(' ').any(|word| word == name) {
+            return false;
+        }
+        let is_likely_country = || {
+            town.country == self.reader.country.unwrap_or(Country::US)
+                || self.snapshot.countries().contains(&town.country)
+        };
+        let is_familiar =
+            self.reader.near.zip(town.point).is_some_and(|(a, b)| a.distance_km(b) <= FAMILIAR_KM);
+        town.is_well_known()
+            || is_likely_country()
+                && (is_familiar
+                    || self.has_venues_around(town)
+                    || town.is_counted() && self.has_unknown_word(name))
+    }
+
+    /// By the cells of the area, so that venues somewhat further away count as well.
+    fn has_venues_around(&self, town: &Locality) -> bool {
+        let has_venues = |cell: &String| {
+            let term = Term::from_field_text(self.snapshot.fields.tags, cell);
+            self.snapshot.searcher.doc_freq(&term).is_ok_and(|count| count > 0)
+        };
+        let around = |middle| cells(Area { middle, radius_km: self.radius_km });
+        town.point.is_some_and(|middle| around(middle).is_none_or(|cells| cells.iter().any(has_venues)))
+    }
+
+    /// Whether a name would find nothing as words.
+    fn has_unknown_word(&self, name: &str) -> bool {
+        words(name).iter().any(|word| documents_with(self.snapshot, word).is_ok_and(|count| count == 0))
+    }
 }
 
 impl Gazetteer for InText<'_> {
     fn knows_city(&self, name: &str, region: Option<&str>) -> bool {
         let found = self.reader.city(&format!("{name},{}", region.unwrap_or_default()), self.snapshot);
-        // Nearly every word is a village somewhere.
-        found.map(|found| found.place).is_some_and(|city| {
-            region.is_some()
-                || city.is_well_known()
-                || city.country == self.reader.country.unwrap_or(Country::US)
-                || self.snapshot.countries().contains(&city.country)
-        })
+        found.is_some_and(|found| region.is_some() || self.is_meant(name, &found.place))
+    }
+
+    fn is_any_town(&self, name: &str) -> bool {
+        !cities::named(name).is_empty()
     }
 
     fn is_other_name(&self, name: &str) -> bool {
-        words(name).iter().any(|word| documents_with(self.snapshot, word).is_ok_and(|count| count == 0))
+        self.has_unknown_word(name)
             && self.snapshot.city_tags(&CityName::new(name)).is_ok_and(|tags| !tags.is_empty())
     }
 

@@ -1,10 +1,10 @@
 //! What follows from a venue's address: country, time zone, and a place on the map.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
 
-use super::{Country, Locality, Point, PostalCode, Source, cities};
+use super::{Country, Locality, Point, PostalCode, Source, cities, codes, regions};
 use crate::fold::fold;
 
 /// A city is taken without asking if it has more than ten times the people of its namesakes.
@@ -55,9 +55,17 @@ impl Address<'_> {
             let zone = country.only_zone().ok_or(Unsure::Unknown)?.to_owned();
             return Ok(Locality { zone: Some(zone), ..Locality::new("", "", country, None) });
         };
-        // Size does not outweigh a code or a region that may be a namesake's: London, Ontario.
-        if self.zip.is_empty() && (self.region.is_empty() || first.is_in(&fold(self.region))) {
-            places.retain(|place| place.size.saturating_add(SURE_LEAD) >= first.size);
+        // Size does not outweigh a code or a region that may be a namesake's: Perth, Scotland.
+        if self.zip.is_empty() {
+            let region = fold(self.region);
+            let is_first = region.is_empty() || first.is_in(&region) || region == fold(self.city);
+            let is_open = !regions::may_hold(&region, &first);
+            let is_possible = |place: &Locality| {
+                // Parys goes by the name Paris, but not in its addresses.
+                let is_called_so = fold(&place.city) == fold(self.city) || place.is_in(&region);
+                !is_first && (is_open || is_called_so && regions::may_hold(&region, place))
+            };
+            places.retain(|place| place.size.saturating_add(SURE_LEAD) >= first.size || is_possible(place));
         }
         if places.iter().all(|place| (place.country, &place.zone) == (first.country, &first.zone)) {
             return Ok(if cities::is_zone_disputed(&first) {
@@ -109,6 +117,19 @@ impl Address<'_> {
         found
     }
 
+    /// The postal code and the countries that may have it: only one, if that stands before it as in `CH-8001`.
+    fn code(&self) -> Option<(PostalCode, BTreeSet<Country>)> {
+        let prefixed = codes::prefixed(self.zip).and_then(|(country, code)| {
+            let (country, code) = (Country::new(country)?, PostalCode::new(code)?);
+            code.countries().contains(&country).then(|| (code, BTreeSet::from([country])))
+        });
+        prefixed.or_else(|| {
+            let code = PostalCode::new(self.zip)?;
+            let countries = code.countries();
+            Some((code, countries))
+        })
+    }
+
     /// Where it may be, the likeliest first.
     fn places(&self) -> Vec<Locality> {
         let (country, region) = (Country::new(self.country), fold(self.region));
@@ -119,9 +140,12 @@ impl Address<'_> {
         cities.retain(|city| {
             city.country != Country::US || super::state_code(&region).is_none() || city.is_in(&region)
         });
-        prefer(&mut cities, |city| !region.is_empty() && cities::is_in(&region, &city.region, None));
-        let Some(code) = PostalCode::new(self.zip) else { return cities };
-        let countries = code.countries().into_iter().filter(|country| is_possible(*country));
+        prefer(&mut cities, |city| {
+            !region.is_empty() && cities::is_in(&region, &city.region, None)
+                || regions::is_same(&region, &city.region, city.country)
+        });
+        let Some((code, countries)) = self.code() else { return cities };
+        let countries = countries.into_iter().filter(|country| is_possible(*country));
         let mut coded: Vec<Locality> = countries.filter_map(|country| code.place_in(country)).collect();
         let both = cities.iter().filter_map(|city| {
             let coded = coded.iter().find(|coded| coded.is_beside(city))?;

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::{Country, Locality, state_code, table, us};
+use super::{Country, Locality, regions, state_code, table, us};
 use crate::fold::fold;
 
 /// A city counts for a third of its people under a name that is not its first.
@@ -56,7 +56,7 @@ impl CityName {
 }
 
 /// The cities that go by a folded name, the largest first.
-pub(super) fn named(name: &str) -> Vec<Locality> {
+pub(crate) fn named(name: &str) -> Vec<Locality> {
     let mut cities: Vec<Locality> = Vec::new();
     let spellings = spellings(name);
     let of_tables = table::all().flat_map(|table| spellings.iter().flat_map(move |name| table.rows(name)));
@@ -107,6 +107,7 @@ pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
 pub(super) fn is_in(said: &str, region: &str, country: Option<Country>) -> bool {
     fold(region) == said
         || state_code(said).is_some_and(|state| state_code(region) == Some(state))
+        || country.is_some_and(|country| regions::is_same(said, region, country))
         || country.is_some() && Country::named(said) == country
 }
 

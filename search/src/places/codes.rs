@@ -88,6 +88,15 @@ impl PostalCode {
     }
 }
 
+/// The country before a code, and the rest: `DE-10115`, and `D-10115` as it was written for decades.
+pub(super) fn prefixed(text: &str) -> Option<(&str, &str)> {
+    const PLATES: [(&str, &str); 7] =
+        [("d", "DE"), ("a", "AT"), ("f", "FR"), ("i", "IT"), ("e", "ES"), ("b", "BE"), ("l", "LU")];
+    let (country, code) = text.split_once('-')?;
+    let plate = PLATES.iter().find(|(plate, _)| plate.eq_ignore_ascii_case(country.trim()));
+    Some((plate.map_or_else(|| country.trim(), |(_, country)| country), code))
+}
+
 fn shape(code: &str) -> String {
     code.replace(|c: char| c.is_ascii_digit(), "9").replace(|c: char| c.is_ascii_alphabetic(), "A")
 }

@@ -13,6 +13,7 @@ mod codes;
 mod countries;
 pub mod geonames;
 mod reader;
+mod regions;
 mod table;
 mod us;
 
@@ -123,6 +124,11 @@ impl Locality {
 
     pub(crate) fn is_well_known(&self) -> bool {
         self.size >= WELL_KNOWN_SIZE
+    }
+
+    /// Whether the tables count its people, as they do from 5,000 on.
+    pub(crate) fn is_counted(&self) -> bool {
+        self.size > TOWN_SIZE
     }
 
     fn is_beside(&self, other: &Self) -> bool {

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::{CityName, Country, Locality, Point, PostalCode, Source, UnknownZip, by_zip, cities};
+use super::{CityName, Country, Locality, Point, PostalCode, Source, UnknownZip, by_zip, cities, codes};
 use crate::fold::fold;
 
 /// What is added to a city's [size](Locality::size): one with venues counts for a thousand times its people, one near the
@@ -275,15 +275,8 @@ fn partings(text: &str) -> Vec<(String, String)> {
         partings.push(part(&words[..length], &words[length..]));
         partings.push(part(&words[words.len() - length..], &words[..words.len() - length]));
     }
-    // `DE-10115`, and `D-10115` as it was written for decades.
-    if let Some((country, code)) = words.first().and_then(|word| word.split_once('-')) {
-        let plates =
-            [("d", "DE"), ("a", "AT"), ("f", "FR"), ("i", "IT"), ("e", "ES"), ("b", "BE"), ("l", "LU")];
-        let plate = plates.iter().find(|(plate, _)| plate.eq_ignore_ascii_case(country));
-        partings.push((
-            code.to_owned(),
-            format!("{},{}", words[1..].join(" "), plate.map_or(country, |(_, code)| code)),
-        ));
+    if let Some((country, code)) = words.first().and_then(|word| codes::prefixed(word)) {
+        partings.push((code.to_owned(), format!("{},{country}", words[1..].join(" "))));
     }
     partings.dedup();
     partings

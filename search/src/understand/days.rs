@@ -14,6 +14,12 @@ const NOON: Time = time(12, 0, 0, 0);
 const AFTERNOON_END: Time = time(18, 0, 0, 0);
 const TARDE_END: Time = time(21, 0, 0, 0);
 
+/// Words before a date that make it the last day. Some stand before a highest price as well.
+const UNTIL: &[&str] = &["until", "till", "up to", "bis", "bis zum", "hasta", "hasta el"];
+/// German and Spanish weekdays in short, which are weekdays only before a date.
+const SHORT_WEEKDAYS: &[&str] =
+    &["mo", "di", "mi", "do", "fr", "sa", "so", "lun", "mie", "jue", "vie", "sab", "dom"];
+
 /// Words about days, folded, each with the English one.
 const WORDS: &[(&str, &[&str])] = &[
     ("today", &["heute", "hoy"]),
@@ -90,15 +96,21 @@ pub(super) fn read(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> Option<(u
     let typed = &Typed(chunks);
     // "on friday", "in december", but "on" alone is a word.
     let lead = usize::from(matches!(typed.word(at), "on" | "in" | "for" | "la"));
-    let calendar = Calendar { now, today: now.date(), is_day_first: habits.is_day_first };
+    let calendar = Calendar::new(habits);
     let (length, span) = calendar
         .relative(typed, at + lead)
+        .or_else(|| calendar.until(typed, at + lead))
+        .or_else(|| calendar.dated(typed, at + lead))
         .or_else(|| calendar.weekday(typed, at + lead, lead == 1))
-        .or_else(|| calendar.month(typed, at + lead, lead == 1))
-        .or_else(|| calendar.numeric(typed, at + lead))?;
+        .or_else(|| calendar.month(typed, at + lead, lead == 1))?;
     // What was earlier today is over.
     let from = if span.to > now.timestamp() { span.from.max(now.timestamp()) } else { span.from };
     Some((lead + length, Meaning::Days(Span { from, to: span.to })))
+}
+
+/// Whether the chunks from `at` on name a last day: "bis 4 Juni".
+pub(super) fn is_last_day(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> bool {
+    Calendar::new(habits).until(&Typed(chunks), at).is_some()
 }
 
 struct Calendar<'a> {
@@ -118,7 +130,11 @@ enum Part {
     Night,
 }
 
-impl Calendar<'_> {
+impl<'a> Calendar<'a> {
+    fn new(habits: &'a Habits) -> Self {
+        Self { now: &habits.now, today: habits.now.date(), is_day_first: habits.is_day_first }
+    }
+
     fn relative(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
         let monday =
             self.today.checked_sub(i64::from(self.today.weekday().to_monday_zero_offset()).days()).ok()?;
@@ -176,11 +192,8 @@ impl Calendar<'_> {
             _ => (0, false),
         };
         let word = typed.word(at + lead);
-        // "Samstagabend".
-        let joined = ["abend", "nacht", "nachmittag", "vormittag"]
-            .iter()
-            .find_map(|part| Some((english(word.strip_suffix(part)?), part_of_day(english(part))?)));
-        let weekday = weekday(joined.map_or(word, |(day, _)| day), is_led || lead == 1)?;
+        let (word, joined) = without_part(word);
+        let weekday = weekday(word, is_led || lead == 1)?;
         let day = if in_next_week {
             let offset = i64::from(self.today.weekday().to_monday_zero_offset());
             let next_monday = self.today.checked_add((7 - offset).days()).ok()?;
@@ -188,29 +201,60 @@ impl Calendar<'_> {
         } else {
             self.today.checked_add(i64::from(self.today.weekday().until(weekday)).days()).ok()?
         };
-        let (more, part) = joined.map_or_else(|| typed.part_of_day(at + lead + 1), |(_, part)| (0, part));
+        let (more, part) = joined.map_or_else(|| typed.part_of_day(at + lead + 1), |part| (0, part));
         Some((lead + 1 + more, self.part(day, part)?))
     }
 
-    /// "december", "dec 24", "december 24th, 2026", "24th of december", "december 2026".
-    fn month(&self, typed: &Typed<'_>, at: usize, is_led: bool) -> Option<(usize, Span)> {
+    /// From today until the end of a date: "hasta 4 de junio".
+    fn until(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
+        let lead = typed.0.phrase(at, UNTIL)?;
+        // "up to 20 dec 24" is a price and a day.
+        if self.spelled(typed, at + lead + 1).is_some() && ordinal(typed.word(at + lead)).is_some() {
+            return None;
+        }
+        let (length, last) = self.dated(typed, at + lead)?;
+        Some((lead + length, Span { from: last.from.min(self.now.timestamp()), to: last.to }))
+    }
+
+    /// A date, with the weekday before or behind it if that is said: "Saturday, January 9", "Samstagabend, den 9.1.". The date counts.
+    fn dated(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
+        let date = |at: usize| self.spelled(typed, at).or_else(|| Some((1, self.numeric(typed, at)?)));
+        if let Some((length, date)) = date(at) {
+            let more = usize::from(weekday(typed.word(at + length), false).is_some());
+            return Some((length + more, self.part(date, Part::Whole)?));
+        }
+        let lead = usize::from(matches!(typed.word(at), "this" | "next"));
+        let (word, joined) = without_part(typed.word(at + lead));
+        if weekday(word, true).is_none() && !SHORT_WEEKDAYS.contains(&word) {
+            return None;
+        }
+        let (more, part) = joined.map_or_else(|| typed.part_of_day(at + lead + 1), |part| (0, part));
+        let before = lead + 1 + more;
+        let before =
+            before + usize::from(matches!(typed.word(at + before), "the" | "den" | "dem" | "der" | "on"));
+        let (length, date) = date(at + before)?;
+        Some((before + length, self.part(date, part)?))
+    }
+
+    /// "dec 24", "december 24th, 2026", "24th of december".
+    fn spelled(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Date)> {
         if let Some(day) = ordinal(typed.word(at)) {
             let of = usize::from(typed.word(at + 1) == "of");
             let month = month(typed.word(at + 1 + of))?;
             let of_year = usize::from(typed.word(at + 2 + of) == "of");
             let (more, year) = self.year(typed.word(at + 2 + of + of_year));
             let more = if year.is_some() { more + of_year } else { 0 };
-            let date = self.date(year, month, day)?;
-            return Some((2 + of + more, self.part(date, Part::Whole)?));
+            return Some((2 + of + more, self.date(year, month, day)?));
         }
+        let (month, day) = (month(typed.word(at))?, ordinal(typed.word(at + 1))?);
+        let (more, year) = self.year(typed.word(at + 2));
+        Some((2 + more, self.date(year, month, day)?))
+    }
+
+    /// "december", "december 2026".
+    fn month(&self, typed: &Typed<'_>, at: usize, is_led: bool) -> Option<(usize, Span)> {
         let word = typed.word(at);
         let month = month(word)?;
-        if let Some(day) = ordinal(typed.word(at + 1)) {
-            let (more, year) = self.year(typed.word(at + 2));
-            if let Some(date) = self.date(year, month, day) {
-                return Some((2 + more, self.part(date, Part::Whole)?));
-            }
-        }
         let (more, year) = self.year(typed.word(at + 1));
         // "may" and "march" are words of their own, and so are abbreviations.
         let is_word = matches!(word, "may" | "march" | "august" | "mar" | "jan" | "jun" | "dec" | "sept");
@@ -228,9 +272,14 @@ impl Calendar<'_> {
         Some((1 + more, self.days(first, month_after(first)?)?))
     }
 
-    /// `2026-12-24`, `12/24/2026`, `12/24`, `24.12.2026`, `24.12.`.
-    fn numeric(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
+    /// `2026-12-24`, `12/24/2026`, `12/24`, `24.12.2026`, `24.12.26`, `24.12.`.
+    fn numeric(&self, typed: &Typed<'_>, at: usize) -> Option<Date> {
         let raw = typed.raw(at).trim_matches([',', '.', '(', ')']);
+        let whole_year = |year: &str| match year.len() {
+            4 => digits(year),
+            2 => self.year(&format!("20{year}")).1,
+            _ => None,
+        };
         let date = if raw.contains('-') {
             let parts: Vec<&str> = raw.split('-').collect();
             let [year, month, day] = parts[..] else { return None };
@@ -242,22 +291,20 @@ impl Calendar<'_> {
             let dotted: Vec<&str> = raw.split('.').collect();
             match parts[..] {
                 [_] => match dotted[..] {
-                    [day, month] if typed.raw(at).ends_with('.') => {
+                    [day, month] if typed.raw(at).trim_end_matches(',').ends_with('.') => {
                         self.date(None, small(month)?, small(day)?)?
                     }
-                    [day, month, year] if year.len() == 4 => {
-                        Date::new(digits(year)?, small(month)?, small(day)?).ok()?
-                    }
+                    [day, month, year] => Date::new(whole_year(year)?, small(month)?, small(day)?).ok()?,
                     [..] => return None,
                 },
                 [first, second] => self.slashed(None, small(first)?, small(second)?)?,
-                [first, second, year] if year.len() == 4 => {
-                    self.slashed(Some(digits(year)?), small(first)?, small(second)?)?
+                [first, second, year] => {
+                    self.slashed(Some(whole_year(year)?), small(first)?, small(second)?)?
                 }
                 [..] => return None,
             }
         };
-        Some((1, self.part(date, Part::Whole)?))
+        Some(date)
     }
 
     /// In the reader's order, unless only the other one makes a day.
@@ -319,6 +366,14 @@ impl Calendar<'_> {
 
 fn month_after(date: Date) -> Option<Date> {
     date.last_of_month().tomorrow().ok()
+}
+
+/// The day and its part, if a word joins them: "Samstagabend".
+fn without_part(word: &str) -> (&str, Option<Part>) {
+    let joined = ["abend", "nacht", "nachmittag", "vormittag"]
+        .iter()
+        .find_map(|part| Some((english(word.strip_suffix(part)?), part_of_day(english(part)))));
+    joined.unwrap_or((word, None))
 }
 
 fn part_of_day(word: &str) -> Option<Part> {

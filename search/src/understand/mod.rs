@@ -65,6 +65,8 @@ pub(crate) struct Reading {
 pub(crate) trait Gazetteer {
     /// Whether a city is known by that folded name, in that state or country if one is said.
     fn knows_city(&self, name: &str, region: Option<&str>) -> bool;
+    /// Whether any town has that folded name, however unlikely it is meant.
+    fn is_any_town(&self, name: &str) -> bool;
     /// Whether it names a city with venues, and would not find them as words: "Londres".
     fn is_other_name(&self, name: &str) -> bool;
     /// How a postal code is known, if it is.
@@ -91,7 +93,7 @@ pub(crate) fn read(chunks: &[Chunk], habits: &Habits, places: &dyn Gazetteer) ->
         let found = None
             .or_else(|| (!has_days).then(|| days::read(&typed, at, habits)).flatten())
             .or_else(|| (!has_place).then(|| place::read(&typed, at, places)).flatten())
-            .or_else(|| (!has_price).then(|| price::read(&typed, at, habits.currency)).flatten())
+            .or_else(|| (!has_price).then(|| price::read(&typed, at, habits)).flatten())
             .or_else(|| synonyms::kind(typed.word(at)).map(|kind| (1, Meaning::Kind(kind))));
         let Some((length, meaning)) = found else {
             at += 1;
@@ -120,8 +122,7 @@ pub(crate) fn read_again(chunks: &[Chunk], habits: &Habits, readings: &mut [Read
         .filter(|reading| matches!(reading.meaning, Meaning::Days(_) | Meaning::PriceMax(_)))
     {
         let at = reading.chunks.start;
-        if let Some((_, meaning)) =
-            days::read(&typed, at, habits).or_else(|| price::read(&typed, at, habits.currency))
+        if let Some((_, meaning)) = days::read(&typed, at, habits).or_else(|| price::read(&typed, at, habits))
         {
             reading.meaning = meaning;
         }
@@ -174,6 +175,10 @@ mod tests {
                 "new york" | "paris" | "san francisco" | "montreal" => region.is_none(),
                 _ => false,
             }
+        }
+
+        fn is_any_town(&self, name: &str) -> bool {
+            self.knows_city(name, None)
         }
 
         fn is_other_name(&self, name: &str) -> bool {
@@ -238,6 +243,24 @@ mod tests {
             ("el próximo fin de semana", " | 12-11 17:00 to 12-14 00:00"),
             ("4 de junio de 2027", " | 06-04 00:00 to 06-05 00:00"),
             ("24. Dez.", " | 12-24 00:00 to 12-25 00:00"),
+            ("Saturday, January 9", " | 01-09 00:00 to 01-10 00:00"),
+            ("Sat Jan 9", " | 01-09 00:00 to 01-10 00:00"),
+            ("January 9, Saturday", " | 01-09 00:00 to 01-10 00:00"),
+            ("Samstag, 9. Januar", " | 01-09 00:00 to 01-10 00:00"),
+            ("am Samstagabend, den 9.1.", " | 01-09 17:00 to 01-10 04:00"),
+            ("el sábado 9 de enero", " | 01-09 00:00 to 01-10 00:00"),
+            ("samstag 9.1.2027", " | 01-09 00:00 to 01-10 00:00"),
+            ("Sa. 9.1.27", " | 01-09 00:00 to 01-10 00:00"),
+            ("friday the 13th", "the 13th | 12-04 00:00 to 12-05 00:00"),
+            ("jazz 4.6.27", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("jazz 6/4/27", "jazz | 06-04 00:00 to 06-05 00:00"),
+            ("1.2.99", "1 2 99 | "),
+            ("hasta 4 de junio", " | 12-02 10:00 to 06-05 00:00"),
+            ("jazz bis 4 Juni", "jazz | 12-02 10:00 to 06-05 00:00"),
+            ("jazz bis zum 4.6.", "jazz | 12-02 10:00 to 06-05 00:00"),
+            ("morgen bis 4 Juni", "bis 4 juni | 12-03 00:00 to 12-04 00:00"),
+            ("up to 20 dec 24", " | max 2000 USD; 12-24 00:00 to 12-25 00:00"),
+            ("under 20 in june", " | max 2000 USD; 06-01 00:00 to 07-01 00:00"),
             ("24/12", " | 12-24 00:00 to 12-25 00:00"),
             ("unter 19,50 €", " | max 1950 EUR"),
             ("bis zu 30 Euro", " | max 3000 EUR"),

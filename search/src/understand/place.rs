@@ -93,6 +93,10 @@ fn city(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
         if is_city {
             return Some((length, Meaning::City { name, region: None }));
         }
+        // If "Central Park" does not mean the village, "Central" does not mean the town.
+        if is_led && places.is_any_town(&name) {
+            return None;
+        }
     }
     None
 }
@@ -113,6 +117,10 @@ fn region(typed: &Typed<'_>, at: usize, has_comma: bool) -> Option<(usize, Strin
             .or_else(|| Country::named(name).map(|_| name.to_owned()))
     };
     let (first, second) = (typed.word(at), typed.word(at + 1));
+    // "in English in Chicago" is not in Indiana.
+    if typed.raw(at) == "in" && !has_comma && !second.is_empty() {
+        return None;
+    }
     if let Some(region) =
         known(&format!("{first} {second}")).filter(|_| !first.is_empty() && !second.is_empty())
     {

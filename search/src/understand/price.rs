@@ -1,6 +1,6 @@
 //! A price in a text: "free", "under $50", "up to 30 euros", "unter 19,50 €", "menos de 20".
 
-use super::{Meaning, Money, Typed};
+use super::{Habits, Meaning, Money, Typed, days};
 use crate::document::Currency;
 use crate::fold::fold;
 use crate::places::Country;
@@ -88,7 +88,8 @@ pub fn read_amount(text: &str, currency: Currency) -> Option<Money> {
 }
 
 /// What the chunks from `at` on say about a price, and how many of them do.
-pub(super) fn read(typed: &Typed<'_>, at: usize, currency: Currency) -> Option<(usize, Meaning)> {
+pub(super) fn read(typed: &Typed<'_>, at: usize, habits: &Habits) -> Option<(usize, Meaning)> {
+    let currency = habits.currency;
     if let Some(length) = typed.phrase(at, FREE) {
         return Some((length, Meaning::PriceMax(Money { currency, minor: 0 })));
     }
@@ -97,8 +98,8 @@ pub(super) fn read(typed: &Typed<'_>, at: usize, currency: Currency) -> Option<(
     }
     let lead = typed.phrase(at, LEADS)?;
     let (amount, behind) = (typed.raw(at + lead), typed.raw(at + lead + 1));
-    // "bis 4. Juni" and "bis 4.6." are days.
-    if typed.word(at) == "bis" && amount.ends_with('.') {
+    // "hasta 4 de junio" and "bis 4." are days.
+    if days::is_last_day(typed, at, habits) || typed.word(at) == "bis" && amount.ends_with('.') {
         return None;
     }
     let said = named(behind, currency);

@@ -74,6 +74,7 @@ fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
         london uk        |    | Venues London, GB
         London, ON       |    | Table London, ON
         東京             |    | Venues Tokyo, JP
+        London, Ontario  |    | Table London, ON
         Paris, Texas     |    | Table Paris, TX
         Nueva York       |    | Table New York City, NY
         Saint Louis      | US | Table St. Louis, MO
@@ -128,7 +129,19 @@ fn country_and_zone_follow_from_an_address_or_are_asked_for() {
                     | IL | 60601    |    | US America/Chicago
                     |    | 35001    | ES | ES Atlantic/Canary
                     |    | 10115    |    | several
-        London      | Ontario |     |    | several
+        London      | Ontario |     |    | CA America/Toronto
+        Dresden     | Sachsen |     |    | DE Europe/Berlin
+        Berlin      | Berlin |      |    | DE Europe/Berlin
+        Madrid      | Madrid |      |    | ES Europe/Madrid
+        Paris       | Île-de-France | |  | FR Europe/Paris
+        Toronto     | Ontario |     |    | CA America/Toronto
+        Sydney      | New South Wales | | | AU Australia/Sydney
+        Sydney      | Nova Scotia | |    | CA America/Glace_Bay
+        Berlin      |    | D-10115  |    | DE Europe/Berlin
+        Zürich      |    | CH-8001  |    | CH Europe/Zurich
+        Paris       | Tex. |        |    | several
+        Paris       | Lamar County | |   | several
+        Birmingham  | Jefferson |   |    | several
         Perth       | Scotland |    |    | several
         Naples      |    | 43102    |    | several
         Chicago     | IL | 90601    | US | several
@@ -177,6 +190,22 @@ fn places_and_names_are_found_in_a_text_and_suggested() {
         01067  | 01067 Dresden, DE";
     check(table, |[text, _]| {
         INDEX.suggest(text, None, now).unwrap().into_iter().map(|one| one.text).collect()
+    });
+}
+
+#[test]
+fn a_small_town_is_a_place_only_where_it_is_likely_meant() {
+    let table = "movies in English |
+        jazz in spring               |
+        theater in Central Park      |
+        movies in English in Chicago | Chicago, IL
+        jazz in Spring, TX           | Spring, TX
+        jazz in English, IN          | English, IN
+        jazz in Aspen                | Aspen, CO
+        Konzerte in Kreischa         | Kreischa, DE";
+    check(table, |[text, _]| {
+        let told = INDEX.search(&Query::new(text, NOW.parse().unwrap()), None).unwrap().understood;
+        told.place.map(|place| place.label).unwrap_or_default()
     });
 }
 
