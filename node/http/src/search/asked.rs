@@ -3,10 +3,11 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
 use marquee_cluster::geo::{OriginKind, Sight};
+use marquee_formats::forms::amount::units;
+use marquee_formats::moments::{self, Unclear};
 use marquee_ledger::AccountId;
 use marquee_search::document::{Accessibility, Currency, Kind};
 use marquee_search::places::{Country, Listed as _, Located, Point, Reader, Source, home};
@@ -289,17 +290,11 @@ fn currency(asked: &Asked, country: Option<Country>) -> Result<Currency, Problem
     Currency::new(code).ok_or_else(|| strange("currency", "write a code of three letters, such as USD"))
 }
 
-/// An amount in major units, as `50` or `49.50`.
+/// An amount in major units, as `50`, `49.50`, `19,50` or `$25`.
 fn price(asked: &Asked, currency: Currency) -> Result<Option<Money>, Problem> {
     let Some(text) = said(&asked.price_max) else { return Ok(None) };
-    let digits = currency.minor_digits() as usize;
-    let (whole, part) = text.split_once('.').unwrap_or((text, ""));
-    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
-    let minor = (is_number(whole) && is_number(part) && part.len() <= digits && !whole.is_empty())
-        .then(|| format!("{whole}{part:0<digits$}").parse::<u64>().ok())
-        .flatten();
-    let minor = minor.ok_or_else(|| strange("price_max", "write an amount such as 50 or 49.50"))?;
-    Ok(Some(Money { currency, minor }))
+    let minor = units(text, currency.code()).map_err(|wrong| strange("price_max", &wrong.to_string()))?;
+    Ok(Some(Money { currency, minor: minor.unsigned_abs() }))
 }
 
 /// An instant, or the beginning of a day; with `is_end` that of the day after.
@@ -315,8 +310,12 @@ fn moment(
     }
     let wrong =
         || strange(parameter, "write a day such as 2026-12-01, or an instant such as 2026-12-01T19:30:00Z");
-    // A date that has more to it is an instant that lacks its offset.
-    let day = (text.len() == 10).then(|| text.parse::<Date>().ok()).flatten().ok_or_else(wrong)?;
+    let day = match moments::read_day(text, None) {
+        Ok(day) => day,
+        // Also an instant that lacks its offset.
+        Err(Unclear::NoDay(_)) => return Err(wrong()),
+        Err(unclear) => return Err(strange(parameter, &unclear.to_string())),
+    };
     let day = if is_end { day.saturating_add(Span::new().days(1)) } else { day };
     // The last day that can be written ends with time.
     Ok(Some(zone.to_timestamp(day.at(0, 0, 0, 0)).unwrap_or(Timestamp::MAX)))
