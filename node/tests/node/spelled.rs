@@ -94,6 +94,13 @@ async fn tables() {
             &twice,
             "\"Draft\" is imported",
         ),
+        ("Datum;Uhrzeit;Termin;Preis\n06.02.2198;19:30;05.01.2198;45,50", EVENING, "is a second one"),
+        ("start,Preis/€\n2198-02-06 19:30,45.50", &euros, ""),
+        ("start,Price (¥)\n2198-02-06 19:30,4500", "refused", "another currency"),
+        ("event,start,price\nPOSTPONED: Harbour Lights,2198-02-06 19:30,45.50", "", "is postponed"),
+        ("date,time,price\n2198-02-06 00:00:00,,45.50", "refused", "needs a time of day"),
+        ("date,time,price\n2198-02-06,7:30 PM,45.50\n2198-02-07,07:30,45.50", "refused", "07:30 may be"),
+        ("date,time,price\n2198-02-06,1930,45.50", "refused", "1930 is not a time"),
         ("date,time,price\n46521,19:30,45.50", "refused", "spreadsheet's number"),
         ("start,price\n2198-02-06 19:30,45,50", "refused", "put quotes around"),
         ("start,price\r\n\r\n\r\n2198-02-06 19:30,1.500", "refused", ":4:1: prices: \"1.500\" may be 1500"),
@@ -135,6 +142,12 @@ async fn events_of_schema_org() {
         (offer("availability", "https://schema.org/SoldOut"), EVENING, "sold out in the file"),
         (json!({"eventStatus": {"@id": "schema:EventPostponed"}}), "", "is postponed"),
         (offer("validFrom", "1/5/2198"), "refused", "may be 2198-05-01 or 2198-01-05"),
+        (json!({"name": "CANCELLED: Gala"}), "", "is cancelled"),
+        (
+            json!({"startDate": "2198-02-06T00:00", "endDate": "2198-02-06T23:59"}),
+            "refused",
+            "needs a time of day",
+        ),
         (json!({"startDate": "6 Feb 2198"}), "refused", "needs a time of day"),
     ];
     check("events.json", &rows.map(|(instead, sold, told)| (event(&instead), sold, told))).await;
