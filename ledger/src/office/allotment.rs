@@ -19,7 +19,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::till::{COUNTER, Sale};
+use super::till::{COUNTER, Sale, Till};
 use crate::command::{PaymentChoice, PricedPlace, Secret};
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
@@ -169,6 +169,14 @@ pub struct Consignment {
     pub is_relinquished: bool,
 }
 
+impl Consignment {
+    /// Whether a till waits for a card to pay for one of its sales.
+    #[must_use]
+    pub fn is_unpaid_at(&self, till: &Till) -> bool {
+        till.unpaid.iter().any(|due| due.amount > 0 && self.id.has_order(due.order, self.orders))
+    }
+}
+
 /// Something that a branch did with an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Entry {
@@ -303,6 +311,7 @@ pub enum BranchAct {
     Relinquish(AllotmentId),
     /// Notes that the venue has reclaimed it.
     Settle(AllotmentId),
-    /// [`Relinquish`](Self::Relinquish), refused while a card has yet to pay for one of its sales: that sale may need a void.
+    /// Ends its sale at once, and [relinquishes](Self::Relinquish) it unless a card has yet to pay for one of its sales: that sale
+    /// may need a void. It is said again then.
     GiveBack(AllotmentId),
 }

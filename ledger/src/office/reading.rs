@@ -126,6 +126,11 @@ impl Reader<'_> {
         Ok(self.one::<Lots>(office.0, id.0)?.unwrap_or_default().0)
     }
 
+    /// Whether a branch has ended the sale of an allotment that it accepted. One that is sold out is not ended.
+    pub fn has_stopped_selling(&self, branch: OfficeId, id: AllotmentId) -> Result<bool, Broken> {
+        Ok(self.one::<Lots>(branch.0, id.0)?.is_none())
+    }
+
     /// An allotment, in its branch's ledger.
     pub fn consignment(&self, branch: OfficeId, id: AllotmentId) -> Result<Option<Consignment>, Broken> {
         self.one(branch.0, id.0)

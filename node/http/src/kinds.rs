@@ -200,7 +200,8 @@ kinds! {
     TICKET_USED = 409 "ticket-used", "The ticket was used at the door",
         "Ask the box office.";
     ALLOTTED = 409 "allotted", "Seats are allotted to a branch",
-        "Recall the allotment and wait until it is back; a performance can be cancelled meanwhile.";
+        "Recall the allotment and wait until it is back; a performance can be cancelled meanwhile. One that was seized counts \
+         until its branch has reported: till then, the date keeps its seat map and currency.";
     ALLOTMENT_LIMIT = 409 "allotment-limit", "So many seats cannot be allotted",
         "Allot fewer at a time, or raise the branch's limit.";
     UNKNOWN_TICKET = 404 "unknown-ticket", "There is no such ticket, or it is not valid any more",

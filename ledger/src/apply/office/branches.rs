@@ -35,10 +35,12 @@ impl LedgerEntry<'_> {
                 let (consignment, sold) = self.check_void(branch, *order, None)?;
                 self.void(branch, consignment, sold)?;
             }
-            BranchAct::Relinquish(id) => self.relinquish(branch, *id)?,
+            BranchAct::Relinquish(id) => self.stop_selling(branch, *id, true)?,
             BranchAct::GiveBack(id) => {
-                self.check_paid(branch, *id)?;
-                self.relinquish(branch, *id)?;
+                let (held, tills) =
+                    (self.consignment(branch, *id)?, self.tables.offices.all::<Till>(branch.0)?);
+                let is_paid = !tills.iter().any(|(_number, till)| held.is_unpaid_at(till));
+                self.stop_selling(branch, *id, is_paid)?;
             }
             BranchAct::Settle(id) => self.settle_consignment(branch, *id)?,
         }
@@ -171,19 +173,9 @@ impl LedgerEntry<'_> {
         rows.keep(branch.0, id.0, &consignment)
     }
 
-    /// Refuses a consignment with a sale that its card has not paid.
-    fn check_paid(&self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {
-        let Consignment { orders, is_relinquished, .. } = self.consignment(branch, id)?;
-        let tills = self.tables.offices.all::<Till>(branch.0)?;
-        let mut unpaid = tills.iter().flat_map(|(_number, till)| &till.unpaid);
-        if !is_relinquished && unpaid.any(|due| due.amount > 0 && id.has_order(due.order, orders)) {
-            return Err(OfficeRefusal::CardsOpen.into());
-        }
-        Ok(())
-    }
-
-    fn relinquish(&mut self, branch: OfficeId, id: AllotmentId) -> Result<(), Stop> {
-        let consignment = Consignment { is_relinquished: true, ..self.consignment(branch, id)? };
+    fn stop_selling(&mut self, branch: OfficeId, id: AllotmentId, relinquishes: bool) -> Result<(), Stop> {
+        let mut consignment = self.consignment(branch, id)?;
+        consignment.is_relinquished |= relinquishes;
         self.tables.offices.keep(branch.0, id.0, &consignment)?;
         Ok(self.tables.offices.discard::<Lots>(branch.0, id.0)?)
     }

@@ -84,26 +84,32 @@ fn a_voided_seat_returns_to_the_venue() {
 }
 
 #[test]
-fn a_branch_keeps_an_allotment_until_its_cards_have_paid_or_are_void() {
+fn a_branch_stops_selling_at_once_and_keeps_an_allotment_until_its_cards_have_paid_or_are_void() {
     check(
-        "....",
+        ".....",
         "
-        allot 0,1
-        allot 2,3
+        allot 0,1,2
+        allot 3,4
         branch accept 0
         branch accept 1
         branch open 0        => #1 0
         branch sell 0 card   => #2 1000
-        branch give-back 0   => CardsOpen
+        branch sell 1 card   => #3 1000
+        branch give-back 0
+        branch sell 2        => SeatsTaken
+        branch accept 0
+        branch sell 2        => SeatsTaken
+        report 0             => has 2
+        reclaim 0            => Incomplete
         branch give-back 1
-        branch return 0 card => #3 -1000
-        branch sell 1 card   => #4 1000
-        branch paid 4 of 1000
+        reclaim 1
+        branch return 0 card => #4 -1000
+        branch paid 3 of 1000
         branch give-back 0
         branch give-back 0
         report 0             => has 3
         reclaim 0
-        seats                => .Bxx
+        seats                => .B...
         ",
     );
 }

@@ -128,8 +128,7 @@ async fn stock(
 
 /// Give an allotment back
 ///
-/// The branch never sells it again. The venue does, once it has heard. Refused as `cards-open` while a card has yet to pay for
-/// one of its sales.
+/// The branch never sells it again. The venue does, once it has heard, and the cards of its sales have paid or those are void.
 #[utoipa::path(
     post, path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = RelinquishmentForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),

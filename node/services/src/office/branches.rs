@@ -11,8 +11,8 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::queries::branches::{AllottedTo, BranchNews, due_back_ms, fingerprint};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::office::allotment::{BranchAct, Claim, Consignment, StandingRule, VenueAct};
-use marquee_ledger::office::{OfficeAct, OfficeOutcome, OfficeRefusal};
-use marquee_ledger::{AllotmentId, OfficeId, PerformanceId, Refusal};
+use marquee_ledger::office::{OfficeAct, OfficeOutcome};
+use marquee_ledger::{AllotmentId, OfficeId, PerformanceId};
 use marquee_state::levels;
 use tokio::time::{sleep, timeout};
 
@@ -128,14 +128,10 @@ impl Keeper<'_> {
         if has_forgotten && !held.is_relinquished {
             tracing::error!(branch = %self.branch, %id, "a branch has lost sales that it had reported, and stops: recall the allotment with accept_loss");
         }
-        if (is_wanted || has_forgotten) && !held.is_relinquished {
+        if !held.is_relinquished && (has_forgotten || self.is_to_give_back(&held, is_wanted)?) {
             // Its last entries are those that a later round reads together with this mark.
             let act = if has_forgotten { BranchAct::Relinquish(id) } else { giving_back(self.replica, id) };
-            match self.here(act).await {
-                // The till shows the card that is open. Its other sales are reported meanwhile.
-                Err(NotDone::Refused(Refusal::Office(OfficeRefusal::CardsOpen))) => {}
-                done => done?,
-            }
+            self.here(act).await?;
         }
         while reported < held.entries {
             let entries =
@@ -151,6 +147,16 @@ impl Keeper<'_> {
             self.here(BranchAct::Settle(id)).await?;
         }
         Ok(())
+    }
+
+    /// Its sale ends as soon as it is wanted back. From then on it waits for its cards, which the tills show as open.
+    fn is_to_give_back(&self, held: &Consignment, is_wanted: bool) -> Result<bool, Failure> {
+        read(self.replica, |ledger| {
+            if !ledger.has_stopped_selling(self.branch, held.id)? {
+                return Ok(is_wanted);
+            }
+            Ok(!ledger.tills(self.branch)?.iter().any(|(_id, till)| held.is_unpaid_at(till)))
+        })
     }
 
     async fn follow_rule(&mut self, rule: Option<StandingRule>, now_ms: u64) -> Result<(), NotDone> {

@@ -4,7 +4,7 @@ use marquee_config::Settings;
 use marquee_ledger::OfficeId;
 use serde_json::{Value, json};
 
-use super::{Person, best, counter, text};
+use super::{Person, best, counter, text, till};
 use crate::house::{self, ask};
 use crate::pages;
 use crate::trio::Trio;
@@ -47,6 +47,30 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
     let due = json!({"branch_id": branch, "seats": [show.seat(0).await], "back_minutes_before": 3 * 24 * 60});
     organizer.posts(&allotments, due).await;
     organizer.awaits(&allotments, "/items/1/status", json!("reclaimed")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_recalled_branch_sells_no_more_and_can_void_what_its_card_did_not_pay() {
+    let (show, office, organizer, clerk) = counter(Settings::default()).await;
+    let venue = clerk.reads(&format!("offices/{office}")).await["venue"]["id"].take();
+    let named = json!({"name": "Foyer", "rule": {"share": {"percent": 100, "rows": "B"}}});
+    let branch = organizer.posts(&format!("venues/{}/branches", text(&venue)), named).await;
+    let branch: OfficeId = text(&branch["id"]).parse().unwrap();
+    organizer.hires(branch).await;
+    let clerk = organizer.begins_shift(branch).await;
+    let (stock, trades) = (format!("offices/{branch}/stock"), till(branch, "/trades"));
+    clerk.awaits(&stock, "/items/0/free", json!(5)).await;
+    let sold = clerk.posts(&trades, json!({"sale": best(show.performance, 1), "tender": "card"})).await;
+
+    let allotments = format!("performances/{}/allotments", show.performance);
+    let id = organizer.reads(&allotments).await["items"][0]["id"].take();
+    organizer.posts(&format!("allotments/{}/recall", text(&id)), json!({})).await;
+    clerk.awaits(&stock, "/items/0/free", json!(0)).await;
+    let back = json!({"booking_id": sold["booking"]["id"], "reason": "Declined"});
+    clerk.posts(&trades, json!({"return": back, "tender": "card"})).await;
+    organizer.awaits(&allotments, "/items/0/status", json!("reclaimed")).await;
+    assert_eq!(show.statuses().await.0, "ffffffffff");
     show.close().await;
 }
 
