@@ -212,6 +212,10 @@ impl<'a> Calendar<'a> {
         if self.spelled(typed, at + lead + 1).is_some() && ordinal(typed.word(at + lead)).is_some() {
             return None;
         }
+        // So is "up to $25 december".
+        if typed.raw(at + lead).contains(['$', '€', '£', '¥']) {
+            return None;
+        }
         let (length, last) = self.dated(typed, at + lead)?;
         Some((lead + length, Span { from: last.from.min(self.now.timestamp()), to: last.to }))
     }

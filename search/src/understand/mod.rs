@@ -260,6 +260,7 @@ mod tests {
             ("jazz bis zum 4.6.", "jazz | 12-02 10:00 to 06-05 00:00"),
             ("morgen bis 4 Juni", "bis 4 juni | 12-03 00:00 to 12-04 00:00"),
             ("up to 20 dec 24", " | max 2000 USD; 12-24 00:00 to 12-25 00:00"),
+            ("up to $25 december", " | max 2500 USD; 12-02 10:00 to 01-01 00:00"),
             ("under 20 in june", " | max 2000 USD; 06-01 00:00 to 07-01 00:00"),
             ("24/12", " | 12-24 00:00 to 12-25 00:00"),
             ("unter 19,50 €", " | max 1950 EUR"),
