@@ -20,7 +20,8 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         output::line(&format!("{} is fine", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    if is_box_office(&settings) {
+    // Settings that came through a pipe cannot be read a second time.
+    if config.is_file() && is_box_office(&settings) {
         allocator::restart_frugal();
     }
     let payments = &settings.cluster.payments;
