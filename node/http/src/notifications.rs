@@ -214,7 +214,7 @@ pub(crate) struct ChoicesBody {
     news: bool,
     /// What organizers have to say to you as a ticket holder.
     announcements: bool,
-    /// Tickets that come back to a sold-out date for which you asked to hear of them. They are wanted unless it is said.
+    /// That a date which you wait for has tickets: its sale has begun, or some came back. They are wanted unless it is said.
     #[serde(default = "wanted")]
     returns: bool,
 }

@@ -100,7 +100,8 @@ impl Letters {
     fn returned(&self, texts: Texts, id: PerformanceId) -> Result<Option<Words>, Problem> {
         let showing = self.0.selling.showing(id).ok_or_else(|| Problem::not_found("performance"))?;
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
-        if is_off || !self.0.selling.full([id])?.is_empty() {
+        let is_put_off = self.0.now_ms() < showing.performance.schedule.on_sale_from_ms;
+        if is_off || is_put_off || !self.0.selling.full([id])?.is_empty() {
             return Ok(None);
         }
         let date = date_of(&self.0, texts, id).map(|date| Fact::from(date.words));

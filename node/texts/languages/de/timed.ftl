@@ -55,7 +55,7 @@ returns-words = Vielleicht gibt jemand Tickets zurück. Dann schreiben wir Ihnen
 returns-tell = Auf die Warteliste
 returns-asked = Wir schreiben Ihnen, wenn es Tickets gibt. Haben Sie solche E-Mails abbestellt, erlauben Sie sie über den Link am Ende einer davon.
 remind-heading = Erinnerung zum Verkaufsstart
-remind-words = Wir schreiben Ihnen, sobald der Verkauf für diesen Termin beginnt.
+remind-words = Wir schreiben Ihnen kurz nach dem Verkaufsstart, wenn es noch Plätze gibt.
 remind-me = Erinnern
 
 problem-messages-enough = Zu viele Nachrichten an diesem Tag

@@ -55,7 +55,7 @@ returns-words = Join the waiting list and we will e-mail you if tickets are retu
 returns-tell = Join the waiting list
 returns-asked = We will e-mail you if tickets become available. If you unsubscribed from these e-mails, turn them back on with the link at the bottom of an earlier one.
 remind-heading = Get a reminder
-remind-words = We will e-mail you when tickets for this date go on sale.
+remind-words = We will e-mail you shortly after the sale begins, if seats are left.
 remind-me = Remind me
 
 problem-messages-enough = Too many messages for that day

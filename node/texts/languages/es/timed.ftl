@@ -55,7 +55,7 @@ returns-words = Puede que alguien devuelva entradas. Entonces le escribimos, por
 returns-tell = Apuntarme a la lista de espera
 returns-asked = Le escribimos cuando haya entradas. Si rechazó estos correos, permítalos con el enlace al final de uno de ellos.
 remind-heading = Aviso de inicio de venta
-remind-words = Le escribimos cuando salgan a la venta las entradas de esta fecha.
+remind-words = Le escribimos poco después del inicio de la venta, si quedan asientos.
 remind-me = Avisarme
 
 problem-messages-enough = Demasiados mensajes para ese día
