@@ -21,6 +21,8 @@ const PERFORMANCE_MIN = 60;
 const SCORE_MIN = 95;
 const PAGE_BYTES_MAX = 60_000;
 const ATTEMPTS = 3;
+/** Late in a long run, a browser often works for 150 ms before a page has begun, which Lighthouse counts against that page. */
+const KINDS_PER_BROWSER = 10;
 const SIZES = { desk: { viewport: { width: 1280, height: 800 } }, phone: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true } };
 
 const only = process.env.MARQUEE_AUDITS?.split(",");
@@ -79,14 +81,16 @@ describe("axe-core finds nothing", () => {
 describe("Lighthouse gives 95 and more", () => {
   let light, page;
   let role;
-  before(async () => {
-    light = await openLighthouse();
-    page = light.context.pages()[0] ?? (await light.context.newPage());
-  });
   after(() => light?.close());
 
-  for (const kind of kinds) {
+  for (const [nth, kind] of kinds.entries()) {
     test(kind.name, async () => {
+      if (!light || nth % KINDS_PER_BROWSER === 0) {
+        await light?.close();
+        light = await openLighthouse();
+        page = light.context.pages()[0] ?? (await light.context.newPage());
+        role = undefined;
+      }
       if (role !== kind.as) {
         await light.context.clearCookies();
         if (kind.as) await signInAs(page, node, kind.as);
