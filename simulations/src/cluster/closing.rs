@@ -119,17 +119,21 @@ fn members(world: &World) -> BTreeMap<GroupId, Vec<(NodeId, Replica)>> {
     members
 }
 
-/// Whether all replicas have applied everything, and have found that they agree.
+/// Whether all replicas have applied everything, and have found that they agree. A group without a home cannot say so.
 fn have_same_index(world: &World) -> bool {
-    members(world).values().all(|replicas| {
-        let metrics: Vec<_> = replicas.iter().map(|(_, replica)| replica.group().metrics()).collect();
-        let last = metrics.iter().map(|metrics| metrics.last_index).max();
-        metrics.iter().all(|metrics| {
-            let agrees =
-                matches!(metrics.standing, Standing::Agrees { upto } if upto >= metrics.applied_index);
-            Some(metrics.applied_index) == last && agrees
+    let members = members(world);
+    let have_homes =
+        world.view().is_some_and(|view| view.groups().keys().all(|group| members.contains_key(group)));
+    have_homes
+        && members.values().all(|replicas| {
+            let metrics: Vec<_> = replicas.iter().map(|(_, replica)| replica.group().metrics()).collect();
+            let last = metrics.iter().map(|metrics| metrics.last_index).max();
+            metrics.iter().all(|metrics| {
+                let agrees =
+                    matches!(metrics.standing, Standing::Agrees { upto } if upto >= metrics.applied_index);
+                Some(metrics.applied_index) == last && agrees
+            })
         })
-    })
 }
 
 /// How far each replica is.

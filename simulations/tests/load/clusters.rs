@@ -85,6 +85,7 @@ const REGRESSIONS: &[(u64, &str)] = &[
         900_000_241,
         "a home answered and was gone within 20 ms: the one before it was held to answers that it never heard of",
     ),
+    (40_471_991, "the books were examined while a group had no home, and its letters were taken for lost"),
 ];
 
 pub(crate) fn cluster(arguments: &[&str]) -> Output {
