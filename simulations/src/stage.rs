@@ -1,6 +1,10 @@
 //! The house that is put on sale: a venue, a hall and performances, made through the API as an organizer would.
 
+use std::sync::atomic::{AtomicI64, Ordering};
+
 use anyhow::Context as _;
+use jiff::ToSpan as _;
+use jiff::civil::{Date, date};
 use serde_json::{Value, json};
 
 use crate::load::session::Session;
@@ -11,6 +15,8 @@ const ROW_SEATS: u32 = 50;
 const SECTION_ROWS: u32 = 40;
 /// The most seats that a hall can have.
 pub const SEATS_MAX: u32 = 120_000;
+/// Day of the first performance; far enough ahead that it is on sale whenever this runs.
+const FIRST_DAY: Date = date(2099, 1, 1);
 
 /// A venue and an event, to which halls and performances are added.
 #[derive(Debug)]
@@ -19,6 +25,8 @@ pub struct Stage {
     event: String,
     run: String,
     halls: u32,
+    /// Days taken so far. Each performance gets its own, because a hall cannot be booked twice.
+    days: AtomicI64,
 }
 
 /// A hall of the stage.
@@ -45,7 +53,7 @@ impl Stage {
             "duration_min": 120
         });
         let event = id(&session.call("POST", "/v1/events", Some(&event)).await?)?;
-        Ok(Self { venue, event, run: run.to_owned(), halls: 0 })
+        Ok(Self { venue, event, run: run.to_owned(), halls: 0, days: AtomicI64::new(0) })
     }
 
     /// The venue's id.
@@ -81,11 +89,11 @@ impl Stage {
         count: u32,
     ) -> anyhow::Result<Vec<String>> {
         let mut performances = Vec::new();
-        for nth in 0..count {
+        for _performance in 0..count {
+            let day = FIRST_DAY.checked_add(self.days.fetch_add(1, Ordering::Relaxed).days())?;
             let performance = json!({
                 "event_id": self.event, "hall_id": hall.id,
-                // Local time of the venue; far enough that the sale is on whenever this runs.
-                "starts_at": format!("2099-{:02}-{:02}T19:30:00", 1 + nth / 28 % 12, 1 + nth % 28),
+                "starts_at": format!("{day}T19:30:00"),
                 "currency": "USD", "ticket_limit": 0,
                 "prices": [{"category": "standard", "amount": 4_500}]
             });
