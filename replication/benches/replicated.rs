@@ -117,14 +117,14 @@ impl Cluster {
 }
 
 fn main() {
-    // `cargo test --benches` only wants to know that it can be started.
-    if std::env::args().any(|argument| argument == "--test") {
-        return;
-    }
+    // `cargo bench` passes this flag. Without it, or with `--test`, the run is small.
+    let has = |flag: &str| std::env::args().any(|argument| argument == flag);
+    let (divisor, rounds) = if has("--bench") && !has("--test") { (1, DEATHS) } else { (128, 1) };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     runtime.block_on(async {
         let mut cluster = Cluster::of_three().await;
         for (callers, commands) in [(1, 2_000), (64, 64 * 1024), (1024, 512 * 1024)] {
+            let commands = commands / divisor;
             cluster.rush(callers, commands / 4).await;
             let mut rates: Vec<f64> = Vec::new();
             for _sample in 0..5 {
@@ -139,12 +139,12 @@ fn main() {
             );
         }
         let mut deaths = Vec::new();
-        for _ in 0..DEATHS {
+        for _ in 0..rounds {
             deaths.push(cluster.death().await);
         }
         deaths.sort();
         println!(
-            "home dies -> first command answered elsewhere: median {:?}, worst {:?} of {DEATHS}",
+            "home dies -> first command answered elsewhere: median {:?}, worst {:?} of {rounds}",
             deaths[deaths.len() / 2],
             deaths[deaths.len() - 1]
         );

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use redb::{ReadableTable, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata as _, TableDefinition, WriteTransaction};
 
 use crate::{Digest, DigestAt, Machine, MachineError, Position, TableVisitor};
 
@@ -13,6 +13,16 @@ const RECORDS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("g1.record
 #[derive(Debug, Default)]
 pub struct Recorder {
     next: u64,
+}
+
+impl Recorder {
+    /// Returns the number of commands recorded in `state`.
+    ///
+    /// # Errors
+    /// If the table cannot be read.
+    pub fn count(state: &ReadTransaction) -> Result<u64, MachineError> {
+        Ok(state.open_table(RECORDS)?.len()?)
+    }
 }
 
 impl Machine for Recorder {

@@ -8,9 +8,10 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use clap::Parser;
+use clap::{Parser, value_parser};
 use indicatif::{ProgressBar, ProgressStyle};
 use marquee_ledger::Command;
+use marquee_ledger::audit::audit;
 use marquee_simulations::pipeline::{KeySource, Pipeline, STADIUM_SEATS, Stadium, ask};
 use serde::Serialize;
 use tokio::task::JoinSet;
@@ -23,6 +24,8 @@ const FILLERS: u32 = 2_048;
 
 /// Books tickets through the commit pipeline, without HTTP, and measures at each number of them: hold commands a second
 /// with 1, 64 and 1,024 callers, how long the folder takes to open, and how large it is.
+///
+/// The ledger is audited at the end. The exit status is 1 if the audit fails or an acknowledged ticket is missing.
 #[derive(Debug, Parser)]
 #[command(name = "capacity")]
 struct Options {
@@ -30,8 +33,11 @@ struct Options {
     #[arg(long, value_delimiter = ',', default_value = "10000,1000000")]
     tickets: Vec<u64>,
     /// How many tickets an order has.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u32).range(1..=50))]
+    #[arg(long, default_value_t = 2, value_parser = value_parser!(u32).range(1..=50))]
     tickets_per_order: u32,
+    /// Number of holds in each measurement; a single caller places at most 3,000.
+    #[arg(long, default_value_t = STADIUM_SEATS, value_parser = value_parser!(u32).range(1..=i64::from(STADIUM_SEATS)))]
+    holds: u32,
     /// Print one line of JSON for each number.
     #[arg(long)]
     json: bool,
@@ -81,9 +87,10 @@ fn run(options: &Options) -> anyhow::Result<()> {
         let mut filler = Filler::open(folder, options.tickets_per_order).await?;
         for tickets in &options.tickets {
             let measured;
-            (filler, measured) = filler.measure(*tickets).await?;
+            (filler, measured) = filler.measure(*tickets, options.holds).await?;
             tell(&measured, options.json)?;
         }
+        filler.audit()?;
         filler.pipeline.close().await
     })
 }
@@ -109,14 +116,13 @@ impl Filler {
     }
 
     /// Books until there are `tickets`, and measures.
-    async fn measure(mut self, tickets: u64) -> anyhow::Result<(Self, Measured)> {
+    async fn measure(mut self, tickets: u64, holds: u32) -> anyhow::Result<(Self, Measured)> {
         let (before, began) = (self.booked, Instant::now());
         self.fill(tickets).await?;
         let booked_per_s = (self.booked - before) as f64 / began.elapsed().as_secs_f64();
-        // Each with as many holds as take about a second.
-        let holds_per_s_1 = self.holds_per_second(1, 3_000).await?;
-        let holds_per_s_64 = self.holds_per_second(64, STADIUM_SEATS).await?;
-        let holds_per_s_1024 = self.holds_per_second(1_024, STADIUM_SEATS).await?;
+        let holds_per_s_1 = self.holds_per_second(1, holds.min(3_000)).await?;
+        let holds_per_s_64 = self.holds_per_second(64, holds).await?;
+        let holds_per_s_1024 = self.holds_per_second(1_024, holds).await?;
         let Self { folder, pipeline, stadiums, .. } = self;
         pipeline.close().await?;
         let began = Instant::now();
@@ -136,6 +142,16 @@ impl Filler {
             bytes_per_ticket: (bytes as f64 / self.booked.max(1) as f64).round(),
         };
         Ok((Self { folder, pipeline, stadiums, ..self }, measured))
+    }
+
+    /// Checks that the ledger is consistent and has exactly the tickets that were acknowledged.
+    fn audit(&self) -> anyhow::Result<()> {
+        let replica = self.pipeline.home();
+        let report = audit(&replica.group().snapshot()?, &replica.id().namespace(), &mut |_progress| {})?;
+        anyhow::ensure!(report.is_whole(), "the ledger audit failed: {:?}", report.violations);
+        let (stored, booked) = (report.tickets_valid, self.booked);
+        anyhow::ensure!(stored == booked, "{booked} tickets were acknowledged, but {stored} are stored");
+        Ok(writeln!(std::io::stderr(), "audit passed: {stored} tickets")?)
     }
 
     async fn fill(&mut self, tickets: u64) -> anyhow::Result<()> {

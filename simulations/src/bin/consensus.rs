@@ -16,6 +16,8 @@ use serde::Serialize;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Measures three replicas, each a process, beside etcd if that is installed (Debian package `etcd-server`).
+///
+/// The exit status is 1 unless every replica stores exactly the commands that were acknowledged.
 #[derive(Debug, Parser)]
 #[command(name = "consensus")]
 struct Options {
@@ -28,6 +30,9 @@ struct Options {
     /// What our commands do.
     #[arg(long, value_delimiter = ',', default_value = "record,hold")]
     work: Vec<Work>,
+    /// Stadiums of 50,000 seats to put on sale. Each hold takes one seat.
+    #[arg(long, default_value_t = member::STADIUMS)]
+    stadiums: u64,
     /// Prints the rows as JSON.
     #[arg(long)]
     json: bool,
@@ -98,12 +103,14 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row
     for work in &options.work {
         let name = format!("{work:?}").to_lowercase();
         let folder = folder.join(&name);
-        let mut three = Three::start(&folder, *work)?;
+        let mut three = Three::start_with(&folder, *work, options.stadiums)?;
         for callers in &options.callers {
             add(&format!("marquee: {name}s, by QUIC"), three.measure_outside(*callers, lasts).await?);
             let inside = tokio::task::block_in_place(|| three.measure_inside(*callers, lasts))?;
             add(&format!("marquee: {name}s, callers at the home"), inside);
         }
+        let stored = tokio::task::block_in_place(|| three.audit())?;
+        tell(&format!("audit passed: {stored} {name}s on each replica"));
         three.stop()?;
     }
     Ok(rows)

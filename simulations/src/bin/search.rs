@@ -15,6 +15,8 @@ use marquee_simulations::search::report::Report;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Makes a catalog up, builds an index of it, asks it in one thread what visitors would ask, and prints what that took.
+///
+/// The exit status is 1 if the index lacks a document, a kind of query finds nothing, or an HTTP request fails.
 #[derive(Debug, Parser)]
 #[command(name = "search")]
 struct Options {
@@ -33,6 +35,9 @@ struct Options {
     /// Asks a whole node over HTTP instead, so many times a second.
     #[arg(long, value_name = "PER_SECOND", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     http: Option<u32>,
+    /// Duration of each kind of query with --http.
+    #[arg(long, default_value_t = 20, requires = "http")]
+    seconds: usize,
     /// Also asks Postgres 15, which it starts for that.
     #[arg(long)]
     postgres: bool,
@@ -65,11 +70,15 @@ fn run(options: &Options) -> anyhow::Result<()> {
     }
     let folder = tempfile::tempdir()?;
     let (index, built) = build(&catalog, folder.path())?;
+    let (generated, indexed) = (built.documents, index.documents());
+    anyhow::ensure!(indexed == generated, "{generated} documents were generated, but {indexed} are indexed");
     tell("built");
     let questions = questions(&catalog, options.events, options.seed, options.questions as usize);
     let mut asked = Vec::new();
     for way in Asked::ALL {
-        asked.push((way, ask(&index, from, &questions, way)?));
+        let times = ask(&index, from, &questions, way)?;
+        anyhow::ensure!(times.results > 0, "no results for any query of kind \"{}\"", way.name());
+        asked.push((way, times));
         tell(way.name());
     }
     let postgres = options.postgres.then(|| postgres::measure(&catalog, &questions, tell)).transpose()?;
@@ -77,7 +86,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Asks a node, each way for twenty seconds.
+/// Sends each kind of query to a node, `rate` times a second.
 async fn over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let stage = Stage::open(folder.path(), catalog).await?;
@@ -85,12 +94,17 @@ async fn over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::R
     let mut out = std::io::stdout();
     writeln!(out, "the node has it all after {:.1} s", stage.filled_in.as_secs_f64())?;
     writeln!(out, "\n| asked {rate} times a second | p50 | p99 | longest | wrong |\n|---|---|---|---|---|")?;
+    let mut failed = 0;
     for way in Way::ALL {
-        let Answered { took_us, wrong } = stage.ask(way, &questions, rate, rate as usize * 20).await?;
+        let count = rate as usize * options.seconds;
+        let Answered { took_us, wrong } = stage.ask(way, &questions, rate, count).await?;
+        failed += wrong;
         let ms = |microseconds: u64| microseconds as f64 / 1_000.0;
         let (p50, p99) = (ms(took_us.value_at_quantile(0.5)), ms(took_us.value_at_quantile(0.99)));
         let name = way.name();
         writeln!(out, "| {name} | {p50:.2} ms | {p99:.2} ms | {:.2} ms | {wrong} |", ms(took_us.max()))?;
     }
-    stage.close().await
+    stage.close().await?;
+    anyhow::ensure!(failed == 0, "{failed} requests failed");
+    Ok(())
 }

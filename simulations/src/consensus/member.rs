@@ -10,6 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
+use marquee_ledger::audit::audit;
 use marquee_node::replica;
 use marquee_replication::testing::Recorder;
 use marquee_replication::transport::{
@@ -18,6 +19,7 @@ use marquee_replication::transport::{
 use marquee_replication::trust::{ClusterAuthority, IdentityStore, NodeIdentity, Validity};
 use marquee_replication::{Group, GroupId, GroupNetwork, GroupOptions, NodeId, Store, StoreOptions};
 use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
 
 use super::measure::{Measured, measure};
 use super::{COMMAND_BYTES, Work};
@@ -25,6 +27,9 @@ use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, ask};
 
 /// The first argument that makes a program a member; its [`Orders`] follow as JSON.
 pub const SUBCOMMAND: &str = "__member";
+
+/// Default number of stadiums on sale: enough seats for every hold of a full-size run.
+pub const STADIUMS: u64 = 200;
 
 const MEMBERS: u64 = 3;
 /// The number of the process that measures.
@@ -43,8 +48,12 @@ pub struct Orders {
 /// What a member is asked, a line of JSON each; each is answered with a line.
 #[derive(Debug, Serialize, Deserialize)]
 enum Question {
-    /// Makes all three vote, and is answered when they do.
-    Gather,
+    /// Makes all three members voters and, for [`Work::Hold`], puts `stadiums` stadiums on sale.
+    Gather { stadiums: u64 },
+    /// Returns the number of commands that this member acknowledged, and its last applied log index.
+    Acknowledged,
+    /// Waits until the log is applied up to `index`, and returns the number of commands that are stored.
+    Stored { index: u64 },
     /// Lets callers in the member's own process propose commands.
     Run { callers: usize, seconds: u64 },
 }
@@ -63,6 +72,14 @@ impl Three {
     /// # Errors
     /// If one does not start.
     pub fn start(folder: &Path, work: Work) -> anyhow::Result<Self> {
+        Self::start_with(folder, work, STADIUMS)
+    }
+
+    /// Like [`Self::start`], with `stadiums` stadiums on sale.
+    ///
+    /// # Errors
+    /// If a member fails to start.
+    pub fn start_with(folder: &Path, work: Work, stadiums: u64) -> anyhow::Result<Self> {
         let authority = ClusterAuthority::create("three", SystemTime::now())?;
         let issue = |node| {
             authority.issue(NodeId(node), Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME))
@@ -95,7 +112,7 @@ impl Three {
         for node in 0..three.members.len() {
             three.answer::<()>(node)?;
         }
-        three.ask::<()>(0, &Question::Gather)?;
+        three.ask::<()>(0, &Question::Gather { stadiums })?;
         Ok(three)
     }
 
@@ -123,6 +140,23 @@ impl Three {
             }
         })
         .await
+    }
+
+    /// Checks that every member stores exactly the acknowledged commands, and returns their number.
+    ///
+    /// # Errors
+    /// If a member stores more or fewer, or its ledger fails the audit.
+    pub fn audit(&mut self) -> anyhow::Result<u64> {
+        let (acknowledged, index): (u64, u64) = self.ask(0, &Question::Acknowledged)?;
+        for member in 0..self.members.len() {
+            let stored: u64 = self.ask(member, &Question::Stored { index })?;
+            anyhow::ensure!(
+                stored == acknowledged,
+                "{acknowledged} commands were acknowledged, but member {} stores {stored}",
+                member + 1
+            );
+        }
+        Ok(acknowledged)
     }
 
     /// Stops them.
@@ -179,14 +213,15 @@ pub fn run(orders: &str) -> anyhow::Result<()> {
 /// What commands are proposed to.
 #[derive(Clone)]
 enum Proposed {
-    Records(Group<Recorder>),
+    Records { group: Group<Recorder>, next: Arc<AtomicU64> },
     Holds { home: replica::Replica, next: Arc<AtomicU64> },
 }
 
 impl Proposed {
     async fn once(&self) -> anyhow::Result<()> {
         match self {
-            Self::Records(group) => {
+            Self::Records { group, next } => {
+                next.fetch_add(1, Ordering::Relaxed);
                 group.propose(Bytes::from_static(&[7; COMMAND_BYTES])).await?;
             }
             Self::Holds { home, next } => {
@@ -200,10 +235,34 @@ impl Proposed {
         Ok(())
     }
 
+    /// Number of commands proposed here. A command that is not acknowledged ends the run.
+    fn count(&self) -> u64 {
+        let (Self::Records { next, .. } | Self::Holds { next, .. }) = self;
+        next.load(Ordering::Relaxed)
+    }
+
+    fn applied(&self) -> watch::Receiver<u64> {
+        match self {
+            Self::Records { group, .. } => group.applied(),
+            Self::Holds { home, .. } => home.group().applied(),
+        }
+    }
+
+    fn stored(&self) -> anyhow::Result<u64> {
+        match self {
+            Self::Records { group, .. } => Ok(Recorder::count(&group.snapshot()?)?),
+            Self::Holds { home, .. } => {
+                let report = audit(&home.group().snapshot()?, &home.id().namespace(), &mut |_progress| {})?;
+                anyhow::ensure!(report.is_whole(), "the ledger audit failed: {:?}", report.violations);
+                Ok(report.holds)
+            }
+        }
+    }
+
     async fn set_voters(&self) -> anyhow::Result<()> {
         let voters = (1..=MEMBERS).map(NodeId).collect();
         match self {
-            Self::Records(group) => group.set_members(voters, [].into()).await?,
+            Self::Records { group, .. } => group.set_members(voters, [].into()).await?,
             Self::Holds { home, .. } => home.group().set_members(voters, [].into()).await?,
         }
         Ok(())
@@ -234,10 +293,11 @@ impl Replica {
                 let clock =
                     || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
                 let options = GroupOptions::new(GroupId(1), NodeId(node), Arc::new(clock));
-                Proposed::Records(match founds {
+                let group = match founds {
                     true => Group::found(&store, &network, options, Recorder::default()).await?,
                     false => Group::open(&store, &network, options, Recorder::default()).await?,
-                })
+                };
+                Proposed::Records { group, next: Arc::default() }
             }
             Work::Hold => {
                 let pipeline = Pipeline::over(store, NodeId(node), network, founds).await?;
@@ -274,12 +334,20 @@ impl Replica {
         });
         while let Some(line) = questions.recv().await {
             let answer = match serde_json::from_str(&line)? {
-                Question::Gather => {
+                Question::Gather { stadiums } => {
                     self.proposed.set_voters().await?;
                     if self.work == Work::Hold {
-                        self.put_on_sale().await?;
+                        self.put_on_sale(stadiums).await?;
                     }
                     serde_json::Value::Null
+                }
+                Question::Acknowledged => {
+                    serde_json::to_value((self.proposed.count(), *self.proposed.applied().borrow()))?
+                }
+                Question::Stored { index } => {
+                    let mut applied = self.proposed.applied();
+                    tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index)).await??;
+                    self.proposed.stored()?.into()
                 }
                 Question::Run { callers, seconds } => {
                     let proposed = self.proposed.clone();
@@ -295,11 +363,9 @@ impl Replica {
         Ok(())
     }
 
-    /// Enough stadiums for all that a measurement can hold.
-    async fn put_on_sale(&self) -> anyhow::Result<()> {
-        const STADIUMS: u64 = 200;
+    async fn put_on_sale(&self, stadiums: u64) -> anyhow::Result<()> {
         let Proposed::Holds { home, .. } = &self.proposed else { bail!("there is no ledger") };
-        for nth in 0..STADIUMS {
+        for nth in 0..stadiums {
             Stadium::open(home, nth).await?;
         }
         Ok(())

@@ -1,23 +1,9 @@
-//! Three nodes as processes of their own: one after the other loses its home, and nothing that was acknowledged is lost.
+//! Venue moves between three real processes. Failover is tested by running the `failover` benchmark.
 
 use marquee_simulations::fleet::Program;
 use marquee_simulations::fleet::moving::move_about;
-use marquee_simulations::fleet::sale::{Fault, sell};
 
 use crate::marquee::{binary, folder};
-
-/// Each fault once: `cargo run --release -p marquee-simulations --bin failover` does more, and measures.
-#[tokio::test]
-async fn buyers_at_other_nodes_go_on_whatever_happens_to_the_home() {
-    let folder = folder();
-    let program = Program { file: binary(), before: Vec::new() };
-    let faults = [Fault::Kill, Fault::Pause, Fault::Cut, Fault::Deaf].map(|fault| (fault, 1));
-    let sold = sell(program, folder.path(), &faults, 4, |_words| {}).await.unwrap();
-    assert!(sold.is_right(), "{sold:?}");
-    assert!(sold.bought > 4 * 20, "they bought before, meanwhile and afterwards");
-    // Without network namespaces there are no links to cut.
-    assert_eq!(sold.outages.len(), if sold.has_links { 4 } else { 2 });
-}
 
 /// The moves of a venue of 50,000 seats: two that nothing disturbs, and some whose home is killed on the way.
 #[tokio::test]

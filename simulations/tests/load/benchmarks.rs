@@ -1,0 +1,115 @@
+//! Runs every benchmark program at its smallest size and checks its audit, never its timing.
+//!
+//! The ignored tests need privileges. `tests/run` includes them where it can, and otherwise reports them as skipped.
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+struct Printed {
+    stdout: String,
+    stderr: String,
+}
+
+impl Printed {
+    /// One report per line.
+    fn reports(&self) -> Vec<Value> {
+        self.stdout.lines().map(|line| line.parse().unwrap()).collect()
+    }
+}
+
+/// Runs a program, which exits with a failure status if its audit fails.
+fn run(program: &str, arguments: &str) -> Printed {
+    let output = Command::new(program).args(arguments.split_whitespace()).output().unwrap();
+    let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    assert!(output.status.success(), "{program} {arguments}: {}\n{stdout}{stderr}", output.status);
+    Printed { stdout, stderr }
+}
+
+/// The value of `field` in each element of a list.
+fn column(list: &Value, field: &str) -> Value {
+    list.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
+}
+
+#[test]
+fn every_program_has_a_test() {
+    let tests = [include_str!("benchmarks.rs"), include_str!("clusters.rs")].concat();
+    for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/bin")).unwrap() {
+        let name = file.unwrap().path().file_stem().unwrap().to_string_lossy().into_owned();
+        assert!(tests.contains(&format!("CARGO_BIN_EXE_{name}\"")), "no test runs `{name}`");
+    }
+}
+
+#[test]
+fn onsale_runs_its_default_scenarios() {
+    let sizes = "--buyers 20 --seats 50 --performances 2 --holds 30 --rush-seats 5 --connections 4";
+    let report = &run(env!("CARGO_BIN_EXE_onsale"), &format!("{sizes} --json")).reports()[0];
+    assert_eq!(column(&report["scenarios"], "name"), json!(["purchases", "holds", "half", "rush"]));
+    assert_eq!(column(&report["scenarios"], "succeeded"), json!([20, 30, 20, 5]), "{report}");
+}
+
+#[test]
+fn capacity_finds_every_ticket_after_reopening() {
+    let printed = run(env!("CARGO_BIN_EXE_capacity"), "--tickets 10 --holds 10 --json");
+    assert_eq!(printed.reports()[0]["tickets"], 10);
+    assert!(printed.stderr.contains("audit passed: 10 tickets"), "{}", printed.stderr);
+}
+
+#[test]
+fn consensus_finds_every_command_on_every_replica() {
+    let stderr = run(env!("CARGO_BIN_EXE_consensus"), "--callers 1 --seconds 1 --stadiums 1").stderr;
+    assert_eq!(stderr.matches("audit passed").count(), 2, "{stderr}");
+    assert!(!stderr.contains("audit passed: 0 "), "{stderr}");
+}
+
+#[test]
+fn scale_delivers_every_change_to_every_node() {
+    let stdout = run(env!("CARGO_BIN_EXE_scale"), "--nodes 3").stdout;
+    assert!(stdout.contains("\n| 3 | "), "{stdout}");
+}
+
+#[test]
+fn search_finds_results_in_the_index_and_over_http() {
+    let sizes = "--events 10 --performances 50 --questions 10";
+    let stdout = run(env!("CARGO_BIN_EXE_search"), sizes).stdout;
+    assert!(stdout.contains("| feed candidates | "), "{stdout}");
+    let stdout = run(env!("CARGO_BIN_EXE_search"), &format!("{sizes} --http 10 --seconds 1")).stdout;
+    assert!(stdout.contains(" ms | 0 |"), "{stdout}");
+}
+
+/// Injects each of two faults once while buyers purchase through the other nodes.
+fn fail_over(faults: &str) {
+    let arguments = format!("--faults {faults} --rounds 1 --others 1 --buyers 4 --json");
+    let report = &run(env!("CARGO_BIN_EXE_failover"), &arguments).reports()[0];
+    assert_eq!(report["outages"].as_array().unwrap().len(), 2, "{report}");
+    assert!(report["bought"].as_u64().unwrap() > 2 * 20, "buyers bought throughout: {report}");
+}
+
+#[test]
+fn failover_loses_nothing_when_the_leader_is_killed_or_paused() {
+    fail_over("kill,pause");
+}
+
+#[test]
+#[ignore = "needs root and network namespaces"]
+fn failover_loses_nothing_when_the_leader_is_partitioned() {
+    fail_over("cut,deaf");
+}
+
+#[test]
+#[ignore = "needs root and network namespaces"]
+fn boxoffice_sells_and_scans_through_a_partition() {
+    let reports =
+        run(env!("CARGO_BIN_EXE_boxoffice"), "cut --sales 50 --scans 30 --seconds 2 --json").reports();
+    let reports = Value::from(reports);
+    assert_eq!(column(&reports, "sold_by_venue"), json!([25, 25]));
+    assert_eq!(column(&reports, "sold_by_branch"), json!([25, 25]));
+    assert_eq!(column(&reports, "duplicates_listed"), json!([1, 1]));
+}
+
+#[test]
+#[ignore = "needs root, network namespaces and libfaketime"]
+fn boxoffice_sells_after_restarts_with_a_wrong_clock() {
+    let report = &run(env!("CARGO_BIN_EXE_boxoffice"), "machine --seats 50 --json").reports()[0];
+    assert_eq!(report["restarts"].as_array().unwrap().len(), 5, "wrong clocks were left out: {report}");
+}
