@@ -77,7 +77,7 @@ function seen(audit) {
 }
 
 /** What came over the line, by what it is. */
-function bytes(requests) {
+export function bytes(requests) {
   const sums = { page: 0, data: 0, pictures: 0 };
   for (const { resourceType, transferSize = 0, url } of requests) {
     if (url.startsWith("data:")) continue;

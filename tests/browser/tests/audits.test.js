@@ -1,5 +1,8 @@
 /**
- * Audits of every kind of page: axe-core in light and dark, on a desk and on a phone; Lighthouse with its mobile profile.
+ * Audits of every kind of page: axe-core, the page's size, and Lighthouse with its mobile profile.
+ *
+ * With MARQUEE_FULL set, axe runs in light and dark on both screens and Lighthouse on every kind. Without it, axe runs in
+ * light on a desktop and in dark on a phone, and Lighthouse on three kinds.
  *
  * The reports and a summary are kept in tests/output/audits/. MARQUEE_AUDITS names kinds to look at only those.
  */
@@ -12,7 +15,7 @@ import { after, before, describe, test } from "node:test";
 
 import { violations } from "../src/axe.js";
 import { newPerson, openBrowser } from "../src/browser.js";
-import { openLighthouse } from "../src/lighthouse.js";
+import { bytes, openLighthouse } from "../src/lighthouse.js";
 import { startMarquee } from "../src/marquee.js";
 import { PAGES, furnish, signInAs } from "../src/pages.js";
 
@@ -27,6 +30,9 @@ const SIZES = { desk: { viewport: { width: 1280, height: 800 } }, phone: { viewp
 
 const only = process.env.MARQUEE_AUDITS?.split(",");
 const kinds = PAGES.filter(({ name }) => !only || only.includes(name));
+const isFull = Boolean(process.env.MARQUEE_FULL);
+const schemes = isFull ? { desk: ["light", "dark"], phone: ["light", "dark"] } : { desk: ["light"], phone: ["dark"] };
+const scored = isFull || only ? kinds : kinds.filter(({ name }) => ["home", "event", "checkout"].includes(name));
 const results = {};
 let node, world;
 
@@ -42,7 +48,7 @@ after(async () => {
   await node?.stop();
 });
 
-describe("axe-core finds nothing", () => {
+describe("axe-core finds nothing, and the page is within its size budget", () => {
   let browser;
   const people = new Map();
   before(async () => (browser = await openBrowser()));
@@ -54,7 +60,7 @@ describe("axe-core finds nothing", () => {
     if (!people.has(key)) {
       const { page } = await newPerson(browser, node.url, SIZES[size]);
       if (role) await signInAs(page, node, role);
-      people.set(key, page);
+      people.set(key, { page, requests: size === "phone" ? await recordRequests(page) : [] });
     }
     return people.get(key);
   }
@@ -62,18 +68,21 @@ describe("axe-core finds nothing", () => {
   for (const kind of kinds) {
     test(kind.name, async () => {
       const found = [];
+      let pageBytes;
       for (const size of Object.keys(SIZES)) {
-        const page = await person(size, kind.as);
+        const { page, requests } = await person(size, kind.as);
         const answer = await page.goto(await kind.path(world));
         assert.equal(answer.status(), kind.status ?? 200);
         if (kind.ready) await page.locator(kind.ready).waitFor();
-        for (const colorScheme of ["light", "dark"]) {
+        for (const colorScheme of schemes[size]) {
           await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
           found.push(...(await violations(page)).map((line) => `${size}, ${colorScheme}: ${line}`));
         }
+        if (size === "phone") pageBytes = bytes(requests).page;
       }
-      results[kind.name] = { ...results[kind.name], axe_violations: found };
+      results[kind.name] = { ...results[kind.name], axe_violations: found, page_bytes: pageBytes };
       assert.deepEqual(found, []);
+      assert.ok(pageBytes > 0 && pageBytes < PAGE_BYTES_MAX, `the page is ${pageBytes} bytes`);
     });
   }
 });
@@ -83,7 +92,7 @@ describe("Lighthouse gives 95 and more", () => {
   let role;
   after(() => light?.close());
 
-  for (const [nth, kind] of kinds.entries()) {
+  for (const [nth, kind] of scored.entries()) {
     test(kind.name, async () => {
       if (!light || nth % KINDS_PER_BROWSER === 0) {
         await light?.close();
@@ -120,6 +129,24 @@ describe("Lighthouse gives 95 and more", () => {
     });
   }
 });
+
+/** Disables the page's caches, and returns a live list of the requests that its current document has completed. */
+async function recordRequests(page) {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Network.enable");
+  await session.send("Network.setCacheDisabled", { cacheDisabled: true });
+  await session.send("Network.setBypassServiceWorker", { bypass: true });
+  const [pending, requests] = [new Map(), []];
+  page.on("request", (request) => {
+    if (request.isNavigationRequest() && request.frame() === page.mainFrame()) requests.length = 0;
+  });
+  session.on("Network.responseReceived", ({ requestId, type, response }) => pending.set(requestId, { resourceType: type, url: response.url }));
+  session.on("Network.loadingFinished", ({ requestId, encodedDataLength }) => {
+    if (pending.has(requestId)) requests.push({ ...pending.get(requestId), transferSize: encodedDataLength });
+    pending.delete(requestId);
+  });
+  return requests;
+}
 
 function total({ scores }) {
   return Object.values(scores).reduce((sum, score) => sum + score, 0);
