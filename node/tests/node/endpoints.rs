@@ -1,4 +1,4 @@
-//! Every endpoint of the specification is served, under the name that `docs/api.md` gives it.
+//! Every endpoint of the specification is served, under the name that `docs/specification.md` gives it.
 
 use crate::house::House;
 
@@ -36,7 +36,7 @@ const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
 async fn every_endpoint_of_the_specification_is_served() {
     let house = House::open().await;
     let document = house.get("/openapi.json").await.json();
-    let table = include_str!("../../../docs/api.md");
+    let table = include_str!("../../../docs/specification.md");
     for (asked, ours) in ENDPOINTS {
         for (method, path) in *ours {
             let operation = &document["paths"][*path][*method];

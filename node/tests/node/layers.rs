@@ -1,4 +1,4 @@
-//! Crates know those above them in the table of `docs/architecture.md` only.
+//! A crate may depend only on crates listed before it in `docs/architecture.md`.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::path::Path;
 fn crates_know_those_above_them_only() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let page = fs::read_to_string(root.join("docs/architecture.md")).unwrap();
-    let (_before, table) = page.split_once("## Who may use what").unwrap();
+    let (_before, table) = page.split_once("## Crates").unwrap();
     let rows =
         table.lines().skip_while(|line| !line.starts_with("| `")).take_while(|line| line.starts_with('|'));
     let mut above: Vec<String> = Vec::new();
