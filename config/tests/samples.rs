@@ -37,7 +37,8 @@ fn the_defaults_that_samples_tell_are_the_defaults() {
 
 #[test]
 fn the_production_sample_names_every_setting() {
-    let told = with_defaults_set(&sample("node.toml"));
+    let told = with_defaults_set(&sample("node.toml").replace("\n##", "\n"));
+    Settings::parse(&told, "node.toml").expect("the disabled examples are valid");
     let tables = [
         "node",
         "http",
@@ -45,6 +46,7 @@ fn the_production_sample_names_every_setting() {
         "dns",
         "storage",
         "limits",
+        "[tills]",
         "logging",
         "cluster.selling",
         "cluster.accounts",
@@ -52,6 +54,11 @@ fn the_production_sample_names_every_setting() {
         "cluster.payments",
         "cluster.mail",
         "cluster.relay",
+        "cluster.webhooks",
+        "cluster.wallets",
+        "cluster.wallets.apple",
+        "cluster.wallets.google",
+        "cluster.seller",
         "cluster.replication",
         "cluster.regions.us-east",
         "cluster.trust",
