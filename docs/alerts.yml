@@ -1,4 +1,5 @@
-# Rules for Prometheus beside a node's /metrics (`http.monitor`).
+# Prometheus alerting rules for the metrics that each node serves at `http.monitor`.
+# monitoring.md describes the metrics, and runbook.md has an entry for every alert.
 groups:
   - name: marquee
     rules:
@@ -6,67 +7,82 @@ groups:
         expr: max by (group) (marquee_group_has_home) == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.group }} has no home: nobody sells what it owns"
+          summary: "Raft group {{ $labels.group }} has no leader; its venues and accounts are unavailable"
+          runbook: docs/runbook.md#groupwithouthome
       - alert: StateDiffers
         expr: marquee_group_state_differs > 0
         annotations:
-          summary: "A replica of {{ $labels.group }} has another state than the others: see `marquee cluster status`"
+          summary: "The replica of {{ $labels.group }} on {{ $labels.instance }} has diverged from the other replicas"
+          runbook: docs/runbook.md#statediffers
       - alert: LedgerViolated
         expr: marquee_ledger_violations_total > 0
         annotations:
-          summary: "Orders and seats contradict each other at {{ $labels.instance }}: its log names them"
+          summary: "The ledger consistency check failed on {{ $labels.instance }}"
+          runbook: docs/runbook.md#ledgerviolated
       - alert: ClockUnconfirmed
         expr: marquee_clock_unconfirmed == 1
         annotations:
-          summary: "{{ $labels.instance }} sells nothing until somebody runs `marquee clock confirm`"
+          summary: "{{ $labels.instance }} rejects writes until an operator confirms its clock"
+          runbook: docs/runbook.md#clockunconfirmed
       - alert: QuorumSilent
         expr: marquee_group_quorum_silent_milliseconds > 5000
         for: 1m
         annotations:
-          summary: "The home of {{ $labels.group }} does not hear enough of its replicas"
+          summary: "The leader of {{ $labels.group }} cannot reach a quorum"
+          runbook: docs/runbook.md#quorumsilent
       - alert: ReplicaBehind
         expr: marquee_group_lag_entries > 10000
         for: 10m
         annotations:
-          summary: "A replica of {{ $labels.group }} is far behind"
+          summary: "A replica of {{ $labels.group }} is more than 10,000 log entries behind"
+          runbook: docs/runbook.md#replicabehind
       - alert: TimeAhead
         expr: marquee_group_time_ahead_seconds > 60
         annotations:
-          summary: "The time of {{ $labels.group }} is ahead, so that sales end too early: see `marquee clock confirm`"
+          summary: "The time of {{ $labels.group }} is ahead of the system clock, so sales end too early"
+          runbook: docs/runbook.md#timeahead
       - alert: ClockWrong
         expr: abs(marquee_clock_ahead_seconds) > 0
         for: 1m
         annotations:
-          summary: "The clock of {{ $labels.instance }} is not that of the other nodes"
+          summary: "The system clock of {{ $labels.instance }} differs from the other nodes' clocks"
+          runbook: docs/runbook.md#clockwrong
       - alert: PaymentsWait
         expr: marquee_group_task_oldest_seconds > 3600 and marquee_group_is_home == 1
         annotations:
-          summary: "{{ $labels.group }} has had something to pay, or to pay back, for an hour"
+          summary: "A payment, refund or other outbox task of {{ $labels.group }} has been pending for over an hour"
+          runbook: docs/runbook.md#paymentswait
       - alert: LettersWait
         expr: min_over_time(marquee_group_letters_waiting[1h]) > 0 and marquee_group_is_home == 1
         annotations:
-          summary: "{{ $labels.group }} has had letters to send for an hour: see the log for what mail servers say"
+          summary: "The e-mail queue of {{ $labels.group }} has not been empty for an hour"
+          runbook: docs/runbook.md#letterswait
       - alert: NodeNotHeard
         expr: marquee_peer_alive == 0
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} does not hear {{ $labels.node }}"
+          summary: "{{ $labels.instance }} cannot reach node {{ $labels.node }}"
+          runbook: docs/runbook.md#nodenotheard
       - alert: DiskNearlyFull
-        # The database doubles its file when it is full.
+        # The database doubles the size of its file when it needs more space.
         expr: marquee_disk_free_bytes < ignoring (file) marquee_file_bytes{file="state.redb"}
         annotations:
-          summary: "{{ $labels.instance }} has no room for its state to double"
+          summary: "{{ $labels.instance }} does not have enough free disk space for state.redb to double"
+          runbook: docs/runbook.md#disknearlyfull
       - alert: CertificateEnds
         expr: marquee_certificate_expires_seconds - time() < 3 * 24 * 3600
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends within three days, and was not renewed"
+          summary: "The node certificate of {{ $labels.instance }} expires within three days and has not been renewed"
+          runbook: docs/runbook.md#certificateends
       - alert: Errors
         expr: rate(marquee_answers_total{status="5xx"}[5m]) > 1
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} fails to answer"
+          summary: "{{ $labels.instance }} returns more than one 5xx response per second"
+          runbook: docs/runbook.md#errors
       - alert: Guessing
         expr: rate(marquee_refusals_total{code="credentials-wrong"}[5m]) > 5
         for: 5m
         annotations:
-          summary: "Somebody tries passwords at {{ $labels.instance }}"
+          summary: "{{ $labels.instance }} sees more than five failed sign-ins per second"
+          runbook: docs/runbook.md#guessing
