@@ -10,6 +10,7 @@ mod client;
 mod cluster;
 mod commands;
 mod crash;
+mod docs;
 mod mail;
 mod marquee;
 mod purchase;

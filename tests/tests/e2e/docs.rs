@@ -1,0 +1,221 @@
+//! Keeps the manual in step with the product. Run with `WRITE_DOCS=1` to regenerate the reference pages.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use marquee_simulations::fleet::{Fleet, Program, until};
+use rustix::process::{Pid, Signal, kill_process_group};
+
+use crate::client::Client;
+use crate::marquee::{PATIENCE, binary, folder, text};
+
+/// Separates the introduction of a reference page, which is edited directly, from its generated part.
+const GENERATED: &str = "<!-- The rest of this page is generated. Update it with: \
+                         WRITE_DOCS=1 cargo test -p marquee-tests docs:: -->\n";
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+}
+
+fn read(path: impl AsRef<Path>) -> String {
+    fs::read_to_string(root().join(path)).unwrap()
+}
+
+fn check_generated(path: &str, generated: &str) {
+    let page = read(path);
+    let (introduction, _generated) = page.split_once(GENERATED).unwrap();
+    let expected = format!("{introduction}{GENERATED}{generated}");
+    if std::env::var_os("WRITE_DOCS").is_some() {
+        fs::write(root().join(path), expected).unwrap();
+    } else {
+        assert!(page == expected, "{path} is out of date: run this test with WRITE_DOCS=1 and commit it");
+    }
+}
+
+/// Concatenates the fenced code blocks of one language.
+fn code_blocks(page: &str, language: &str) -> String {
+    let blocks = page.split("```").skip(1).step_by(2);
+    blocks.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+/// The text outside fenced code blocks.
+fn prose(page: &str) -> String {
+    page.split("```").step_by(2).collect()
+}
+
+/// Kills the tutorial's shell and the nodes that it started, even if the test fails.
+struct ProcessGroup(Pid);
+
+impl Drop for ProcessGroup {
+    fn drop(&mut self) {
+        // The group no longer exists if the tutorial stopped all of its processes.
+        _ = kill_process_group(self.0, Signal::KILL);
+    }
+}
+
+#[tokio::test]
+async fn the_tutorial_prints_the_output_that_it_shows() {
+    let page = read("docs/tutorial.md");
+    let folder = folder();
+    let file = |name: &str| folder.path().join(name);
+    std::os::unix::fs::symlink(fs::canonicalize(binary()).unwrap(), file("marquee")).unwrap();
+    let mut shell = tokio::process::Command::new("bash")
+        .args(["-euxo", "pipefail", "-c", &code_blocks(&page, "sh")])
+        .env_clear()
+        .env("PATH", format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap()))
+        .env("TMPDIR", folder.path())
+        .current_dir(folder.path())
+        .stdin(Stdio::null())
+        .stdout(fs::File::create(file("stdout")).unwrap())
+        .stderr(fs::File::create(file("stderr")).unwrap())
+        .process_group(0)
+        .spawn()
+        .unwrap();
+    let _group = ProcessGroup(Pid::from_raw(shell.id().unwrap().try_into().unwrap()).unwrap());
+    let status = tokio::time::timeout(2 * PATIENCE, shell.wait()).await;
+    let (stdout, trace) = (read(file("stdout")), read(file("stderr")));
+    assert!(matches!(status, Ok(Ok(status)) if status.success()), "{status:?}\n{stdout}\n{trace}");
+    assert_eq!(stdout, code_blocks(&page, "text"), "{trace}");
+}
+
+/// The tests of `marquee-config` check that the sample lists every setting and that its defaults are correct.
+#[test]
+fn the_configuration_reference_matches_the_sample() {
+    let (mut page, mut table, mut comment) = (String::new(), String::new(), String::new());
+    for line in read("config/node.toml").lines() {
+        if let Some(words) = line.strip_prefix("# ") {
+            comment = format!("{comment} {words}").trim().to_owned();
+            continue;
+        }
+        let description = link_pages(&std::mem::take(&mut comment));
+        let entry = line.trim_start_matches('#');
+        if entry.starts_with('[') {
+            // A table without a comment is a second example of the previous table.
+            table = if description.is_empty() { String::new() } else { entry.replace(['[', ']'], "") };
+            if !table.is_empty() {
+                page += &format!("\n## `{entry}`\n\n{description}\n\n| Setting | Description |\n|---|---|\n");
+            }
+        } else if let Some((key, value)) = entry.split_once(" = ")
+            && !table.is_empty()
+        {
+            assert!(!description.is_empty(), "{table}.{key} has no comment in config/node.toml");
+            let kind = if line.len() - entry.len() == 1 { "Default" } else { "Example" };
+            page += &format!("| `{table}.{key}` | {description}<br>{kind}: `{value}` |\n");
+        }
+    }
+    check_generated("docs/configuration.md", &page);
+}
+
+/// Turns each `docs/PAGE.md` into a link.
+fn link_pages(comment: &str) -> String {
+    let link = |word: &str| match word.strip_prefix("docs/").and_then(|page| page.split_once(".md")) {
+        Some((name, rest)) => format!("[{name}.md]({name}.md){rest}"),
+        None => word.to_owned(),
+    };
+    comment.split(' ').map(link).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn the_command_reference_matches_the_help() {
+    let page = command_reference(&[]);
+    assert!(page.contains("### marquee cluster drill box-office-lost\n"), "nested commands are missing");
+    check_generated("docs/cli.md", &page);
+}
+
+/// The help of a command, followed by that of all its subcommands.
+fn command_reference(command: &[&str]) -> String {
+    // The help shows the values of environment variables and wraps at `COLUMNS`.
+    let output = Command::new(binary()).args(command).arg("--help").env_clear().output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let help: String = text(&output.stdout).lines().map(|line| format!("{}\n", line.trim_end())).collect();
+    let level = if command.len() < 2 { "##" } else { "###" };
+    let title = [&["marquee"], command].concat().join(" ");
+    let mut page = format!("\n{level} {title}\n\n```text\n{help}```\n");
+    let list = help.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
+    // Wrapped descriptions are indented further, which leaves an empty name.
+    let names = list.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    for name in names.filter(|name| !["", "help"].contains(name)) {
+        page += &command_reference(&[command, &[name]].concat());
+    }
+    page
+}
+
+#[tokio::test]
+async fn the_monitoring_page_lists_exactly_the_exported_metrics() {
+    let documented: BTreeSet<String> = read("docs/monitoring.md")
+        .lines()
+        .filter(|line| line.starts_with("| `marquee_"))
+        .map(|row| row.split(['|', '`', ' ']).filter(|cell| !cell.is_empty()).take(2).collect::<Vec<_>>())
+        .map(|name_and_type| name_and_type.join(" "))
+        .collect();
+    let folder = folder();
+    let program = Program { file: binary(), before: Vec::new() };
+    let mut fleet = Fleet::start(program, 3, folder.path()).await.unwrap();
+    // A metric appears only once it has a value, so cause a rejected request.
+    Client::new(&format!("http://{}", fleet.address(1))).get("/v1/nothing").await.expect(404);
+    let monitor = Client::new(&format!("http://{}", fleet.monitor(1)));
+    let mut exported = BTreeSet::new();
+    let complete = until("every documented metric", async || {
+        let metrics = text(&monitor.get("/metrics").await.bytes);
+        exported.extend(metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")).map(str::to_owned));
+        exported.is_superset(&documented).then_some(())
+    })
+    .await;
+    fleet.stop_all().await.unwrap();
+    let differences: Vec<_> = exported.symmetric_difference(&documented).collect();
+    assert!(complete.is_ok() && differences.is_empty(), "docs/monitoring.md differs in {differences:?}");
+}
+
+#[test]
+fn every_alert_links_to_its_runbook_entry() {
+    let (rules, entries) = (read("docs/alerts.yml"), anchors(&read("docs/runbook.md")));
+    let alerts: Vec<_> = rules.split("- alert: ").skip(1).collect();
+    assert!(!alerts.is_empty());
+    for alert in alerts {
+        let anchor = alert.lines().next().unwrap().to_lowercase();
+        assert!(entries.contains(&anchor), "docs/runbook.md has no entry for {anchor}");
+        assert!(alert.contains(&format!("runbook: docs/runbook.md#{anchor}\n")), "{anchor} has no link");
+    }
+}
+
+/// The anchors that GitHub derives from the headings of a page.
+fn anchors(page: &str) -> BTreeSet<String> {
+    let anchor = |heading: &str| {
+        let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        words.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
+    };
+    prose(page).lines().filter(|line| line.starts_with('#')).map(anchor).collect()
+}
+
+fn pages_in(directory: &str) -> impl Iterator<Item = PathBuf> {
+    let files = fs::read_dir(root().join(directory)).unwrap().map(|entry| entry.unwrap().path());
+    files.filter(|path| path.extension().is_some_and(|extension| extension == "md"))
+}
+
+#[test]
+fn every_relative_link_resolves() {
+    let mut broken = Vec::new();
+    for page in ["", "docs", ".github", "config/demo"].into_iter().flat_map(pages_in) {
+        let outside_code: String = prose(&read(&page)).split('`').step_by(2).collect();
+        let links = outside_code.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+        for link in links.filter(|link| !link.contains(':')) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
+            if !target.exists() || !(anchor.is_empty() || anchors(&read(&target)).contains(anchor)) {
+                broken.push(format!("{}: {link}", page.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
+}
+
+#[test]
+fn the_index_lists_every_page() {
+    let index = read("docs/README.md");
+    for page in pages_in("docs") {
+        let name = page.file_name().unwrap().to_str().unwrap();
+        assert!(name == "README.md" || index.contains(&format!("]({name})")), "the index lacks {name}");
+    }
+}
