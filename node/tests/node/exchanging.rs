@@ -149,7 +149,7 @@ async fn whoever_has_a_conversation_hears_that_somebody_asks_on() {
     let path = format!("/v1/support/{id}/messages");
     let said = show.post(&path, &[("x-conversation-token", token)], &more).await;
     assert_eq!(said.status, 201);
-    let told = letter(&catcher, "ben@example.com", "Somebody has a question").await;
+    let told = letter(&catcher, "ben@example.com", "New support question").await;
     assert!(told.contains("A lamp") && !told.contains("Whose is it?"), "{told}");
     assert_eq!(link(&told), at);
     let notifications = ben.get("/account/notifications").await;

@@ -334,7 +334,9 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     );
     let ticket = grace.follow(&accepted).await;
     check_page(&ticket, 200, "Your ticket");
-    assert!(text(&ticket).contains("data-testid=\"qr\"") && text(&ticket).contains("Given to you by Ada"));
+    assert!(
+        text(&ticket).contains("data-testid=\"qr\"") && text(&ticket).contains("Transferred to you by Ada")
+    );
     for (link, kind) in [
         ("ticket.pdf", "application/pdf"),
         ("ticket.pdf?size=home", "application/pdf"),
@@ -354,7 +356,10 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     let through = elsewhere.get(&format!("/tickets/{id}?key={own}")).await;
     check_page(&elsewhere.follow(&through).await, 200, "Your ticket");
     let page = ada.get(&booking).await;
-    assert!(text(&page).contains("Given to Grace") && text(&page).matches("data-testid=\"qr\"").count() == 1);
+    assert!(
+        text(&page).contains("Transferred to Grace")
+            && text(&page).matches("data-testid=\"qr\"").count() == 1
+    );
     let choose = ada.get(&format!("{booking}/cancel")).await;
     assert!(text(&choose).contains("Grace has this ticket and will lose it."));
 
@@ -378,7 +383,8 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     assert!(text(&asked).contains("Bob Brown") && !text(&asked).contains("name=\"email\""));
     let accepted = bob.submit(&asked, &acceptance, &[]).await;
     check_page(&bob.follow(&accepted).await, 200, "Your ticket");
-    let listed = async { while !text(&bob.get("/bookings").await).contains("Given to you by Grace") {} };
+    let listed =
+        async { while !text(&bob.get("/bookings").await).contains("Transferred to you by Grace") {} };
     tokio::time::timeout(Duration::from_secs(30), listed).await.unwrap();
     check_page(&grace.get(&format!("/tickets/{id}")).await, 410, "This link is no longer valid");
     let stranger = Browser::new(&show.house).get(&format!("/tickets/{id}")).await;

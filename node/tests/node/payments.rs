@@ -192,7 +192,7 @@ async fn an_organizer_hears_of_a_dispute_and_of_its_end_in_their_language() {
     let disputes = told["items"].as_array().unwrap().iter().filter(|told| told["kind"] == "dispute");
     let disputes: Vec<_> = disputes.map(|told| (&told["booking_id"], &told["title"])).collect();
     assert_eq!(disputes.len(), 2, "{told}");
-    assert_eq!(disputes[0], (&order["id"], &json!("Dispute decided in your favour: Harbour Lights")));
+    assert_eq!(disputes[0], (&order["id"], &json!("Dispute decided in your favor: Harbour Lights")));
     show.close().await;
 }
 

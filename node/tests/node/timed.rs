@@ -259,7 +259,7 @@ async fn an_organizer_sets_times_by_page_and_program() {
     let page = desk.get(&path).await;
     let told = text(&page);
     assert_eq!(told.matches("data-testid=\"timed-message\"").count(), 1, "{told}");
-    assert!(told.contains("2 days after, 09:30") && told.contains("to one person as things stand"), "{told}");
+    assert!(told.contains("2 days after, 09:30") && told.contains("currently 1 recipient"), "{told}");
     assert!(told.contains("BEST, FLOOR") && !told.contains("<i>"), "{told}");
     let id = listed().await[0]["id"].as_str().unwrap().to_owned();
     let change = desk.get(&format!("{path}?change={id}")).await;

@@ -75,7 +75,7 @@ test("the camera sets a phone up and reads a ticket; a scanner types; a code wit
   assert.equal(await phone.verdict(() => phone.film(symbolOf([[codes[0]]], "Q"))), "admitted");
   assert.match(await said(page), /Welcome.*Stalls.*<b>Greta<\/b>.*guide dog.*The Understudy/s);
   await phone.button("Next").click();
-  await phone.button("Camera off").click();
+  await phone.button("Stop camera").click();
 
   assert.equal(await phone.verdict(() => page.keyboard.type(`${codes[1]}\n`)), "admitted");
   assert.deepEqual(await violations(page), []);
@@ -117,7 +117,7 @@ test("a phone loses its node in the middle of a scan, is reloaded, and reports a
   const [arrived, began] = [wifi.answered("checkins"), performance.now()];
   assert.equal(await phone.scan(unanswered), "admitted, alone");
   assert.ok(performance.now() - began < 2000, `${performance.now() - began} ms`);
-  assert.match(await said(page), /Greta Guest.*decided by this phone/s);
+  assert.match(await said(page), /Greta Guest.*Checked offline on this phone/s);
   await arrived;
   wifi.cut();
   await organizer("POST", "/v1/checkins", { code: copied, gate: "South" });
@@ -126,7 +126,7 @@ test("a phone loses its node in the middle of a scan, is reloaded, and reports a
   await (await phone.context.newCDPSession(page)).send("Network.clearBrowserCache");
   await page.reload();
   await phone.is("alone", 2);
-  assert.match(await page.getByTestId("notices").innerText(), /decides by itself.*2 scans not sent yet/s);
+  assert.match(await page.getByTestId("notices").innerText(), /checking tickets offline.*2 scans not synced yet/s);
   assert.equal(await page.evaluate(() => document.featurePolicy.allowsFeature("camera")), true);
   for (const [code, gate] of [[copied, /North/], [earlier, /South/]]) {
     assert.equal(await phone.scan(code), "used, alone");
@@ -217,7 +217,7 @@ test("a set-up code counts once; a revoked phone drops its lists, and keeps its 
   const [member, phone] = await Promise.all([venue.enrol("North"), newPhone(t, browser, node)]);
   const { page, wifi } = phone;
   const setUp = async ({ setup }) => {
-    await page.getByLabel("Set-up code").fill(setup.url);
+    await page.getByLabel("Setup code").fill(setup.url);
     await phone.button("Set up").click();
   };
   await page.goto("/door");
@@ -225,7 +225,7 @@ test("a set-up code counts once; a revoked phone drops its lists, and keeps its 
   wifi.state = "deaf";
   await Promise.all([wifi.answered("keys"), setUp(member)]);
   wifi.cut();
-  await page.getByText("The server does not answer").waitFor();
+  await page.getByText("The server is not responding").waitFor();
   wifi.state = "up";
   await setUp(member);
   await phone.is("online");
@@ -245,7 +245,7 @@ test("a set-up code counts once; a revoked phone drops its lists, and keeps its 
   await organizer("DELETE", `${venue.office}/members/${member.number}`);
   await phone.reconnect();
   await page.getByText("This device was revoked").waitFor();
-  await page.getByText("104 scans not sent yet").waitFor();
+  await page.getByText("104 scans not synced yet").waitFor();
   assert.deepEqual(Object.entries(await phone.kept()).filter(([, rows]) => rows.length > 0).map(([name]) => name), ["unsent", "uses"]);
   assert.deepEqual(await violations(page), []);
   const [download] = await Promise.all([page.waitForEvent("download"), phone.button("Save as file").click()]);
@@ -269,7 +269,7 @@ test("a clerk chooses performances and lets in by name; then the organizer scans
   await page.goto(`/door?office=${venue.venue}`);
   await page.getByLabel("Name").fill("Carla");
   await enter("Password", "not this one");
-  await page.getByText("The name or the password is wrong").waitFor();
+  await page.getByText("Incorrect name or password").waitFor();
   await enter("Password", "velvet rope at seven");
   await phone.is("online");
   assert.equal(await phone.verdict(() => enter("Name or booking", codes[0])), "other_date");
@@ -279,9 +279,9 @@ test("a clerk chooses performances and lets in by name; then the organizer scans
   assert.deepEqual(await violations(page), []);
   await enter("Gate", "Stage door");
   await enter("Name or booking", "nora");
-  await phone.button("Let in").waitFor();
+  await phone.button("Check in").waitFor();
   assert.deepEqual(await violations(page), []);
-  assert.equal(await phone.verdict(() => phone.button("Let in").click()), "admitted");
+  assert.equal(await phone.verdict(() => phone.button("Check in").click()), "admitted");
   assert.equal(await phone.scan(codes[0]), "used");
   assert.match(await said(page), /Stage door/);
 
@@ -289,7 +289,7 @@ test("a clerk chooses performances and lets in by name; then the organizer scans
   await phone.button("Next").click();
   await phone.button("Settings").click();
   page.once("dialog", (dialog) => dialog.accept());
-  await phone.button("Leave this door").click();
+  await phone.button("Sign out of this door").click();
   await page.getByRole("link", { name: "Sign in with an account" }).click();
   await assert.rejects(api(node.url, proof.key)("GET", venue.office), /key-ended/);
   await page.locator("main [name=email]").fill(node.login("organizer").email);

@@ -315,7 +315,7 @@ test("when somebody else saves meanwhile, it is said, and nothing of either is l
   await organizer("PUT", `/v1/halls/${hall.id}/seat-map`, seat_map, { "if-match": `"${hall.version}"` });
 
   await page.getByTestId("save").click();
-  await page.getByTestId("notice").getByText("Somebody else saved this hall").waitFor();
+  await page.getByTestId("notice").getByText("Someone else saved this hall").waitFor();
   await page.getByTestId("conflict-theirs").click();
   await admits(page, 21);
   await page.getByTestId("undo").click();
@@ -331,7 +331,7 @@ test("two rows with one label are shown at the rows, and are not saved", async (
   const { page, wrong, context } = await atDesk();
   await openNew(page);
   await page.getByTestId("hall-name").fill("Twice");
-  await page.locator("summary", { hasText: "Add by numbers" }).click();
+  await page.locator("summary", { hasText: "Quick add" }).click();
   await page.getByTestId("add-rows").fill("3");
   await page.getByTestId("add").click();
   await page.getByTestId("add").click();
@@ -340,7 +340,7 @@ test("two rows with one label are shown at the rows, and are not saved", async (
   await problem.waitFor();
   assert.match(await problem.innerText(), /two seats A 1/);
   await page.getByTestId("save").click();
-  await page.getByTestId("notice").getByText("must be put right").waitFor();
+  await page.getByTestId("notice").getByText("before saving the hall").waitFor();
   assert.equal(await page.getByTestId("editor").getAttribute("data-hall"), "");
   await problem.click();
   await page.locator("[data-testid=tree-thing][aria-pressed=true]").nth(1).waitFor();
@@ -365,11 +365,11 @@ test("what was not saved is offered when the page is opened again", async () => 
   page.on("dialog", (dialog) => dialog.accept());
   await openNew(page);
   await page.getByTestId("hall-name").fill("Draft hall");
-  await page.locator("summary", { hasText: "Add by numbers" }).click();
+  await page.locator("summary", { hasText: "Quick add" }).click();
   await page.getByTestId("add").click();
   await page.waitForFunction(() => Object.keys(localStorage).some((key) => key.startsWith("marquee.draft.")));
   await openNew(page);
-  assert.equal(await page.getByTestId("total").innerText(), "Admits 0 people");
+  assert.equal(await page.getByTestId("total").innerText(), "Capacity: 0");
   await page.getByTestId("draft-restore").click();
   await admits(page, 200);
   assert.equal(await page.getByTestId("hall-name").inputValue(), "Draft hall");

@@ -75,7 +75,7 @@ test("a ticket goes from one browser to the other, once", async () => {
   await grace.page.goto(link);
   await grace.page.getByTestId("qr").waitFor();
   await ada.page.reload();
-  await ada.page.getByTestId("whose").getByText("Given to Grace").waitFor();
+  await ada.page.getByTestId("whose").getByText("Transferred to Grace").waitFor();
   assert.equal(await ada.page.getByTestId("qr").count(), 1);
   assert.deepEqual([...ada.wrong, ...grace.wrong, ...eve.wrong], []);
   for (const { context } of [ada, grace, eve]) await context.close();
@@ -109,7 +109,7 @@ test("what was offered is taken back, and what was accepted into an account is i
     if ((await card.count()) > 0) break;
     assert.ok(Date.now() < deadline, "the ticket is not in the bookings");
   }
-  await card.getByText("Given to you by Ada").waitFor();
+  await card.getByText("Transferred to you by Ada").waitFor();
   await card.getByRole("link").click();
   await dana.page.getByTestId("qr").waitFor();
 

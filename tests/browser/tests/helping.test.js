@@ -55,11 +55,11 @@ for (const javaScriptEnabled of [true, false]) {
     assert.equal(await ben.page.getByTestId("waiting").count(), 1);
     await ben.page.getByTestId("waiting").getByRole("link").click();
     await ben.page.getByTestId("desk-order").getByText("The Understudy").waitFor();
-    await ben.page.getByLabel("Answer to").fill("Dear Ada,");
+    await ben.page.getByLabel("Reply to").fill("Dear Ada,");
     await ben.page.getByTestId("canned").click();
     await ben.page.locator("textarea", { hasText: "My bookings" }).waitFor();
-    assert.match(await ben.page.getByLabel("Answer to").inputValue(), /^Dear Ada,\s+\S/, "what was typed stays");
-    await ben.page.getByLabel("Answer to").fill("It is on your booking’s page.");
+    assert.match(await ben.page.getByLabel("Reply to").inputValue(), /^Dear Ada,\s+\S/, "what was typed stays");
+    await ben.page.getByLabel("Reply to").fill("It is on your booking’s page.");
     await ben.page.getByTestId("send").click();
     await ben.page.locator("[data-testid=line][data-kind=answered]").waitFor();
 

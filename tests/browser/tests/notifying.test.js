@@ -89,11 +89,11 @@ test("an organizer sets the time of a message for a date, changes it and deletes
   await olga.page.getByTestId("timed-link").click();
   await olga.page.getByLabel("Your message").fill("See you soon.");
   await olga.page.getByLabel("Days", { exact: true }).fill("2");
-  await olga.page.getByLabel("Before or after").selectOption("after the date");
+  await olga.page.getByLabel("Before or after").selectOption("after the performance");
   await olga.page.getByTestId("timed-save").click();
   const message = olga.page.getByTestId("timed-message");
   await message.getByText("2 days after, 10:00").waitFor();
-  assert.match(await message.getByTestId("next-time").textContent(), /^Next: .*as things stand$/);
+  assert.match(await message.getByTestId("next-time").textContent(), /^Next: .*currently \d+ recipients?$/);
   await olga.page.getByTestId("timed-change").click();
   assert.equal(await olga.page.getByLabel("Your message").inputValue(), "See you soon.");
   await olga.page.getByLabel("Buyers").check();

@@ -55,7 +55,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await type(page, "Name", "Playhouse");
   await type(page, "City", "Chicago");
   await page.getByRole("status").filter({ hasText: /United States.*America\/Chicago/ }).waitFor();
-  await page.getByText("Set country, time zone or map position yourself").first().press("Enter");
+  await page.getByText("Set country, time zone or coordinates manually").first().press("Enter");
   await type(page, "Country", "U");
   await press(page, "venue-form-save");
   const faults = page.getByTestId("faults");
@@ -84,7 +84,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await page.goto("/organizer");
   await press(page, "step-event");
   await type(page, "Title", "The Understudy");
-  await labelled(page, "Kind").selectOption("theatre");
+  await labelled(page, "Type").selectOption("theatre");
   await press(page, "event-form-save");
   await page.getByRole("heading", { level: 1, name: "The Understudy" }).waitFor();
   const event = page.url();

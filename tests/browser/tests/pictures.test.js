@@ -34,15 +34,15 @@ test("pictures are chosen, dropped and fetched; aimed by pointer and keys; descr
   });
   await page.dispatchEvent("h1", "drop", { dataTransfer });
   await page.getByText("Export it as PNG").waitFor();
-  await page.getByLabel("web address").fill(`${node.url}/pictures/${(await stored())[0].hash}/160.jpg`);
+  await page.getByLabel("image URL").fill(`${node.url}/pictures/${(await stored())[0].hash}/160.jpg`);
   await page.keyboard.press("Enter");
 
   const [first, second] = [0, 1].map((nth) => page.getByTestId("picture").nth(nth));
   await second.locator(".album-whole").click({ position: { x: 48, y: 216 } });
-  await second.getByLabel("Left to right").press("ArrowRight");
+  await second.getByLabel("Horizontal position").press("ArrowRight");
   assert.equal(await second.locator(".album-crops img").first().evaluate((crop) => getComputedStyle(crop).objectPosition), "26% 75%");
   await second.getByLabel("Use as").selectOption({ label: "Portrait of Max Schreck" });
-  await second.getByLabel("What it shows").fill("A <b>shadow</b>");
+  await second.getByLabel("Alt text").fill("A <b>shadow</b>");
   await page.keyboard.press("Enter");
   await second.getByText("Saved").waitFor();
   await second.getByRole("button", { name: "Move up" }).press("Enter");

@@ -107,15 +107,15 @@ test("an organizer adds a clerk and a scanner, revokes the scanner, and sets the
   await answer(boss, { Name: "Ada", Password: PASSWORD });
   await press(boss, "Add a scanner");
   await answer(boss, { Name: "Phone 1", Gate: "North" });
-  const code = new URL(decoded(await boss.getByRole("img", { name: "Set-up code" }).screenshot())).hash.slice(1);
+  const code = new URL(decoded(await boss.getByRole("img", { name: "Setup code" }).screenshot())).hash.slice(1);
   const { key } = await api(node.url)("POST", `/v1/offices/${office.id}/keys`, { code });
   await press(top(boss), "Close");
   await press(boss, "Revoke: Phone 1");
   await shows(boss.getByRole("region", { name: "Scanners" }), "None yet.");
   await assert.rejects(api(node.url, key)("GET", `/v1/offices/${office.id}`), /key-ended/);
 
-  await press(boss.getByRole("region", { name: "Door rules" }), "Change");
-  await press(boss, "Limit a gate");
+  await press(boss.getByRole("region", { name: "Door rules" }), "Edit");
+  await press(boss, "Restrict a gate");
   await boss.getByLabel("standing").check();
   await answer(boss, { Gate: "Stairs" });
   await shows(boss, "Gate: Stairs");
@@ -157,7 +157,7 @@ test("a sale has a price type per ticket, gives change, and prints codes that a 
   await ada.keyboard.press("ArrowDown");
   await accessible(ada);
   await type(ada, "\n5\n");
-  await shows(top(ada), "$27.50 too little");
+  await shows(top(ada), "$27.50 short");
   await accessible(ada);
   let receipt;
   const pdf = await saved(ada, async () => (receipt = await ring(ada, "0\n")));
@@ -176,7 +176,7 @@ test("ten sales take thirty keys and less than a minute", async (context) => {
   context.diagnostic(`${seconds.toFixed(1)} s`);
   assert.deepEqual([seats.size, await ada.evaluate(() => globalThis.presses), seconds < 60], [20, 30, true]);
   await ada.keyboard.press("m");
-  await ada.getByLabel("Print each receipt").uncheck();
+  await ada.getByLabel("Print every receipt").uncheck();
   await ada.keyboard.press("Escape");
 });
 
@@ -188,7 +188,7 @@ test("two tills see each other, and the slower one gets the next best seats", as
   const proposed = await boss.getByTestId("basket").innerText();
   const first = await ring(ada, "2\n\n");
   assert.ok(proposed.includes(first.sold.places[0].place));
-  await shows(boss, "The next best are chosen");
+  await shows(boss, "The next best seats are selected");
   await ring(boss, "iSchool of Drama\n");
   await shows(ada.getByTestId("free"), "102");
 });
@@ -204,9 +204,9 @@ test("an answer that is lost sells once, also over a reload", async () => {
   // Unlike a seat, a standing place could be sold again.
   await ada.getByRole("button", { name: "Gallery" }).click();
   await type(ada, "c\n");
-  await shows(ada, "No answer yet");
+  await shows(ada, "Waiting for a response");
   await ada.goto("/till");
-  await shows(ada, "No answer yet");
+  await shows(ada, "Waiting for a response");
   await ada.unrouteAll({ behavior: "ignoreErrors" });
   await shows(ada.getByTestId("last"), `Receipt ${number + 1} `);
   await live(ada);
@@ -216,16 +216,16 @@ test("an answer that is lost sells once, also over a reload", async () => {
 test("a sale is voided, and a card is confirmed by the clerk", async () => {
   assert.equal((await ring(ada, "v\n")).amount, -800);
   await ring(ada, "1k\n");
-  await shows(ada.getByTestId("troubles"), "$20.00 by card is not confirmed");
+  await shows(ada.getByTestId("troubles"), "card payment of $20.00 is not confirmed");
   const keyboard = await ada.context().newCDPSession(ada);
   const timestamp = Date.now() / 1000;
   await Promise.all([..."YV4006381", "Enter"].map((key) => keyboard.send("Input.dispatchKeyEvent", { type: "keyDown", key, text: key.replace("Enter", "\r"), timestamp })));
   assert.equal((await latest()).card_due, 2000, "a scanner presses nothing");
-  assert.equal(await ada.getByText("Print again").count(), 0);
+  assert.equal(await ada.getByText("Reprint").count(), 0);
   await accessible(ada);
   await ada.waitForFunction((scanned) => Date.now() / 1000 - scanned > 0.25, timestamp);
   await ada.keyboard.press("y");
-  await shows(ada, "Print again");
+  await shows(ada, "Reprint");
   await ada.getByText("is not confirmed").waitFor({ state: "detached" });
   assert.equal((await latest()).card_approval, "Ada");
 });
@@ -236,10 +236,10 @@ test("the page says what to do about a declined card and a printer without paper
   await ada.route(`**/tills/${id}`, (route) => route.fulfill({ json: { ...state, has_terminal: true, has_printer: true, troubles: ["out_of_paper"], unprinted: [2] } }));
   const results = ["silent", "declined"];
   await ada.route("**/card", (route) => route.fulfill({ json: { result: results.shift() } }));
-  await shows(ada, "Put in a roll");
-  await saved(ada, () => press(ada, "Print receipt 2 through the browser"));
+  await shows(ada, "Load a new roll");
+  await saved(ada, () => press(ada, "Print receipt 2 from the browser"));
   await ring(ada, "1k\n");
-  await shows(top(ada), "Ask again with another card, or void");
+  await shows(top(ada), "Retry with another card, or void");
   await ada.unrouteAll();
   await type(ada, "v");
   await shows(top(ada), "Cancel the payment on the terminal first");
@@ -257,10 +257,10 @@ test("a card sale that is resumed leaves the terminal alone; what is confirmed d
   });
   await ada.route("**/trades", (route) => route.abort());
   await type(ada, "1k\n");
-  await shows(ada, "No answer yet");
+  await shows(ada, "Waiting for a response");
   await ada.reload();
   await ada.unroute("**/trades");
-  await shows(top(ada), "has not approved it yet");
+  await shows(top(ada), "No approval from the terminal yet");
   await live(ada);
   await ring(ada, "v\n");
   assert.equal(asks, 0);
@@ -270,7 +270,7 @@ test("a card sale that is resumed leaves the terminal alone; what is confirmed d
   const waiting = [];
   await ada.route("**/handouts", (route) => waiting.push(route), { times: 1 });
   await type(ada, "pv\n");
-  await shows(top(ada), "this one was not booked");
+  await shows(top(ada), "this one was not recorded");
   await saved(ada, () => waiting[0].continue());
   assert.equal((await ring(ada, "\n")).amount, -2000);
 });
@@ -292,10 +292,10 @@ test("a reservation is collected by name, blocked, listed for the door, and exch
   await find(ada, "okaf");
   const { sold } = await ring(ada, "\n\n");
   await find(ada, sold.booking_number);
-  await press(ada, "Note for the door");
-  await ada.getByLabel("Refuse these tickets").check();
+  await press(ada, "Note for door staff");
+  await ada.getByLabel("Block these tickets").check();
   await answer(ada, { "Shown with each scan": "Reported lost" });
-  await shows(ada, "Saved for the door");
+  await shows(ada, "Saved for door staff");
   await ada.keyboard.press("m");
   await press(ada, "Print door list");
   assert.match(await ada.locator(".door-list tbody tr").first().textContent(), /<b>Okafor.*Blocked: Reported lost/);
@@ -312,7 +312,7 @@ test("a reservation is collected by name, blocked, listed for the door, and exch
 
 test("what an organizer refunds of a counter's sale is owed until a till pays it", async () => {
   await type(ada, "1\n");
-  await ada.getByText("Add the customer").click();
+  await ada.getByText("Add customer details").click();
   await ada.getByLabel("E-mail").fill("noor@example.com");
   const { booking } = await ring(ada, "\n");
   await boss.goto(`/organizer/orders/${booking.id}/refund?what=amount&amount=5&reason=Draught&review=yes`);
@@ -333,7 +333,7 @@ test("what an organizer refunds of a counter's sale is owed until a till pays it
   await find(ada, booking.number);
   await press(ada, "Refund or exchange");
   await type(ada, "\n\n");
-  await shows(top(ada), "It comes to another amount");
+  await shows(top(ada), "The total has changed");
   assert.equal((await ring(ada, "\n")).amount, -2500);
 });
 
@@ -341,9 +341,9 @@ test("a branch sells its allotment without the seat map and gives it back; the o
   const page = `/organizer/venues/${venue.id}/office`;
   await boss.goto(page);
   await press(boss, "Add a branch");
-  await answer(boss, { Name: "Kiosk", "Most seats per date": "20" });
+  await answer(boss, { Name: "Kiosk", "Maximum seats per performance": "20" });
   await press(boss, "Allot by rows");
-  await answer(boss, { "Share, in percent": "50", Rows: "H" });
+  await answer(boss, { "Share (%)": "50", Rows: "H" });
   await shows(boss, "0 of 8 reported sold");
   await boss.route("**/seats", (route) => route.abort());
   await boss.getByTestId("branch").getByRole("link").click();
@@ -351,19 +351,19 @@ test("a branch sells its allotment without the seat map and gives it back; the o
   await shows(boss.getByTestId("stock"), "row H");
   const { booking } = await ring(boss, "2fPress\n");
   await accessible(boss);
-  await press(boss, "Give the allotment back");
-  await press(top(boss), "Give the allotment back");
+  await press(boss, "Return allotment");
+  await press(top(boss), "Return allotment");
   await shows(boss, "This branch has no seats");
   await boss.unrouteAll();
 
   const scans = ["North", "South"].map((gate) => ({ code: booking.tickets[0].code, gate, at: new Date().toISOString() }));
   await organizer("POST", "/v1/checkins/batch", { scans });
   await boss.goto(page);
-  await shows(boss.getByTestId("duplicates"), /North.*South, used before/);
+  await shows(boss.getByTestId("duplicates"), /North.*South, already used/);
   await shows(boss, "2 of 8 reported sold");
-  await shows(boss, /^Given back$/);
+  await shows(boss, /^Returned$/);
   await press(boss, "Allot on the map");
-  await top(boss).getByLabel("Given back").press("Tab");
+  await top(boss).getByLabel("Return unsold seats").press("Tab");
   await boss.keyboard.press("Enter");
   await press(top(boss), "Allot");
   await press(boss, "Seize");
@@ -378,10 +378,10 @@ test("a branch sells its allotment without the seat map and gives it back; the o
 
 test("a branch's name is given once; a standing rule is kept, a reseller set up, and seats recalled", async () => {
   await press(boss, "Allot by rows");
-  await answer(boss, { "Share, in percent": "25", Rows: "H" });
+  await answer(boss, { "Share (%)": "25", Rows: "H" });
   await press(boss, "Recall");
   await boss.getByText("With the branch").waitFor({ state: "detached" });
-  await press(boss, "Add a reseller’s program");
+  await press(boss, "Add a reseller API client");
   await answer(boss, { Name: "Agency" });
   await shows(top(boss), "exchanges this code");
   const [code, branch] = /mqk\.(off_\w+)\.\d+\.\w{32}/.exec(await top(boss).innerHTML());
@@ -389,15 +389,15 @@ test("a branch's name is given once; a standing rule is kept, a reseller set up,
   assert.equal((await api(node.url, key)("GET", `/v1/offices/${branch}`)).duty, "reseller");
   await press(top(boss), "Close");
   await press(boss, "Add a branch");
-  await answer(boss, { Name: "Kiosk", "Share, in percent": "10", Rows: "B" });
-  await shows(top(boss), "There is a branch of this name");
+  await answer(boss, { Name: "Kiosk", "Share (%)": "10", Rows: "B" });
+  await shows(top(boss), "A branch with this name already exists");
   await answer(boss, { Name: "Library" });
-  await shows(boss, "10% of every date · Rows B");
+  await shows(boss, "10% of every performance · Rows B");
 });
 
 test("cash is taken out, and the till is closed with its difference and exported", async () => {
   await ada.keyboard.press("m");
-  await press(ada, "Take cash out");
+  await press(ada, "Remove cash");
   await answer(ada, { Amount: "500", Reason: "To the safe" });
   await shows(ada.getByTestId("last"), "To the safe");
   await ada.keyboard.press("m");

@@ -133,7 +133,7 @@ async fn the_page_shows_it_with_a_table_beside_each_picture() {
     assert!(text(&other).contains("data-testid=\"nothing-sold\""), "{}", text(&other));
 
     let wrong = browser.get("/organizer/analytics?from=2027-02-01&to=2027-01-01").await;
-    assert!(told(&wrong, "sales-fault").contains("before the first"));
+    assert!(told(&wrong, "sales-fault").contains("before the start date"));
     assert_eq!(browser.get("/organizer/analytics?event=evt_x").await.status, 404);
     let mut stranger = super::signed(&show.house, STRANGER, &[Role::Organizer]);
     assert_eq!(stranger.get(&of_event).await.status, 403);

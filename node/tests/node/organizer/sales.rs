@@ -94,7 +94,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     assert_eq!(much.status, 422);
     assert!(text(&much).contains("Up to $90.00 can be refunded."), "{}", text(&much));
     for (amount, words) in
-        [("-1", "below zero"), ("1.0012", "at most 2 decimal places"), ("", "Write an amount")]
+        [("-1", "Enter 0 or more"), ("1.0012", "at most 2 decimal places"), ("", "Enter an amount")]
     {
         let wrong =
             browser.get(&format!("{refund}?review=yes&what=amount&amount={amount}&reason=Late")).await;

@@ -24,7 +24,7 @@ async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
     let house = House::open().await;
     let mut browser = organizer(&house);
     let first = browser.get("/organizer").await;
-    check_page(&first, 200, "Organize");
+    check_page(&first, 200, "Dashboard");
     assert!(text(&first).contains("data-testid=\"first-steps\""));
 
     let form = browser.get("/organizer/venues/new").await;

@@ -28,8 +28,8 @@ async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() 
     for (start, words) in [
         ("2021-01-01T20%3A00", "is in the past"),
         ("2027-03-14T02%3A30", "the clocks go forward"),
-        ("soon", "Write a day and a time"),
-        ("", "Write a day and a time"),
+        ("soon", "Enter a date and time"),
+        ("", "Enter a date and time"),
     ] {
         let wrong = ask(&mut browser, start).await;
         assert!(wrong.status == 422 && text(&wrong).contains(words), "{start}: {}", text(&wrong));
@@ -55,7 +55,7 @@ async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() 
 
     let at = format!("{here}/cancellation");
     let preview = browser.get(&at).await;
-    check_page(&preview, 200, "Cancel this date");
+    check_page(&preview, 200, "Cancel this performance");
     assert_eq!(
         (told(&preview, "affected-orders"), told(&preview, "affected-tickets")),
         ("2".to_owned(), "3".to_owned())
@@ -63,7 +63,7 @@ async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() 
     assert_eq!(told(&preview, "affected-money"), "$135.00", "everything, whatever the policy");
     let version = field(&preview, "version");
     let silent = browser.submit(&preview, &at, &[("version", &version), ("reason", " ")]).await;
-    check_page(&silent, 422, "Cancel this date");
+    check_page(&silent, 422, "Cancel this performance");
     assert_eq!(faulty(&silent), ["reason"]);
     let told_off = [("version", version.as_str()), ("reason", "The soprano <i>lost</i> her voice 😷.")];
     let off = browser.submit(&preview, &at, &told_off).await;

@@ -1,5 +1,5 @@
 checkout = Kasse
-kept-for = Ihre Plätze sind noch [4:05] Minuten für Sie reserviert, bis { $until }.
+kept-for = Verbleibende Zeit: [4:05]. Ihre Plätze sind bis { $until } reserviert.
 more-time = { $time } länger reservieren
 choose-other-seats = Andere Plätze wählen
 where-tickets-go = Ihre Angaben

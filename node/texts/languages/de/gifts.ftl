@@ -17,7 +17,7 @@ link-hint = Wer ihn zuerst öffnet, kann das Ticket nehmen.
 link-is-written = Wir schicken den Link auch per E-Mail dorthin.
 write-to = An { $email } schreiben
 offer-mail-subject = Ein Ticket für dich
-call-back = Ticket zurückholen
+call-back = Weitergabe abbrechen
 
 # Für die, die stornieren.
 cancel-given = { $name } hat dieses Ticket und verliert es.

@@ -1,6 +1,6 @@
 # What organizers read on their pages.
 
-org-organize = Veranstalten
+org-organize = Dashboard
 org-optional = optional
 org-save = Speichern
 org-back = Abbrechen
@@ -54,8 +54,8 @@ org-country = Land
 org-country-hint = Zwei Buchstaben, etwa DE.
 org-time-zone = Zeitzone
 org-time-zone-hint = Alle Zeiten dort gelten nach dieser Uhr, etwa Europe/Berlin.
-org-latitude = Grad Nord
-org-longitude = Grad Ost
+org-latitude = Breitengrad
+org-longitude = Längengrad
 org-halls = { $count ->
     [one] Ein Saal
    *[other] { $count } Säle
@@ -202,7 +202,7 @@ org-kill-seats = Plätze sperren
 org-seat-map-live = Saalplan live
 
 org-series-new = Neue Terminreihe
-org-series-preview = Alle Termine zeigen
+org-series-preview = Vorschau der Termine
 org-series-make = Alle anlegen
 org-series-make-hint = Noch ist nichts angelegt.
 org-series-count = { $count ->
@@ -234,7 +234,7 @@ org-minutes-before-hint = 0: zum Beginn.
 
 org-now = Jetzt gerade
 org-minutes = Bestellungen pro Minute
-org-minutes-words = Bestellungen in den letzten 30 Minuten: { $all }, in dieser: { $last }
+org-minutes-words = Bestellungen in den letzten 30 Minuten: { $all }. Aktuelle Minute: { $last }.
 org-by-category = Nach Preiskategorie
 org-refunds-failed = { $count ->
     [one] Eine Erstattung hat der Zahlungsdienst abgelehnt: Sehen Sie in den Bestellungen nach.
@@ -256,7 +256,7 @@ org-cancelled-all-refunded = Alle haben ihr Geld zurück.
 org-call-off = Termin absagen
 org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurück, was auch immer vereinbart war. Das lässt sich nicht rückgängig machen.
 org-call-off-reason-hint = Das lesen die Käufer.
-org-affected = Wen es betrifft
+org-affected = Betroffene Bestellungen
 org-nobody-affected = Niemand hat etwas bestellt oder reserviert.
 org-goes-back = Erstattungsbetrag
 org-reason = Grund
@@ -268,7 +268,7 @@ org-hall-is-taken = Der Saal ist zu dieser Zeit belegt.
 org-before = Bisher
 org-after = Neu
 org-may-cancel = Stornierbare Bestellungen
-org-at-most = Wenn es alle tun
+org-at-most = Maximale Erstattung
 
 org-orders = Bestellungen
 org-order = Bestellung
@@ -399,7 +399,7 @@ org-fault-past = Das liegt in der Vergangenheit.
 org-fault-hall = Von { $from } bis { $until } ist im Saal { $title }.
 org-fault-no-ticket = Wählen Sie mindestens ein Ticket.
 org-fault-no-ticket-left = Es gibt kein gültiges Ticket mehr zu stornieren.
-org-fault-table = Es werden andere Preise gebraucht: Füllen Sie die Tabelle aus, und speichern Sie noch einmal.
+org-fault-table = Die Preistabelle hat sich geändert. Füllen Sie sie aus und speichern Sie erneut.
 org-fault-key-taken = Sie haben schon etwas mit diesem Namen: { $key }.
 org-by-now = Inzwischen steht hier: { $value }
 org-by-now-nothing = Inzwischen ist das Feld leer.
@@ -418,7 +418,7 @@ org-letter-given-up = Nicht zugestellt
 org-letter-bounced = Zurückgekommen
 org-letter-again = Erneut schicken
 
-org-buyer-change = Name oder Adresse ändern
+org-buyer-change = Name oder E-Mail ändern
 org-buyer-change-words = Wenn die Adresse vertippt war oder jemand anderes kommt.
 org-buyer-leaves = Jetzt gehört sie jemand anderem: Sie verlässt das Konto, mit dem gekauft wurde
 org-buyer-reason-hint = Bleibt bei der Bestellung, für Sie und den Support.

@@ -46,7 +46,7 @@ problem-too-many-promoted-words = Beenden Sie zuerst die Werbung für eine ander
 
 embed-title = Auf Ihrer eigenen Website
 embed-words = Fügen Sie diese Zeile dort ein, wo das Programm erscheinen soll. Es zeigt Plakate und Uhrzeiten, bleibt von selbst aktuell und setzt keine Cookies.
-embed-line = HTML-Zeile
+embed-line = Einbettungscode
 embed-look = So sieht es aus
 embed-programme = Programm: { $venue }
 embed-soon = Noch nicht im Verkauf

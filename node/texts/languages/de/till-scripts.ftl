@@ -78,7 +78,7 @@ till-print-here = Beleg { $number } über den Browser drucken
 
 till-find = Buchung suchen
 till-find-what = Name, Platz oder Buchungsnummer
-till-find-hint = Eine Nummer wird für jeden Termin gefunden, alles andere für { $date }.
+till-find-hint = Buchungsnummern gelten für alle Termine. Die Suche nach Name oder Platz gilt nur für { $date }.
 till-find-more = Es kann weitere geben. Tippen Sie, um sie einzugrenzen.
 till-nothing-found = Nichts gefunden.
 till-show = Ansehen

@@ -2,7 +2,7 @@
 
 sales-title = Sales
 sales-about = How your events are selling. Days follow each venue’s time zone.
-sales-download = Download as a table (CSV)
+sales-download = Download CSV
 sales-period = Period
 sales-days = { $count ->
     [one] Last day
@@ -11,57 +11,57 @@ sales-days = { $count ->
 sales-always = All time
 sales-from = From
 sales-to = To
-sales-fault-order = The last day comes before the first. All days are shown.
+sales-fault-order = The end date is before the start date. Showing all dates.
 sales-currency = Currency
 sales-uncounted = { $count ->
-    [one] The sales of one date are missing here: they are still being counted, or its venue cannot be reached.
-   *[other] The sales of { $count } dates are missing here: they are still being counted, or their venues cannot be reached.
+    [one] Sales for one performance are missing: they are still being counted, or its venue cannot be reached.
+   *[other] Sales for { $count } performances are missing: they are still being counted, or their venues cannot be reached.
 }
 
 sales-sold = Gross sales
 sales-net = After refunds
 sales-tickets = Tickets sold
-sales-cancelled = Cancelled since
+sales-cancelled = Tickets cancelled
 sales-views = Seat map views
-sales-views-words = in all; then held: { $holds }, bought: { $bought }
+sales-views-words = all time; reservations: { $holds }, orders: { $bought }
 sales-conversion = Reservations completed
-sales-conversion-words = { $bought } of { $holds } in all
+sales-conversion-words = { $bought } of { $holds }, all time
 
 sales-by-day = Sales by day
 sales-by-week = Sales by week
-sales-by-month = Sales by 30 days
+sales-by-month = Sales by 30-day period
 sales-best = Highest: { $when }, { $amount }
 sales-as-table = Show as a table
 sales-when = When
 sales-day = Day
 sales-nothing = No sales in this period
-sales-nothing-words = Sales will appear here as soon as somebody buys a ticket.
+sales-nothing-words = Sales will appear here as soon as someone buys a ticket.
 
-sales-pace = Pace
-sales-pace-words = { $own } tickets sold. On average, earlier dates in this hall had sold { $earlier } by this point.
+sales-pace = Sales pace
+sales-pace-words = { $own } tickets sold. On average, earlier performances in this hall had sold { $earlier } by this point.
 sales-days-before = { $count ->
     [0] On the day
     [one] 1 day before
    *[other] { $count } days before
 }
 sales-start = Start
-sales-this-date = This date
-sales-earlier-dates = Earlier dates, on average
+sales-this-date = This performance
+sales-earlier-dates = Average of earlier performances
 
 sales-by-event = By event
 sales-event = Event
-sales-compared = Compared
+sales-compared = Comparison
 sales-by-type = By price category and type
-sales-by-type-words = Tickets that are valid now, whenever they were sold.
+sales-by-type-words = Currently valid tickets, regardless of the date of sale.
 sales-type = Ticket
 sales-valid = Valid tickets
 
-sales-heat = Which seats sell
+sales-heat = Seat popularity
 sales-heat-dates = { $count ->
-    [one] From one date
-   *[other] From the last { $count } dates
+    [one] Based on one performance
+   *[other] Based on the last { $count } performances
 }
-sales-heat-words = The hall: the stronger the colour of a seat, the more often it was sold. The table below has the same by section.
+sales-heat-words = Seat map: the stronger a seat’s color, the more often it was sold. The table below shows the same data by section.
 sales-never = Never sold
-sales-most-often = Most often
+sales-most-often = Most sold
 sales-section = Section

@@ -2,7 +2,7 @@
 
 checkout = Checkout
 # The countdown stands where the brackets are; $until is a time of day.
-kept-for = Your seats are reserved for [4:05] minutes, until { $until }.
+kept-for = Time left: [4:05]. Your seats are reserved until { $until }.
 more-time = Add { $time }
 choose-other-seats = Choose other seats
 where-tickets-go = Your details
@@ -29,7 +29,7 @@ comes-noted = Thank you for confirming. See you there.
 # The cards of the test gateway.
 card-ok = Card that works
 card-ok-hint = Paid at once.
-card-two-step = Card that asks you
+card-two-step = Card that needs approval
 card-two-step-hint = Your bank’s page asks you to approve.
 card-declined = Card that is declined
 card-declined-hint = You can try another one.
@@ -37,10 +37,10 @@ card-slow = Slow card
 card-slow-hint = Takes a few seconds.
 card-late = Very late card
 card-late-hint = Pays after your reservation has expired.
-card-twice = Card that reports twice
+card-twice = Card with a duplicate notification
 card-twice-hint = You are charged once.
-card-lost = Card whose report is lost
-card-lost-hint = The node asks the gateway itself.
+card-lost = Card with a lost notification
+card-lost-hint = The server checks the status with the gateway.
 
 # Ticket types that many organizers have.
 concession-adult = Adult
@@ -135,7 +135,7 @@ sold-by = Sold by { $seller }. The seller’s [terms] apply.
 seller = Seller
 terms = Terms
 privacy = Privacy
-imprint = Imprint
+imprint = Legal
 seller-unknown = The operator has not provided the seller’s details yet.
 ask-seller = Questions: [address]
 

@@ -2,7 +2,7 @@
 
 counter-cash = In cash at the box office
 counter-card = By card at the box office
-counter-invoice = On invoice, or at a reseller
+counter-invoice = By invoice or through a reseller
 counter-policy = To return or exchange tickets, ask the box office.
 counter-owed = Owed at the box office
 counter-owed-words = You are owed { $amount }. Please collect it at the venue’s box office, and have your booking number ready.

@@ -12,7 +12,7 @@ editor-people = { $count ->
 }
 editor-unnamed = Unnamed
 editor-automatic = automatic
-editor-several = several
+editor-several = mixed
 editor-dismiss = Dismiss
 editor-part-lost = This part of the page could not be loaded. Check your connection and try again; your drawing is still here.
 
@@ -39,8 +39,8 @@ editor-seats = { $count ->
    *[other] { $count } seats
 }
 editor-capacity = { $count ->
-    [one] Admits { $count } person
-   *[other] Admits { $count } people
+    [one] Capacity: { $count }
+   *[other] Capacity: { $count }
 }
 editor-count-block = { $rows } rows × { $seats } = { $count }
 editor-count-tables = { $tables } tables, { $count } seats
@@ -55,7 +55,7 @@ editor-undo-what = Undo: { $words } (Ctrl Z)
 editor-redo-what = Redo: { $words } (Ctrl Shift Z)
 editor-said-undone = Undone: { $words }
 editor-said-redone = Redone: { $words }
-editor-said-drawn = { $what } added, { $count } places
+editor-said-drawn = { $what } added, capacity { $count }
 editor-said-removed = { $count ->
     [one] { $count } item removed
    *[other] { $count } items removed
@@ -68,7 +68,7 @@ editor-said-copies = { $count ->
     [one] { $count } copy added
    *[other] { $count } copies added
 }
-editor-said-saved = The hall is saved
+editor-said-saved = Hall saved
 
 editor-did-block = add a block
 editor-did-row = add a row
@@ -76,8 +76,8 @@ editor-did-tables = add tables
 editor-did-area = add an area
 editor-did-stage = draw the stage
 editor-did-move = move
-editor-did-turn = turn
-editor-did-resize = change the size
+editor-did-turn = rotate
+editor-did-resize = resize
 editor-did-align = align
 editor-did-distribute = distribute
 editor-did-mirror = mirror
@@ -85,11 +85,11 @@ editor-did-duplicate = duplicate
 editor-did-paste = paste
 editor-did-remove = remove
 editor-did-gaps = remove seats
-editor-did-restore = put seats back
+editor-did-restore = restore seats
 editor-did-paint = paint prices
 editor-did-kind = mark seats
 editor-did-change = change a field
-editor-did-rows = make single rows
+editor-did-rows = split into rows
 editor-did-straighten = straighten
 editor-did-number = number seats
 editor-did-section = change the section
@@ -104,30 +104,30 @@ editor-did-theirs = load the saved hall
 editor-align = Align
 editor-distribute = Distribute
 editor-change = Change
-editor-align-left = Align left edges
-editor-align-centre = Align middles, left to right
-editor-align-right = Align right edges
-editor-align-top = Align upper edges
-editor-align-middle = Align middles, top to bottom
-editor-align-bottom = Align lower edges
-editor-distribute-x = Equal gaps from left to right
-editor-distribute-y = Equal gaps from top to bottom
+editor-align-left = Align left
+editor-align-centre = Center horizontally
+editor-align-right = Align right
+editor-align-top = Align top
+editor-align-middle = Center vertically
+editor-align-bottom = Align bottom
+editor-distribute-x = Distribute horizontally
+editor-distribute-y = Distribute vertically
 editor-act-duplicate = Duplicate and continue labels (Ctrl D)
 editor-act-mirror = Mirror
-editor-act-turn-left = Turn left by 15°
-editor-act-turn-right = Turn right by 15°
+editor-act-turn-left = Rotate 15° left
+editor-act-turn-right = Rotate 15° right
 editor-act-remove = Remove (Delete)
 editor-act-rows = Split into rows
-editor-act-gaps = Put removed seats back
+editor-act-gaps = Restore removed seats
 editor-act-gap = Remove seats
 editor-act-straighten = Straighten
-editor-act-select-section = Select its contents
+editor-act-select-section = Select contents
 editor-act-remove-section = Remove section and contents
 editor-act-edit-section = Edit section
 editor-act-draw-here = Draw here
 editor-draws-here = Drawing here
 
-editor-nothing-selected = Nothing is selected
+editor-nothing-selected = Nothing selected
 editor-nothing-hint = Select a block, row or area to edit it, or draw a new one with the tools above.
 editor-part-rows = Rows and seats
 editor-part-shape = Shape
@@ -136,7 +136,7 @@ editor-part-tables = Tables
 editor-part-row = Row
 editor-part-area = Area
 editor-part-stage = Stage
-editor-part-kind = Kind of seat
+editor-part-kind = Seat type
 editor-part-section = Section
 editor-part-pick = Single seats
 editor-label-section = Section
@@ -151,26 +151,26 @@ editor-label-rows = Rows
 editor-label-seats = Seats per row
 editor-label-first-row = First row
 editor-label-first = First number
-editor-label-skip = Leave out I and O
+editor-label-skip = Skip I and O
 editor-label-labels = Row labels
 editor-hint-labels = For example A-H,J-N or 1-20 or AA-DD
 editor-label-numbering = Numbering
-editor-numbering-own = As it is
+editor-numbering-own = As is
 editor-numbering-left = 1, 2, 3 from the left
 editor-numbering-right = 1, 2, 3 from the right
 editor-numbering-odd = Odd: 1, 3, 5 from the right
 editor-numbering-even = Even: 2, 4, 6 from the left
-editor-numbering-center = From the centre: 5, 3, 1, 2, 4, 6
-editor-label-growth = More seats per row
+editor-numbering-center = From the center: 5, 3, 1, 2, 4, 6
+editor-label-growth = Extra seats/row
 editor-label-curve = Curve
-editor-hint-curve = Distance to its centre; 0 is straight
+editor-hint-curve = Radius; 0 is straight
 editor-label-aisles = Aisle after seat
 editor-hint-aisles = For example 7, -7; negative numbers count from the right
 editor-label-aisle = Aisle width
 editor-label-rowGap = Row gap
 editor-label-seatGap = Seat gap
 editor-label-facing = Facing °
-editor-label-turn = Turn on the curve °
+editor-label-turn = Arc rotation °
 editor-label-wedge = Angle °
 editor-label-rank = Rank
 editor-label-left = Left
@@ -178,8 +178,8 @@ editor-label-top = Top
 editor-label-width = Width
 editor-label-height = Height
 editor-label-chairs = Chairs each
-editor-label-columns = Side by side
-editor-label-lines = Lines
+editor-label-columns = Columns
+editor-label-lines = Rows
 editor-label-prefix = Label prefix
 editor-label-gapX = Gap across
 editor-label-gapY = Gap down
@@ -189,23 +189,23 @@ editor-label-tables-accessible = Tables with a wheelchair space
 editor-label-row-label = Label
 editor-label-capacity = Capacity
 editor-label-stage-label = Label
-editor-label-shape = Kind
+editor-label-shape = Type
 editor-label-number = Number
 editor-shape-stage = Stage
 editor-shape-screen = Screen
-editor-shape-pitch = Pitch
-editor-hint-rows = The seats stay where they are; each row can then be moved and bent by itself.
-editor-colour-of = Colour of { $name }
+editor-shape-pitch = Field
+editor-hint-rows = The seats stay in place. Each row can then be moved and curved on its own.
+editor-colour-of = Color of { $name }
 editor-paint-with = Paint with { $name }
-editor-use-brush = Paint with it
+editor-use-brush = Use as brush
 editor-remove-name = Remove { $name }
-editor-paint-standard = Ordinary seat
+editor-paint-standard = Standard seat
 editor-paint-accessible = Wheelchair space
 editor-paint-companion = Companion seat
 editor-paint-restricted = Restricted view
-editor-label-color = Colour
-editor-hint-color = The background colour of this section on the map.
-editor-no-color = No colour
+editor-label-color = Color
+editor-hint-color = The background color of this section on the map.
+editor-no-color = No color
 editor-paint-gap = No seat
 
 editor-no-problems = No problems
@@ -213,8 +213,8 @@ editor-problems = { $count ->
     [one] { $count } problem
    *[other] { $count } problems
 }
-editor-labels-many = A list has at most { $most } labels
-editor-labels-strange = A label has 1 to { $most } characters
+editor-labels-many = Use at most { $most } labels
+editor-labels-strange = Labels need 1 to { $most } characters
 editor-labels-twice = The label { $label } is used twice
 editor-labels-range = { $range } is not a valid range: use two numbers, two letters, or two doubled letters as in AA-DD
 editor-fault-section-empty = A section has no name
@@ -223,14 +223,14 @@ editor-fault-category-empty = A price category has no name
 editor-fault-category-twice = Two price categories are called { $name }
 editor-fault-no-categories = There is no price category
 editor-fault-outline = An outline needs 3 to 500 corners
-editor-fault-counts = A row has no seats, or more than 2,000
-editor-fault-chairs = A table has 1 to 30 chairs
+editor-fault-counts = A row needs 1 to 2,000 seats
+editor-fault-chairs = Tables need 1–30 chairs
 editor-fault-far = This is too far from the rest of the hall
 editor-fault-row-label = A row needs a label of up to 40 characters
-editor-fault-seat-number = A seat of row { $row } has no number, or too long a one
+editor-fault-seat-number = A seat number in row { $row } is missing or too long
 editor-fault-row-empty = A row has no seats
 editor-fault-area-name = An area has no name
-editor-fault-capacity = An area admits 1 to 500,000 people
+editor-fault-capacity = Area capacity must be 1 to 500,000
 editor-fault-area-key = Two areas are called { $name }
 editor-fault-no-section = This is not in a section
 editor-fault-area-price = { $name } has no price category
@@ -250,67 +250,67 @@ editor-fault-server = { $field }: { $detail }
 editor-state-saved = Saved
 editor-state-changed = Not saved
 editor-state-saving = Saving…
-editor-name-missing = Give the hall a name first.
+editor-name-missing = Enter a hall name first.
 editor-faults-first = { $count ->
-    [one] One thing must be put right before the hall can be saved. It is in the list of problems.
-   *[other] { $count } things must be put right before the hall can be saved. They are in the list of problems.
+    [one] Fix the problem in the list before saving the hall.
+   *[other] Fix the { $count } problems in the list before saving the hall.
 }
 editor-refused-faults = { $count ->
-    [one] The hall was not saved: one thing is wrong with it. It is in the list of problems.
-   *[other] The hall was not saved: { $count } things are wrong with it. They are in the list of problems.
+    [one] The hall was not saved. Fix the problem in the list.
+   *[other] The hall was not saved. Fix the { $count } problems in the list.
 }
-editor-conflict = Somebody else saved this hall while you were editing. Nothing is lost: choose which version to keep.
-editor-conflict-theirs = Load theirs; undo brings yours back
-editor-conflict-mine = Save mine over theirs
-editor-conflict-later = Not yet
+editor-conflict = Someone else saved this hall while you were editing. Nothing is lost: choose which version to keep.
+editor-conflict-theirs = Load their version (can be undone)
+editor-conflict-mine = Overwrite with mine
+editor-conflict-later = Not now
 editor-theirs-taken = This is the saved version. Undo brings back your drawing.
 editor-draft-found = This browser has unsaved changes from { $when }.
-editor-draft-old = This browser has unsaved changes from { $when }, made before somebody else saved the hall.
-editor-draft-restore = Restore them
-editor-draft-discard = Discard them
+editor-draft-old = This browser has unsaved changes from { $when }, made before someone else saved the hall.
+editor-draft-restore = Restore
+editor-draft-discard = Discard
 editor-plan-unreadable = Your browser cannot open this file as an image.
 
 editor-new-hall = New hall
 editor-tool-select = Select and move
 editor-tool-seats = Select seats and rows
 editor-tool-brush = Paint
-editor-tool-hand = Move the sheet
+editor-tool-hand = Pan
 editor-tool-block = Block of rows
 editor-tool-curve = Curved block
 editor-tool-row = Single row
 editor-tool-tables = Tables
-editor-tool-area = Area without seats
+editor-tool-area = Standing area
 editor-tool-stage = Stage
 editor-heading = Draw a hall for { $venue }
-editor-name-placeholder = Name of the hall
+editor-name-placeholder = Hall name
 editor-save-key = Ctrl S
 editor-tools = Tools
 editor-undo-tool = Undo
 editor-redo-tool = Redo
 editor-grid = Grid and guides
 editor-grid-hint = Grid and guides (hold Alt to turn off snapping)
-editor-contents = What is in the hall
+editor-contents = Hall contents
 editor-sheet = Sheet
 editor-brush = Brush
 editor-zoom-in = Zoom in
 editor-zoom-out = Zoom out
 editor-fit = Show the whole hall
-editor-selected = What is selected
+editor-selected = Selection
 editor-save = Save
 editor-categories = Price categories
 editor-sections = Sections
 editor-add = Add
 editor-add-category = Add a price category
 editor-add-section = Add a section
-editor-add-by-numbers = Add by numbers
-editor-add-what = What
+editor-add-by-numbers = Quick add
+editor-add-what = Type
 editor-plan = Trace an image
-editor-plan-picture = Picture
+editor-plan-picture = Image
 editor-plan-stays = It stays in your browser.
 editor-plan-strength = Opacity
 editor-plan-width = Width in seats
 editor-plan-hold = Lock in place
-editor-plan-move = Move it
+editor-plan-move = Move
 editor-plan-remove = Remove image
 editor-loading = Loading the hall
 editor-brush-on = on
@@ -319,22 +319,22 @@ editor-brush-rows = rows
 editor-brush-blocks = whole blocks
 editor-brush-breadth = Width
 editor-problems-heading = Problems
-editor-keys = What is selected is moved by the arrow keys, ten times as far with the shift key. Delete removes it, Control D duplicates it. The list beside the sheet and the form “Add by numbers” do the same as drawing.
+editor-keys = Arrow keys move the selection; hold Shift for larger steps. Delete removes it and Ctrl+D duplicates it. You can also edit the hall with the contents list and “Quick add”.
 editor-noscript = Drawing a hall needs JavaScript. You can also create halls through the API; see “For developers”.
 editor-pretix = Import from pretix
 editor-pretix-open = Open a seating plan
 editor-pretix-hint = You can undo the import. Nothing changes until you save.
 editor-pretix-download = Download the saved hall as a plan
-editor-pretix-download-hint = It does not say which places are for wheelchairs and companions, or have a restricted view; standing areas are only drawn in it.
+editor-pretix-download-hint = The plan omits wheelchair, companion and restricted-view markings. Standing areas are exported as shapes only.
 editor-pretix-no-json = This file is not a seating plan: it is not valid JSON.
 editor-pretix-unreadable = The plan cannot be read: { $why }
 editor-pretix-left-out = { $count ->
     [one] One item in the plan was left out: { $what }
    *[other] { $count } items in the plan were left out, among them: { $what }
 }
-editor-pretix-unsaid = Mark the places for wheelchairs and companions, and those with a restricted view: a plan does not say which they are.
+editor-pretix-unsaid = Plans do not identify wheelchair, companion or restricted-view seats. Please mark them.
 editor-pretix-note = Please note: { $what }
-editor-pretix-large = A plan has at most { $most } MB.
+editor-pretix-large = The size limit is { $most } MB.
 editor-did-open-plan = open a plan
 
 # Where an organizer takes seats of a performance out of sale.
@@ -348,8 +348,8 @@ kills-rows = Rows
 kills-rows-hint = For example A-C; blank for all
 kills-seats = Seats
 kills-seats-hint = For example 1-4,9; blank for all
-kills-do-select = Select them
-kills-clear = Select none
+kills-do-select = Select
+kills-clear = Deselect
 kills-reason = Reason (internal)
 kills-kill = Block seats
 kills-revive = Put back on sale

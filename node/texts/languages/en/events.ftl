@@ -14,7 +14,7 @@ picks-popular = Popular
 because-followed = You follow { $name }
 because-like = Like { $name }
 because-near = { $distance } away
-everything-on = Everything that is on
+everything-on = All events
 nothing-found = Nothing found
 no-events-hint = No event fits these filters. Try a larger city nearby, another kind, or an earlier date.
 show-everything = Show everything
@@ -77,7 +77,7 @@ nothing-planned = Nothing is planned here yet.
 # What an event or a venue is.
 kind-movie = Movie
 kind-concert = Concert
-kind-theatre = Theatre
+kind-theatre = Theater
 kind-musical = Musical
 kind-opera = Opera
 kind-dance = Dance

@@ -2,9 +2,9 @@
 
 editor-focal = Best seats
 editor-focal-set = The seats nearest the marked point are offered first.
-editor-focal-screen = When you save, they are set two thirds back and in the middle, unless you have ranked rear rows first.
+editor-focal-screen = On saving, the best seats are set to the center, two-thirds back, unless rear rows rank first.
 editor-focal-ranks = Seats are offered by rank, front rows first.
 editor-focal-hint = To change this, select the best seats in the house.
-editor-focal-here = The best seats are here
-editor-focal-reset = Back to automatic
+editor-focal-here = Set as best seats
+editor-focal-reset = Reset to auto
 editor-did-focal = set the best seats

@@ -13,7 +13,7 @@ for-developers = For developers
 promise = Marquee never sells a seat twice. The price you see is the price you pay.
 # $age: how long ago, such as "12 seconds".
 stale = Last updated { $age } ago. Availability may have changed; booking will be back in a moment.
-site-description = Tickets for theatre, concerts, movies and sport. Pick your seats on a live map, and pay what you see.
+site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map and pay what you see.
 search = Search
 search-everything = Everything
 search-placeholder = Search events, people, places

@@ -1,15 +1,15 @@
 # Tickets that go from one person to another. $name and $holder are people, by name, some with their address in brackets.
 
 # For who gives.
-give-away = Give to somebody else
+give-away = Transfer ticket
 their-email = Their e-mail
 their-name = Their name
 give-hint = You will get a link to send them. The ticket is theirs once they accept. Your current code stops working immediately.
-give-this-ticket = Give this ticket
+give-this-ticket = Start transfer
 offered-to = Offered to { $name }
-given-to = Given to { $holder }
+given-to = Transferred to { $holder }
 waits-for = Waiting for { $name } to accept
-waits-hint = Until then the ticket cannot be used, and you can take it back.
+waits-hint = Until then the ticket cannot be used, and you can cancel the transfer.
 send-link-to = Send this link to { $name }
 copy-link = Copy
 link-copied = Copied
@@ -17,7 +17,7 @@ link-hint = Whoever opens it first can take the ticket.
 link-is-written = We will also e-mail them the link.
 write-to = Write to { $email }
 offer-mail-subject = A ticket for you
-call-back = Take the ticket back
+call-back = Cancel transfer
 
 # For who cancels.
 cancel-given = { $name } has this ticket and will lose it.
@@ -43,14 +43,14 @@ ticket-of = Ticket: { $title }
 your-ticket = Your ticket
 ticket-valid = Valid
 ticket-on-offer = Not accepted yet
-given-to-you = Given to you
-given-to-you-by = Given to you by { $name }
+given-to-you = Transferred to you
+given-to-you-by = Transferred to you by { $name }
 have-as-guest = You accepted this ticket as a guest, and this browser remembers it. On another device, use [this link]. Keep it private.
 given-ticket-cancelled = The buyer or the organizer cancelled this ticket. It is no longer valid; any refund goes to the buyer.
 given-terms = Only the buyer can cancel this ticket, and any refund goes to them. You can pass it on to somebody else.
 print-receipt = Print on a receipt roll
 printed-given = Only the buyer can cancel this ticket.
-printed-given-by = This ticket was given by { $name }. Only the buyer can cancel it.
+printed-given-by = This ticket was transferred by { $name }. Only the buyer can cancel it.
 
 # What who is offered a ticket, or has one, is written. $title: of the event.
 letter-offered = A ticket for you: { $title }

@@ -4,7 +4,7 @@ suggestions = Suggestions
 # What a suggestion is.
 what-movie = movie
 what-concert = concert
-what-theatre = theatre
+what-theatre = theater
 what-musical = musical
 what-opera = opera
 what-dance = dance
@@ -75,10 +75,10 @@ places-left-in-area = { $count ->
    *[other] { $count } left
 }
 area-sold-out = Sold out
-none-free = none free
+none-free = none left
 free-count = { $count ->
-    [one] { $count } free
-   *[other] { $count } free
+    [one] { $count } left
+   *[other] { $count } left
 }
 not-for-sale = { $place } is no longer available.
 place-not-sold-online = { $place } is not sold online.
@@ -116,8 +116,8 @@ taken-before-hold = { $count ->
 }
 from-amount = from { $price }
 seats-free = { $count ->
-    [one] { $count } seat free
-   *[other] { $count } seats free
+    [one] { $count } seat left
+   *[other] { $count } seats left
 }
 section-sold-out = sold out
 map-filtered = The map shows only seats that match your filters.

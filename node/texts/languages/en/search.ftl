@@ -38,7 +38,7 @@ up-to-price = up to { $price }
 # Groups of results.
 kinds-concert = Concerts
 kinds-movie = Movies
-kinds-theatre = Theatre
+kinds-theatre = Theater
 kinds-musical = Musicals
 kinds-opera = Opera
 kinds-dance = Dance

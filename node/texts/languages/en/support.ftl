@@ -55,13 +55,13 @@ problem-asked-meanwhile-words = Please read it before you continue.
 support-desk = Support
 support-questions = Questions
 support-q = Name, e-mail, booking number or subject
-support-mine = Mine only
+support-mine = Assigned to me
 support-states = Status
 support-partial = Some conversations cannot be loaded right now. Try again in a moment.
-support-nobody = Nobody is waiting.
-support-none = There are none.
+support-nobody = No open conversations.
+support-none = No conversations found.
 support-is-mine = Yours
-support-is-taken = Taken
+support-is-taken = Assigned
 # $age: such as "12 minutes".
 support-waits = waiting for { $age }
 support-next = More
@@ -69,13 +69,13 @@ support-note-only = Internal note
 support-canned = Insert an article
 support-insert = Insert
 # $name: of who asked.
-support-answer-to = Answer to { $name }
+support-answer-to = Reply to { $name }
 # $language: in its own words.
-support-language = Language of the requester: { $language }
-support-answer = Send the answer
-support-note = Save as a note
-support-who = Who is asking
-support-unproved = A guest: nobody has checked that this address is theirs, and they read your answer on the page as well.
+support-language = Customer’s language: { $language }
+support-answer = Send reply
+support-note = Save as note
+support-who = Customer
+support-unproved = Guest: this e-mail address is not verified. They can also read your reply on the conversation page.
 # $name: of who helps.
 support-seen-to = Assigned to { $name }.
 support-free = Not assigned yet.
@@ -87,7 +87,7 @@ support-remove = Delete
 support-remove-words = All messages and notes will be permanently deleted.
 support-remove-this = Delete this conversation
 support-order = Booking
-support-others-order = This appears to be somebody else’s booking. Do not share details that the requester does not already know.
+support-others-order = This appears to be someone else’s booking. Do not share details that the customer does not already know.
 support-refund = Refund or cancel
 support-letters = Booking and e-mails
 support-other-orders = Other bookings
@@ -96,6 +96,6 @@ notification-answered = Support has answered you
 
 support-found-orders = Bookings
 support-waiting = waiting for an answer
-letter-question = Somebody has a question
+letter-question = New support question
 letter-question-words = Subject: { $subject }
 letter-question-foot = You are receiving this e-mail because you handle support questions.

@@ -5,23 +5,23 @@ org-timed-written = Scheduled
 # A time follows.
 org-timed-next = Next:
 org-timed-reach = { $count ->
-    [one] to one person as things stand
-   *[other] to { $count } people as things stand
+    [one] currently 1 recipient
+   *[other] currently { $count } recipients
 }
-org-timed-never = No upcoming date matches this message.
+org-timed-never = No upcoming performance matches this message.
 org-timed-dates = { $count ->
-    [one] For one date
-   *[other] For { $count } dates
+    [one] For one performance
+   *[other] For { $count } performances
 }
 org-timed-delete = Delete
-org-timed-another = Another message
+org-timed-another = New message
 org-timed-when = When to send
 org-timed-days = Days
 org-timed-side = Before or after
-org-timed-before = before the date
-org-timed-after = after the date
+org-timed-before = before the performance
+org-timed-after = after the performance
 org-timed-time = Time
-org-timed-hint = In the venue’s time zone; 0 days means on the day. The message moves with a rescheduled date and is not sent for a cancelled one. People who buy after it is sent do not receive it.
+org-timed-hint = In the venue’s time zone; 0 days means on the day. The message moves with a rescheduled performance and is not sent for a cancelled one. People who buy after it is sent do not receive it.
 org-timed-same-day = On the day
 org-timed-days-before = { $count ->
     [one] One day before
@@ -31,13 +31,13 @@ org-timed-days-after = { $count ->
     [one] One day after
    *[other] { $count } days after
 }
-org-timed-for = For which dates
-org-timed-all-dates = All dates of the event, including those added later
+org-timed-for = Performances
+org-timed-all-dates = All performances of the event, including those added later
 org-timed-holders = Ticket holders
 org-timed-buyers = Buyers
 org-timed-categories = Price categories
-org-timed-categories-hint = Leave all unticked to include every category.
-org-reminder = Reminder, hours before
+org-timed-categories-hint = Leave all unchecked to include every category.
+org-reminder = Reminder (hours before the start)
 org-reminder-hint = 24 (the default) is the day before; 72 is three days before; 0 reminds only people who ask for it.
 
 letters-returns = Tickets that you are waiting for
@@ -59,7 +59,7 @@ remind-words = We will e-mail you shortly after the sale begins, if seats are le
 remind-me = Remind me
 
 problem-messages-enough = Too many messages for that day
-problem-messages-enough-words = Three messages at most go out on the same day before or after a date. Change one of them, or choose another day.
+problem-messages-enough-words = You can schedule up to three messages for the same day before or after a performance. Edit one of them, or choose another day.
 problem-not-sold-out = Tickets are still available
 problem-not-sold-out-words = This date is not sold out: choose your seats.
 problem-line-full = The waiting list is full

@@ -1,5 +1,5 @@
 # Days and times that cannot be read in one way.
-org-fault-either = { $word } could mean { $one } or { $other }. Write the one you mean.
-org-fault-no-such-day = { $word } is not in the calendar.
-org-fault-weekday = { $word }: that date falls on another day of the week.
-org-fault-span = { $word } looks like a start and an end. Write only the first time.
+org-fault-either = { $word } could mean { $one } or { $other }. Enter the one you mean.
+org-fault-no-such-day = { $word } is not a valid calendar date.
+org-fault-weekday = { $word }: the weekday does not match the date.
+org-fault-span = { $word } looks like a time range. Enter only the start time.

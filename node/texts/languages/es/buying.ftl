@@ -1,5 +1,5 @@
 checkout = Pago
-kept-for = Sus butacas están reservadas durante [4:05] minutos, hasta las { $until }.
+kept-for = Tiempo restante: [4:05]. Sus butacas están reservadas hasta las { $until }.
 more-time = Añadir { $time }
 choose-other-seats = Elegir otras butacas
 where-tickets-go = Sus datos

@@ -17,7 +17,7 @@ link-hint = Quien lo abra primero puede quedarse con la entrada.
 link-is-written = También enviamos el enlace por correo.
 write-to = Escribir a { $email }
 offer-mail-subject = Una entrada para ti
-call-back = Recuperar la entrada
+call-back = Cancelar la cesión
 
 # Para quien cancela.
 cancel-given = { $name } tiene esta entrada y la pierde.

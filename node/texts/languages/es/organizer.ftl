@@ -1,6 +1,6 @@
 # What organizers read on their pages.
 
-org-organize = Organizar
+org-organize = Panel
 org-optional = opcional
 org-save = Guardar
 org-back = Cancelar
@@ -54,8 +54,8 @@ org-country = País
 org-country-hint = Dos letras, por ejemplo ES.
 org-time-zone = Zona horaria
 org-time-zone-hint = Todas las horas son las de esta zona, por ejemplo Europe/Madrid.
-org-latitude = Grados norte
-org-longitude = Grados este
+org-latitude = Latitud
+org-longitude = Longitud
 org-halls = { $count ->
     [one] Una sala
    *[other] { $count } salas
@@ -202,7 +202,7 @@ org-kill-seats = Bloquear plazas
 org-seat-map-live = Plano en vivo
 
 org-series-new = Nueva serie
-org-series-preview = Ver todas las fechas
+org-series-preview = Vista previa de fechas
 org-series-make = Crearlas todas
 org-series-make-hint = Aún no se ha creado nada.
 org-series-count = { $count ->
@@ -234,7 +234,7 @@ org-minutes-before-hint = 0: al comienzo.
 
 org-now = Ahora mismo
 org-minutes = Pedidos por minuto
-org-minutes-words = Pedidos en los últimos 30 minutos: { $all }; en este: { $last }
+org-minutes-words = Pedidos en los últimos 30 minutos: { $all }. Minuto actual: { $last }.
 org-by-category = Por categoría de precio
 org-refunds-failed = { $count ->
     [one] La pasarela rechazó una devolución: revise los pedidos.
@@ -256,7 +256,7 @@ org-cancelled-all-refunded = Se ha devuelto el dinero a todos.
 org-call-off = Cancelar la función
 org-call-off-words = Se detendrá la venta y se reembolsará el importe íntegro a todos, sea cual sea la política de cancelación. No se puede deshacer.
 org-call-off-reason-hint = Lo leen los compradores.
-org-affected = A quién afecta
+org-affected = Pedidos afectados
 org-nobody-affected = Nadie ha pedido ni reservado nada.
 org-goes-back = Se devuelve
 org-reason = Motivo
@@ -268,7 +268,7 @@ org-hall-is-taken = La sala está ocupada a esa hora.
 org-before = Antes
 org-after = Después
 org-may-cancel = Pedidos cancelables
-org-at-most = Si todos lo hacen
+org-at-most = Reembolso máximo
 
 org-orders = Pedidos
 org-order = Pedido
@@ -399,7 +399,7 @@ org-fault-past = Está en el pasado.
 org-fault-hall = De { $from } a { $until } la sala tiene { $title }.
 org-fault-no-ticket = Elija al menos una entrada.
 org-fault-no-ticket-left = Ya no queda ninguna entrada válida que cancelar.
-org-fault-table = Hacen falta otros precios: rellene la tabla y guarde de nuevo.
+org-fault-table = La tabla de precios ha cambiado. Rellénela y guarde de nuevo.
 org-fault-key-taken = Ya tiene otro con ese nombre: { $key }.
 org-by-now = Valor actual: { $value }
 org-by-now-nothing = Ahora está vacío.
@@ -418,7 +418,7 @@ org-letter-given-up = No entregado
 org-letter-bounced = Devuelto
 org-letter-again = Enviar de nuevo
 
-org-buyer-change = Cambiar nombre o dirección
+org-buyer-change = Cambiar nombre o correo
 org-buyer-change-words = Si la dirección tenía una errata o viene otra persona.
 org-buyer-leaves = Ahora es de otra persona: deja la cuenta con la que se compró
 org-buyer-reason-hint = Se guarda con el pedido, para usted y atención al cliente.

@@ -46,7 +46,7 @@ problem-too-many-promoted-words = Antes hay que dejar de promocionar otro.
 
 embed-title = En la web del recinto
 embed-words = Basta con pegar esta línea donde deba aparecer la programación. Muestra carteles y horarios, se actualiza sola y no usa cookies.
-embed-line = Línea de HTML
+embed-line = Código de inserción
 embed-look = Ver cómo queda
 embed-programme = Programación de { $venue }
 embed-soon = Aún no está a la venta

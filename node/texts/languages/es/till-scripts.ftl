@@ -78,7 +78,7 @@ till-print-here = Imprimir el recibo { $number } con el navegador
 
 till-find = Buscar reserva
 till-find-what = Nombre, butaca o número de reserva
-till-find-hint = El número se busca en todas las funciones; lo demás, en { $date }.
+till-find-hint = Los números de reserva se buscan en todas las funciones; los nombres y las butacas, solo en { $date }.
 till-find-more = Puede haber más. Escriba para acotar.
 till-nothing-found = No se ha encontrado nada.
 till-show = Ver
