@@ -33,7 +33,7 @@ sessions-end-others = Überall sonst abmelden
 
 address-proved = Bestätigt
 address-unproved = Noch nicht bestätigt. Folgen Sie dem Link in der E-Mail, die wir Ihnen geschickt haben.
-# $address: the next one.
+# $address: the new e-mail address.
 address-next = Sie wird zu { $address }, sobald Sie dem Link gefolgt sind, den wir dorthin geschickt haben.
 address-send-again = E-Mail noch einmal senden
 change-address = Adresse ändern

@@ -1,4 +1,4 @@
-# How sales went, for organizers.
+# Sales reports for organizers.
 
 sales-title = Verkäufe
 sales-about = So verkaufen sich Ihre Veranstaltungen. Es gelten die Tage am Ort der Spielstätte.

@@ -1,4 +1,4 @@
-# Where an organizer draws a hall. Scripts say most of it: texts, arguments and counting only.
+# The hall editor. Most of these are used by scripts, which support only text, arguments and plurals.
 
 editor-first-category = Standard
 editor-first-section = Parkett
@@ -337,7 +337,7 @@ editor-pretix-note = Bitte beachten: { $what }
 editor-pretix-large = Ein Plan hat höchstens { $most } MB.
 editor-did-open-plan = Plan öffnen
 
-# Where an organizer takes seats of a performance out of sale.
+# The page that blocks seats of a performance.
 kills-title = Gesperrte Plätze: { $title }
 kills-heading = Gesperrte Plätze
 kills-sheet-keys = Das Formular „Nach Namen“ wählt dieselben Plätze aus wie die Maus.

@@ -1,4 +1,4 @@
-# What organizers and support are told of payments.
+# Payment notices for organizers and support.
 
 # $title: of the event, here and below.
 letter-disputed = Zahlung strittig: { $title }
@@ -12,9 +12,9 @@ letter-dispute-lost-words = Die Bank hat dem Käufer { $amount } zurückgegeben.
 letter-see-order = Zur Bestellung
 letter-organizer-foot = Sie bekommen diese E-Mail, weil es Ihre Veranstaltung ist.
 
-# $count: how often. $said: the gateway's answer, in its own words.
+# $count: the number of attempts. $said: the gateway's response, untranslated.
 org-history-asked-payment = Der Zahlungsdienst wurde { $count }-mal nach der Zahlung gefragt. Seine letzte Antwort: { $said }
 org-history-asked-refund = Der Zahlungsdienst wurde { $count }-mal nach einer Erstattung gefragt. Seine letzte Antwort: { $said }
-# $said: the gateway's word for it.
+# $said: the gateway's status, untranslated.
 org-history-told-payment = Der Zahlungsdienst hat die Zahlung selbst gemeldet: { $said }
 org-history-told-refund = Der Zahlungsdienst hat eine Erstattung selbst gemeldet: { $said }

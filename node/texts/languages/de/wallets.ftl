@@ -1,4 +1,4 @@
-# Tickets in the wallets of phones.
+# Apple Wallet and Google Wallet passes.
 
 wallet-apple = Zu Apple Wallet hinzufügen
 wallet-google = Zu Google Wallet hinzufügen

@@ -1,4 +1,4 @@
-# Signing in and up, and one's account. Parts in brackets are links.
+# Sign-in, sign-up and the account page. Parts in brackets are links.
 
 sign-in = Sign in
 sign-out = Sign out
@@ -35,7 +35,7 @@ sessions-end-others = Sign out everywhere else
 
 address-proved = Confirmed
 address-unproved = Not confirmed yet. Follow the link in the e-mail that we sent you.
-# $address: the next one.
+# $address: the new e-mail address.
 address-next = It will change to { $address } once you open the link we sent there.
 address-send-again = Send the e-mail again
 change-address = Change e-mail address

@@ -1,4 +1,4 @@
-# The organizer's page for the pictures of an event or a venue.
+# The organizer's page for the images of an event or venue.
 
 album-title = Images
 album-needs-script = Turn on JavaScript to edit images.

@@ -1,4 +1,4 @@
-# How sales went, for organizers.
+# Sales reports for organizers.
 
 sales-title = Sales
 sales-about = How your events are selling. Days follow each venue’s time zone.

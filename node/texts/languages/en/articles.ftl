@@ -1,4 +1,4 @@
-# The help centre. Parts in brackets are links. Texts that end in "-also" are never shown: they are words in which people ask.
+# The help center. Parts in brackets are links. Keys that end in "-also" are search keywords and are never shown.
 
 help-search = What do you need help with?
 help-vain = We found nothing about that. Write to us, or look here:

@@ -1,7 +1,7 @@
-# From the checkout to the ticket, and back. Parts in brackets are links or shown otherwise.
+# Checkout, bookings and cancellation. Parts in brackets are links or have special formatting.
 
 checkout = Checkout
-# The countdown stands where the brackets are; $until is a time of day.
+# The countdown replaces the part in brackets; $until is a time of day.
 kept-for = Time left: [4:05]. Your seats are reserved until { $until }.
 more-time = Add { $time }
 choose-other-seats = Choose other seats
@@ -21,7 +21,7 @@ no-refund = Tickets are non-refundable. If the performance is cancelled, you get
 refund-until = You can cancel until { $until } and get { $share } of the price back. If the performance is cancelled, you get a full refund.
 refund-after-move = If you cannot come, cancel by { $until } for a full refund.
 moved-from = This performance was rescheduled from { $before }. Your tickets are valid for the new time.
-# What a buyer can say to another start: on the page of the booking, and in the letter.
+# The buyer's options after a rescheduling, on the booking page and in the e-mail.
 will-come = Keep my tickets
 cannot-come = Get a refund
 comes-noted = Thank you for confirming. See you there.
@@ -130,7 +130,7 @@ which-tickets = Which tickets?
 cancel-line = { $kind }, paid { $price }, you get back { $refund }
 see-what-comes-back = Review refund
 
-# Who sells.
+# The seller.
 sold-by = Sold by { $seller }. The seller’s [terms] apply.
 seller = Seller
 terms = Terms

@@ -1,4 +1,4 @@
-# What is printed of a booking, and the links to it.
+# Printed tickets and their download links.
 
 print-tickets = Download PDF
 print-at-home = Fold-up ticket

@@ -1,4 +1,4 @@
-# Where an organizer draws a hall. Scripts say most of it: texts, arguments and counting only.
+# The hall editor. Most of these are used by scripts, which support only text, arguments and plurals.
 
 editor-first-category = Standard
 editor-first-section = Stalls
@@ -337,7 +337,7 @@ editor-pretix-note = Please note: { $what }
 editor-pretix-large = The size limit is { $most } MB.
 editor-did-open-plan = open a plan
 
-# Where an organizer takes seats of a performance out of sale.
+# The page that blocks seats of a performance.
 kills-title = Blocked seats: { $title }
 kills-heading = Blocked seats
 kills-sheet-keys = You can also select seats with the form “By row and seat”.

@@ -1,4 +1,4 @@
-# What is on: the first page, events, venues.
+# The home page, events and venues.
 
 events = Events
 kind = Kind
@@ -65,7 +65,7 @@ send = Send
 review-hint = For ticket holders, after the show. Readers see your first name.
 change-your-review = Edit your review
 save-review = Save
-# $because: what support wrote.
+# $because: the reason given by support.
 review-hidden = Your review is hidden from others: { $because }
 review-too-long = Use at most { $max } characters; you have { $count }.
 review-unreadable = Some characters cannot be displayed. Please remove them.
@@ -74,7 +74,7 @@ review-unreadable = Some characters cannot be displayed. Please remove them.
 on-here = What’s on here
 nothing-planned = Nothing is planned here yet.
 
-# What an event or a venue is.
+# Event and venue types.
 kind-movie = Movie
 kind-concert = Concert
 kind-theatre = Theater

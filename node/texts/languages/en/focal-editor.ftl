@@ -1,4 +1,4 @@
-# The focal point in the editor of halls.
+# The focal point in the hall editor.
 
 editor-focal = Best seats
 editor-focal-set = The seats nearest the marked point are offered first.

@@ -1,4 +1,4 @@
-# What stands around every page, and words that several pages share.
+# The page layout, and texts shared by several pages.
 
 skip-to-content = Skip to content
 main-navigation = Main

@@ -1,6 +1,6 @@
-# Tickets that go from one person to another. $name and $holder are people, by name, some with their address in brackets.
+# Ticket transfers. $name and $holder are names, sometimes followed by an e-mail address in parentheses.
 
-# For who gives.
+# For the sender.
 give-away = Transfer ticket
 their-email = Their e-mail
 their-name = Their name
@@ -19,11 +19,11 @@ write-to = Write to { $email }
 offer-mail-subject = A ticket for you
 call-back = Cancel transfer
 
-# For who cancels.
+# For the buyer, when cancelling.
 cancel-given = { $name } has this ticket and will lose it.
 cancel-offered = Offered to { $name }, who will no longer be able to accept it.
 
-# For who is offered a ticket.
+# For the recipient.
 somebody = Somebody
 ticket-from = A ticket from { $name }
 gives-you-a-ticket = { $name } has sent you a ticket
@@ -38,7 +38,7 @@ link-is-spent-words = A ticket link can only be used once.
 link-spent-accepted = If you accepted the ticket, it is in your bookings, or at the link that you were shown then.
 link-spent-called-back = If not, the sender took it back or gave it to somebody else. Ask them for a new link.
 
-# A ticket that somebody was given.
+# A transferred ticket.
 ticket-of = Ticket: { $title }
 your-ticket = Your ticket
 ticket-valid = Valid
@@ -52,7 +52,7 @@ print-receipt = Print on a receipt roll
 printed-given = Only the buyer can cancel this ticket.
 printed-given-by = This ticket was transferred by { $name }. Only the buyer can cancel it.
 
-# What who is offered a ticket, or has one, is written. $title: of the event.
+# E-mails to the recipient or holder. $title: the event's title.
 letter-offered = A ticket for you: { $title }
 letter-offered-words = { $name } has sent you a ticket. Accept it to make it yours.
 letter-offered-foot = You are receiving this e-mail because somebody sent a ticket to this address. If you do not want it, you can ignore this message.

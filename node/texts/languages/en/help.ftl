@@ -1,4 +1,4 @@
-# The page of help. Parts in brackets are links.
+# The help page. Parts in brackets are links.
 
 help-lead = How booking, cancelling and getting in work.
 help-seats = Choosing seats

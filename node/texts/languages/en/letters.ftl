@@ -1,4 +1,4 @@
-# What people are written by e-mail.
+# E-mails to customers.
 
 # $title: of the event, here and below.
 letter-booked = Your tickets: { $title }

@@ -1,4 +1,4 @@
-# What people are told in the product, and written about if they want it.
+# In-app notifications and optional e-mails.
 
 notifications = Notifications
 notifications-unread = { $count ->
@@ -12,7 +12,7 @@ notifications-new = New
 # $age: such as "3 hours".
 notifications-ago = { $age } ago
 notifications-older = Show older
-# In the place of a title.
+# Replaces a missing title.
 notification-gone = a date that is no longer listed
 # $title: of the event, here and below.
 notification-reminder = Reminder: { $title }

@@ -1,4 +1,4 @@
-# The organizer's page of a box office, and what the till shares with it.
+# The organizer's box office page, and texts shared with the till.
 
 office-title = Box office and door
 office-needs-script = This page needs JavaScript.

@@ -1,4 +1,4 @@
-# Checkout and tickets. The words of order-and-pay are the law's own: Directive 2011/83/EU, article 8(2).
+# Checkout and tickets. The wording of order-and-pay is prescribed by Directive 2011/83/EU, article 8(2).
 
 order-and-pay = Order with obligation to pay · { $amount }
 fees-included = Includes all fees.

@@ -1,4 +1,4 @@
-# What organizers read on their pages.
+# The organizer pages.
 
 org-organize = Dashboard
 org-optional = optional

@@ -1,4 +1,4 @@
-# What organizers and support are told of payments.
+# Payment notices for organizers and support.
 
 # $title: of the event, here and below.
 letter-disputed = Payment disputed: { $title }
@@ -12,9 +12,9 @@ letter-dispute-lost-words = The bank returned { $amount } to the buyer. The tick
 letter-see-order = See the order
 letter-organizer-foot = You are receiving this e-mail because you organize this event.
 
-# $count: how often. $said: the gateway's answer, in its own words.
+# $count: the number of attempts. $said: the gateway's response, untranslated.
 org-history-asked-payment = Payment requests sent to the gateway: { $count }. Last response: { $said }
 org-history-asked-refund = Refund requests sent to the gateway: { $count }. Last response: { $said }
-# $said: the gateway's word for it.
+# $said: the gateway's status, untranslated.
 org-history-told-payment = Payment update from the gateway: { $said }
 org-history-told-refund = Refund update from the gateway: { $said }

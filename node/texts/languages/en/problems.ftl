@@ -1,4 +1,4 @@
-# What went wrong: a title and what to do, by the code of the problem.
+# Errors by problem code: a title, and what to do next.
 
 problem-no-ticket = Only people who attended can review this
 problem-no-ticket-words = Come back after a performance that you had a ticket to.
@@ -119,13 +119,13 @@ problem-invalid-body-words = Go back, fill it in and send it again.
 
 problem-other = That did not work
 problem-search = This cannot be searched for
-# What is wrong with a part of a search, where the text for programs would be English.
+# Search errors, used in place of the API's English detail.
 problem-search-words = Check the words, the place, the dates and the price.
 problem-search-place = Check the place: this zip code is not known.
 problem-search-dates = Check the dates.
 problem-search-price = Check the price: write a number, such as 40.
 
-# What is wrong in a form.
+# Form validation errors.
 wrong-email = Enter an e-mail address, such as name@example.com.
 wrong-line = Enter one line of 1 to 200 characters.
 wrong-zip = A postal code has up to 20 letters, digits, blanks and hyphens.

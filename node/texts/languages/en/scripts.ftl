@@ -1,7 +1,7 @@
-# What scripts say. They understand texts, arguments and counting only: no terms, functions or references.
+# Messages for scripts, which support only text, arguments and plurals: no terms, functions or references.
 
 suggestions = Suggestions
-# What a suggestion is.
+# Suggestion types.
 what-movie = movie
 what-concert = concert
 what-theatre = theater
@@ -24,7 +24,7 @@ one-minute-left = One minute left to pay for your seats.
 fifteen-seconds-left = Fifteen seconds left.
 one-moment = One moment…
 
-# When the server does not answer, or not as expected.
+# Connection errors and unexpected responses.
 moved-here = The server stopped responding, so we moved you to this one.
 moved-on = The server stopped responding, so another one has taken over.
 go-on-there = Continue on another server

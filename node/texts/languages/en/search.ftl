@@ -1,4 +1,4 @@
-# Searching, and what was found. Parts in brackets are links.
+# Search and its results. Parts in brackets are links.
 
 search-found = { $count ->
     [one] { $count } result for “{ $words }”
@@ -28,7 +28,7 @@ places-left = { $count ->
     [one] { $count } left
    *[other] { $count } left
 }
-# What a search was taken to say.
+# Filters parsed from the query.
 within = { $place }, within { $distance }
 near-you = near you
 day-to-day = { $from } to { $to }

@@ -1,4 +1,4 @@
-# What scripts say of tables, of distances in a hall, and of one's own hold. At a table, $row is its number.
+# Script messages for tables, distances in a hall, and the visitor's own hold. For a table, $row is its number.
 
 table-seat-name = Table { $row }, seat { $seat }
 table-seat-place = { $section }, Table { $row }, seat { $seat }

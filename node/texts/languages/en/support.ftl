@@ -1,4 +1,4 @@
-# Conversations with support: for who asks.
+# Support conversations, as customers see them.
 
 conv-ask = Write to us
 conv-own = Your questions
@@ -21,7 +21,7 @@ conv-open = Waiting for an answer
 conv-answered = Answered
 conv-closed = Closed
 conv-guest = Keep [the link to this page] to come back to it.
-# $email: an address.
+# $email: an e-mail address.
 conv-answer-mail = We will e-mail { $email } as soon as there is a reply.
 conv-answer-page = Our reply will appear on this page.
 conv-more = Anything to add?
@@ -50,7 +50,7 @@ problem-sent-enough-words = Check your spam folder, or open your booking to see 
 problem-asked-meanwhile = There is a new message
 problem-asked-meanwhile-words = Please read it before you continue.
 
-# The pages of those who help.
+# The support agent pages.
 
 support-desk = Support
 support-questions = Questions
@@ -68,15 +68,15 @@ support-next = More
 support-note-only = Internal note
 support-canned = Insert an article
 support-insert = Insert
-# $name: of who asked.
+# $name: the customer.
 support-answer-to = Reply to { $name }
-# $language: in its own words.
+# $language: its native name.
 support-language = Customer’s language: { $language }
 support-answer = Send reply
 support-note = Save as note
 support-who = Customer
 support-unproved = Guest: this e-mail address is not verified. They can also read your reply on the conversation page.
-# $name: of who helps.
+# $name: the agent.
 support-seen-to = Assigned to { $name }.
 support-free = Not assigned yet.
 support-take = Assign to me

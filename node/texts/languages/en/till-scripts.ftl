@@ -1,4 +1,4 @@
-# The counter page.
+# The till.
 
 till-title = Till
 till-no-office = Open the till using the link from the venue’s organizer.

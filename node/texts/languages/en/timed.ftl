@@ -1,4 +1,4 @@
-# What ticket holders are written at set times, and tickets that come back to a date that was sold out.
+# Scheduled messages to ticket holders, and the waitlist.
 
 org-timed = Scheduled messages
 org-timed-written = Scheduled

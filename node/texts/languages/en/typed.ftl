@@ -1,4 +1,4 @@
-# Days and times that cannot be read in one way.
+# Ambiguous or invalid dates and times.
 org-fault-either = { $word } could mean { $one } or { $other }. Enter the one you mean.
 org-fault-no-such-day = { $word } is not a valid calendar date.
 org-fault-weekday = { $word }: the weekday does not match the date.

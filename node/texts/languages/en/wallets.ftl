@@ -1,4 +1,4 @@
-# Tickets in the wallets of phones.
+# Apple Wallet and Google Wallet passes.
 
 wallet-apple = Add to Apple Wallet
 wallet-google = Add to Google Wallet

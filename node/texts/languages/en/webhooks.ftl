@@ -1,4 +1,4 @@
-# Programs of organizers that hear of their sales.
+# Webhook endpoints of organizers.
 
 webhooks-title = Webhooks
 webhooks-lead = Notify your own systems as soon as your bookings and performances change.

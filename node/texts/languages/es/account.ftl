@@ -33,7 +33,7 @@ sessions-end-others = Cerrar sesión en todos los demás
 
 address-proved = Confirmada
 address-unproved = Aún sin confirmar. Siga el enlace del correo que le enviamos.
-# $address: the next one.
+# $address: the new e-mail address.
 address-next = Pasará a ser { $address } cuando haya seguido el enlace que enviamos allí.
 address-send-again = Enviar el correo otra vez
 change-address = Cambiar la dirección

@@ -1,4 +1,4 @@
-# How sales went, for organizers.
+# Sales reports for organizers.
 
 sales-title = Ventas
 sales-about = Así se venden sus eventos. Los días son los del lugar de cada recinto.

@@ -1,4 +1,4 @@
-# Where an organizer draws a hall. Scripts say most of it: texts, arguments and counting only.
+# The hall editor. Most of these are used by scripts, which support only text, arguments and plurals.
 
 editor-first-category = Estándar
 editor-first-section = Platea
@@ -337,7 +337,7 @@ editor-pretix-note = Tenga en cuenta: { $what }
 editor-pretix-large = Un plano tiene como máximo { $most } MB.
 editor-did-open-plan = abrir un plano
 
-# Where an organizer takes seats of a performance out of sale.
+# The page that blocks seats of a performance.
 kills-title = Butacas fuera de venta: { $title }
 kills-heading = Butacas fuera de venta
 kills-sheet-keys = El formulario «Por nombre» selecciona las mismas butacas que el ratón.

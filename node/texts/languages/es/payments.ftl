@@ -1,4 +1,4 @@
-# What organizers and support are told of payments.
+# Payment notices for organizers and support.
 
 # $title: of the event, here and below.
 letter-disputed = Pago en disputa: { $title }
@@ -12,9 +12,9 @@ letter-dispute-lost-words = El banco devolvió { $amount } al comprador. Las ent
 letter-see-order = Ver el pedido
 letter-organizer-foot = Recibe este correo porque el evento es suyo.
 
-# $count: how often. $said: the gateway's answer, in its own words.
+# $count: the number of attempts. $said: the gateway's response, untranslated.
 org-history-asked-payment = Se preguntó { $count } veces por el pago a la pasarela. Su última respuesta: { $said }
 org-history-asked-refund = Se preguntó { $count } veces por una devolución a la pasarela. Su última respuesta: { $said }
-# $said: the gateway's word for it.
+# $said: the gateway's status, untranslated.
 org-history-told-payment = La pasarela de pago avisó por sí misma del pago: { $said }
 org-history-told-refund = La pasarela de pago avisó por sí misma de una devolución: { $said }

@@ -1,4 +1,4 @@
-# Places in a search, and in the form of a venue. Parts in brackets are links.
+# Locations in search and in the venue form. Parts in brackets are links.
 
 search-filters = Filtros
 search-words = Qué busca

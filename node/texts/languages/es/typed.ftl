@@ -1,4 +1,4 @@
-# Days and times that cannot be read in one way.
+# Ambiguous or invalid dates and times.
 org-fault-either = { $word } puede ser { $one } o { $other }. Escriba la opción correcta.
 org-fault-no-such-day = { $word } no existe en el calendario.
 org-fault-weekday = { $word }: esa fecha cae en otro día de la semana.

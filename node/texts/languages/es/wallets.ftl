@@ -1,4 +1,4 @@
-# Tickets in the wallets of phones.
+# Apple Wallet and Google Wallet passes.
 
 wallet-apple = Añadir a Cartera de Apple
 wallet-google = Añadir a Google Wallet
