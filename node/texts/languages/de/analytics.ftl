@@ -1,4 +1,4 @@
-# How sales went, for organizers.
+# Sales reports for organizers.
 
 sales-title = Verkäufe
 sales-about = So verkaufen sich Ihre Veranstaltungen. Es gelten die Tage am Ort der Spielstätte.
@@ -21,7 +21,7 @@ sales-uncounted = { $count ->
 sales-sold = Bruttoumsatz
 sales-net = Nach Erstattungen
 sales-tickets = Verkaufte Tickets
-sales-cancelled = Davon storniert
+sales-cancelled = Stornierte Tickets
 sales-views = Aufrufe des Saalplans
 sales-views-words = insgesamt; dann reserviert: { $holds }, gekauft: { $bought }
 sales-conversion = Reserviert und gekauft

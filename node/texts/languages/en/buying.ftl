@@ -1,8 +1,8 @@
-# From the checkout to the ticket, and back. Parts in brackets are links or shown otherwise.
+# Checkout, bookings and cancellation. Parts in brackets are links or have special formatting.
 
 checkout = Checkout
-# The countdown stands where the brackets are; $until is a time of day.
-kept-for = Your seats are reserved for [4:05] minutes, until { $until }.
+# The countdown replaces the part in brackets; $until is a time of day.
+kept-for = Time left: [4:05]. Your seats are reserved until { $until }.
 more-time = Add { $time }
 choose-other-seats = Choose other seats
 where-tickets-go = Your details
@@ -21,7 +21,7 @@ no-refund = Tickets are non-refundable. If the performance is cancelled, you get
 refund-until = You can cancel until { $until } and get { $share } of the price back. If the performance is cancelled, you get a full refund.
 refund-after-move = If you cannot come, cancel by { $until } for a full refund.
 moved-from = This performance was rescheduled from { $before }. Your tickets are valid for the new time.
-# What a buyer can say to another start: on the page of the booking, and in the letter.
+# The buyer's options after a rescheduling, on the booking page and in the e-mail.
 will-come = Keep my tickets
 cannot-come = Get a refund
 comes-noted = Thank you for confirming. See you there.
@@ -29,7 +29,7 @@ comes-noted = Thank you for confirming. See you there.
 # The cards of the test gateway.
 card-ok = Card that works
 card-ok-hint = Paid at once.
-card-two-step = Card that asks you
+card-two-step = Card that needs approval
 card-two-step-hint = Your bank’s page asks you to approve.
 card-declined = Card that is declined
 card-declined-hint = You can try another one.
@@ -37,10 +37,10 @@ card-slow = Slow card
 card-slow-hint = Takes a few seconds.
 card-late = Very late card
 card-late-hint = Pays after your reservation has expired.
-card-twice = Card that reports twice
+card-twice = Card with a duplicate notification
 card-twice-hint = You are charged once.
-card-lost = Card whose report is lost
-card-lost-hint = The node asks the gateway itself.
+card-lost = Card with a lost notification
+card-lost-hint = The server checks the status with the gateway.
 
 # Ticket types that many organizers have.
 concession-adult = Adult
@@ -130,12 +130,12 @@ which-tickets = Which tickets?
 cancel-line = { $kind }, paid { $price }, you get back { $refund }
 see-what-comes-back = Review refund
 
-# Who sells.
+# The seller.
 sold-by = Sold by { $seller }. The seller’s [terms] apply.
 seller = Seller
 terms = Terms
 privacy = Privacy
-imprint = Imprint
+imprint = Legal
 seller-unknown = The operator has not provided the seller’s details yet.
 ask-seller = Questions: [address]
 

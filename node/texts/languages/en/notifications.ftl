@@ -1,4 +1,4 @@
-# What people are told in the product, and written about if they want it.
+# In-app notifications and optional e-mails.
 
 notifications = Notifications
 notifications-unread = { $count ->
@@ -12,7 +12,7 @@ notifications-new = New
 # $age: such as "3 hours".
 notifications-ago = { $age } ago
 notifications-older = Show older
-# In the place of a title.
+# Replaces a missing title.
 notification-gone = a date that is no longer listed
 # $title: of the event, here and below.
 notification-reminder = Reminder: { $title }
@@ -40,15 +40,15 @@ letter-news = New dates for what you follow
 letter-news-words = These dates have just been announced.
 letter-news-foot = You are receiving this e-mail because you follow these events, places or people.
 
-org-announce = Write to ticket holders
+org-announce = E-mail ticket holders
 org-announced = Your message is on its way.
 org-announcements = Sent messages
 org-announcement-text = Your message
 org-announcement-hint = Plain text. The e-mail adds the date, venue and seats in each recipient’s language. Your message is not translated.
-org-announcement-reply = Replies go to
+org-announcement-reply = Reply-to e-mail
 org-announcement-who = Recipients
-org-announcement-this = Everybody with tickets for this date
-org-announcement-all = Everybody with tickets for this or any coming date of the event
+org-announcement-this = Ticket holders for this performance
+org-announcement-all = Ticket holders for this and all upcoming performances of the event
 org-announcement-preview = Preview
 org-announcement-answers = Replies go to { $address }.
 org-announcement-nobody = There are no ticket holders we can e-mail.

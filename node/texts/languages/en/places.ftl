@@ -1,4 +1,4 @@
-# Places in a search, and in the form of a venue. Parts in brackets are links.
+# Locations in search and in the venue form. Parts in brackets are links.
 
 search-filters = Filters
 search-words = Looking for
@@ -12,9 +12,9 @@ search-farther = Look farther away
 unknown-place = We don’t know this place. Try a nearby city, or add the country: “10115 Germany”.
 places-source = Place data adapted from [GeoNames],
 places-licence = licensed under [CC BY 4.0].
-org-place-follows = Enter the city, the postal code or both. We work out the country and the time zone.
-org-place-understood = Understood: { $place } · time zone { $zone }
-org-place-by-hand = Set country, time zone or map position yourself
-org-place-by-hand-hint = What you leave empty follows from the address. Latitude and longitude, in degrees, make distances exact.
-org-fault-place-unknown = We can’t place this address. Check city and postal code, or enter country and time zone.
+org-place-follows = Enter the city, the postal code or both. The country and time zone are filled in automatically.
+org-place-understood = Location: { $place } · time zone { $zone }
+org-place-by-hand = Set country, time zone or coordinates manually
+org-place-by-hand-hint = Empty fields are derived from the address. Latitude and longitude, in degrees, make distances exact.
+org-fault-place-unknown = We can’t find this address. Check the city and postal code, or enter the country and time zone.
 org-fault-place-several = This could be { $places }. Enter both city and postal code, or country and time zone.

@@ -1,10 +1,10 @@
-# What scripts say. They understand texts, arguments and counting only: no terms, functions or references.
+# Messages for scripts, which support only text, arguments and plurals: no terms, functions or references.
 
 suggestions = Suggestions
-# What a suggestion is.
+# Suggestion types.
 what-movie = movie
 what-concert = concert
-what-theatre = theatre
+what-theatre = theater
 what-musical = musical
 what-opera = opera
 what-dance = dance
@@ -24,7 +24,7 @@ one-minute-left = One minute left to pay for your seats.
 fifteen-seconds-left = Fifteen seconds left.
 one-moment = One moment…
 
-# When the server does not answer, or not as expected.
+# Connection errors and unexpected responses.
 moved-here = The server stopped responding, so we moved you to this one.
 moved-on = The server stopped responding, so another one has taken over.
 go-on-there = Continue on another server
@@ -75,10 +75,10 @@ places-left-in-area = { $count ->
    *[other] { $count } left
 }
 area-sold-out = Sold out
-none-free = none free
+none-free = none left
 free-count = { $count ->
-    [one] { $count } free
-   *[other] { $count } free
+    [one] { $count } left
+   *[other] { $count } left
 }
 not-for-sale = { $place } is no longer available.
 place-not-sold-online = { $place } is not sold online.
@@ -116,8 +116,8 @@ taken-before-hold = { $count ->
 }
 from-amount = from { $price }
 seats-free = { $count ->
-    [one] { $count } seat free
-   *[other] { $count } seats free
+    [one] { $count } seat left
+   *[other] { $count } seats left
 }
 section-sold-out = sold out
 map-filtered = The map shows only seats that match your filters.

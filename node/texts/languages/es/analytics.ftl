@@ -1,4 +1,4 @@
-# How sales went, for organizers.
+# Sales reports for organizers.
 
 sales-title = Ventas
 sales-about = Así se venden sus eventos. Los días son los del lugar de cada recinto.
@@ -21,7 +21,7 @@ sales-uncounted = { $count ->
 sales-sold = Ventas brutas
 sales-net = Tras reembolsos
 sales-tickets = Entradas vendidas
-sales-cancelled = Canceladas después
+sales-cancelled = Entradas canceladas
 sales-views = Visitas al plano
 sales-views-words = en total; reservas: { $holds }, compras: { $bought }
 sales-conversion = Reservas que acabaron en compra
