@@ -1,5 +1,6 @@
 //! What an entry changed, told to live views and to the outbox's workers after its commit.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::command::PaymentChoice;
@@ -58,16 +59,20 @@ pub struct SeatChange {
 }
 
 /// Where a seat stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
 #[repr(u8)]
 pub enum SeatStatus {
     /// For sale.
+    #[stored(since = 0)]
     Free = 0,
     /// Kept for somebody.
+    #[stored(since = 0)]
     Held = 1,
     /// Sold.
+    #[stored(since = 0)]
     Booked = 2,
     /// Taken out of sale.
+    #[stored(since = 0)]
     Killed = 3,
 }
 
@@ -86,30 +91,37 @@ impl SeatStatus {
 }
 
 /// What people are written about an order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Notice {
     /// The tickets are valid.
+    #[stored(since = 4)]
     Booked,
     /// The payment came when the places were gone: the money goes back.
+    #[stored(since = 4)]
     Unfulfilled,
     /// Tickets were cancelled.
+    #[stored(since = 4, fields = 1)]
     Cancelled {
         /// The money that goes back for them.
         refund: Option<RefundId>,
     },
     /// Money goes back, and the tickets stay valid.
+    #[stored(since = 4, fields = 1)]
     Refunded {
         /// The refund.
         refund: RefundId,
     },
     /// The performance begins at another time.
+    #[stored(since = 4, fields = 1)]
     Moved {
         /// When it was to begin before, in milliseconds since 1970.
         from_ms: u64,
     },
     /// There will be no money, and the buyer may not look any more. Of level 6.
+    #[stored(since = 6)]
     Declined,
     /// Something happened to a ticket: for who was given it, or is offered it, not for the buyer. Of level 6.
+    #[stored(since = 6, fields = 2)]
     Ticket {
         /// Which, by its place in the order.
         ticket: u8,
@@ -119,15 +131,19 @@ pub enum Notice {
 }
 
 /// What somebody is written about a ticket that another bought.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum TicketNotice {
     /// It is offered to them.
+    #[stored(since = 6)]
     Offered,
     /// They have accepted it.
+    #[stored(since = 6)]
     Accepted,
     /// It was cancelled.
+    #[stored(since = 6)]
     Cancelled,
     /// The performance begins at another time.
+    #[stored(since = 6, fields = 1)]
     Moved {
         /// When it was to begin before, in milliseconds since 1970.
         from_ms: u64,
@@ -135,9 +151,10 @@ pub enum TicketNotice {
 }
 
 /// What only a seller's programs hear of: nobody is written to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Report {
     /// A ticket has passed to somebody else.
+    #[stored(since = 6, fields = 2)]
     Passed {
         /// Of which order.
         order: OrderId,
@@ -145,6 +162,7 @@ pub enum Report {
         ticket: u8,
     },
     /// The buyer disputes the payment, or a dispute has ended.
+    #[stored(since = 6, fields = 2)]
     Disputed {
         /// Which order.
         order: OrderId,
@@ -152,10 +170,13 @@ pub enum Report {
         refund: RefundId,
     },
     /// A performance can be sold.
+    #[stored(since = 6)]
     Opened(PerformanceId),
     /// A performance is at another time or place, or sold on other terms.
+    #[stored(since = 6)]
     Amended(PerformanceId),
     /// A performance was called off.
+    #[stored(since = 6)]
     CalledOff(PerformanceId),
 }
 
@@ -182,10 +203,11 @@ impl Report {
 }
 
 /// What the home must do outside of the ledger: at least once, with the order's id as the key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Task {
     /// Ask the gateway for an order's money, and ask again until it is captured or declined. Ends with
     /// [`SettlePayment`](crate::Command::SettlePayment).
+    #[stored(since = 0, fields = 4)]
     Charge {
         /// Which order.
         order: OrderId,
@@ -197,6 +219,7 @@ pub enum Task {
         email: String,
     },
     /// Ask the gateway to pay money back. Ends with [`SettleRefund`](crate::Command::SettleRefund).
+    #[stored(since = 0, fields = 5)]
     Refund {
         /// Which order.
         order: OrderId,
@@ -210,6 +233,7 @@ pub enum Task {
         intent: String,
     },
     /// Tell an account's home that the account has an order, or a ticket of one. Ends with [`FinishTasks`](crate::Command::FinishTasks).
+    #[stored(since = 0, fields = 2)]
     IndexOrder {
         /// The account.
         account: AccountId,
@@ -218,6 +242,7 @@ pub enum Task {
     },
     /// Write to an order's buyer, or to who has a ticket of it, if they said in which language, and tell the seller's programs. Ends with
     /// [`FinishTasks`](crate::Command::FinishTasks).
+    #[stored(since = 4, fields = 3)]
     Notify {
         /// Which order.
         order: OrderId,
@@ -228,6 +253,7 @@ pub enum Task {
     },
     /// Write to everybody who has valid tickets of a performance that was moved. Ends with
     /// [`FinishTasks`](crate::Command::FinishTasks).
+    #[stored(since = 4, fields = 3)]
     Announce {
         /// Which performance.
         performance: PerformanceId,
@@ -238,11 +264,13 @@ pub enum Task {
     },
     /// Cancel the orders of a performance that was called off, some at a time. Ends by itself when
     /// [`CancelOrders`](crate::Command::CancelOrders) has none left.
+    #[stored(since = 0, fields = 1)]
     CancelOrders {
         /// Which performance.
         performance: PerformanceId,
     },
     /// Tell the seller's programs. Ends with [`FinishTasks`](crate::Command::FinishTasks).
+    #[stored(since = 6, fields = 3)]
     Report {
         /// What.
         report: Report,

@@ -1,5 +1,6 @@
 //! What can be asked of the ledger, and what it answers.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::calls::Call;
@@ -15,7 +16,8 @@ use crate::terms::Terms;
 use crate::turnover::Clock;
 
 /// A command and, if its sender may repeat it, the key that makes the repetition harmless.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Request {
     /// Without a key the command is applied as often as it arrives; only commands that are idempotent by nature come so.
     pub key: Option<Key>,
@@ -24,7 +26,8 @@ pub struct Request {
 }
 
 /// An idempotency key, hashed where the request entered the system.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Key {
     /// Hash of who asked and of the key that they chose.
     pub id: u128,
@@ -33,7 +36,8 @@ pub struct Key {
 }
 
 /// A secret that proves a guest's right to a hold or an order. Made at random by the node that proposes.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct Secret(pub u128);
 
 impl std::fmt::Debug for Secret {
@@ -43,27 +47,33 @@ impl std::fmt::Debug for Secret {
 }
 
 /// Who holds seats: limits are counted per holder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
 pub enum Holder {
     /// A signed-in customer.
+    #[stored(since = 0)]
     Account(AccountId),
     /// A guest, by a hash of their session.
+    #[stored(since = 0)]
     Guest(u128),
 }
 
 /// What a customer wants to hold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Selection {
     /// These seats, all or none, each with its concession (index into the terms' concessions).
+    #[stored(since = 0)]
     Seats(Vec<(SeatIndex, u8)>),
     /// The best seats side by side, wherever they are.
+    #[stored(since = 0)]
     BestAvailable(BestAvailable),
     /// Places in general-admission areas.
+    #[stored(since = 0)]
     Areas(Vec<AreaWish>),
 }
 
 /// The best seats side by side.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct BestAvailable {
     /// One concession per wanted seat.
     pub concessions: Vec<u8>,
@@ -76,7 +86,8 @@ pub struct BestAvailable {
 }
 
 /// Places in one area.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct AreaWish {
     /// Index into the layout's areas.
     pub area: u16,
@@ -87,9 +98,10 @@ pub struct AreaWish {
 }
 
 /// A command.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Command {
     /// Records a version of a hall's layout. Recording the same again changes nothing.
+    #[stored(since = 0, fields = 3)]
     DefineLayout {
         /// The hall.
         hall: HallId,
@@ -99,6 +111,7 @@ pub enum Command {
         layout: Layout,
     },
     /// Puts a performance on sale.
+    #[stored(since = 0, fields = 2)]
     OpenPerformance {
         /// Its id, made by the catalog.
         performance: PerformanceId,
@@ -107,6 +120,7 @@ pub enum Command {
     },
     /// Changes the terms of a performance: prices, times, limits, or the layout version. Refused with
     /// [`Refusal::SeatsInUse`] when a seat that is held, booked or killed would vanish or move.
+    #[stored(since = 0, fields = 2)]
     AmendPerformance {
         /// Which.
         performance: PerformanceId,
@@ -114,14 +128,17 @@ pub enum Command {
         terms: Terms,
         /// Whether categories and concessions keep their numbers once there are holds or orders, which refer to them. Of level 5.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        #[stored(since = 5)]
         keeps_kinds: bool,
     },
     /// Removes a performance that never had an order.
+    #[stored(since = 0, fields = 1)]
     WithdrawPerformance {
         /// Which.
         performance: PerformanceId,
     },
     /// Calls a performance off: nothing more is sold, holds lapse, and the outbox asks for [`Command::CancelOrders`].
+    #[stored(since = 0, fields = 2)]
     CancelPerformance {
         /// Which.
         performance: PerformanceId,
@@ -129,6 +146,7 @@ pub enum Command {
         reason: String,
     },
     /// Cancels and fully refunds the next orders of a cancelled performance. Repeated until none is left.
+    #[stored(since = 0, fields = 2)]
     CancelOrders {
         /// Which performance.
         performance: PerformanceId,
@@ -136,6 +154,7 @@ pub enum Command {
         limit: u32,
     },
     /// Takes free seats out of sale.
+    #[stored(since = 0, fields = 3)]
     Kill {
         /// Of which performance.
         performance: PerformanceId,
@@ -145,6 +164,7 @@ pub enum Command {
         reason: String,
     },
     /// Puts killed seats back on sale.
+    #[stored(since = 0, fields = 2)]
     Revive {
         /// Of which performance.
         performance: PerformanceId,
@@ -152,8 +172,10 @@ pub enum Command {
         seats: Vec<SeatIndex>,
     },
     /// Keeps seats for a customer.
+    #[stored(since = 0)]
     Hold(HoldRequest),
     /// Gives a hold's seats back.
+    #[stored(since = 0, fields = 2)]
     ReleaseHold {
         /// Which.
         hold: HoldId,
@@ -161,6 +183,7 @@ pub enum Command {
         secret: Secret,
     },
     /// Lets a hold last longer, once.
+    #[stored(since = 0, fields = 2)]
     ExtendHold {
         /// Which.
         hold: HoldId,
@@ -168,13 +191,16 @@ pub enum Command {
         secret: Secret,
     },
     /// Frees the seats of holds that have lapsed by now.
+    #[stored(since = 0, fields = 1)]
     ExpireHolds {
         /// How many holds at the most.
         limit: u32,
     },
     /// Orders what a hold keeps.
+    #[stored(since = 0)]
     PlaceOrder(OrderRequest),
     /// Holds and orders in one step; if either is refused, nothing happens.
+    #[stored(since = 0, fields = 3)]
     Buy {
         /// What to hold.
         hold: HoldRequest,
@@ -184,6 +210,7 @@ pub enum Command {
         payment: PaymentChoice,
     },
     /// What the gateway said of an order's payment. Idempotent by nature: webhooks, answers and polls may all say it.
+    #[stored(since = 0, fields = 2)]
     SettlePayment {
         /// Which order.
         order: OrderId,
@@ -191,6 +218,7 @@ pub enum Command {
         result: PaymentResult,
     },
     /// Cancels tickets of an order.
+    #[stored(since = 0, fields = 4)]
     CancelTickets {
         /// Which order.
         order: OrderId,
@@ -202,9 +230,11 @@ pub enum Command {
         reason: String,
         /// Who did it, if it was not the buyer. Of level 2.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[stored(since = 2)]
         by: Option<AccountId>,
     },
     /// Pays money back while the tickets stay valid.
+    #[stored(since = 0, fields = 3)]
     RefundOrder {
         /// Which order.
         order: OrderId,
@@ -214,9 +244,11 @@ pub enum Command {
         reason: String,
         /// Who did it, if it was not the buyer. Of level 2.
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[stored(since = 2)]
         by: Option<AccountId>,
     },
     /// What the gateway said of a refund. Idempotent by nature.
+    #[stored(since = 0, fields = 3)]
     SettleRefund {
         /// Which order.
         order: OrderId,
@@ -226,6 +258,7 @@ pub enum Command {
         result: Result<(), String>,
     },
     /// Offers a ticket to another person, instead of who it was offered to before; its earlier code admits nobody any more.
+    #[stored(since = 0, fields = 2)]
     TransferTicket {
         /// Which ticket.
         ticket: TicketId,
@@ -233,6 +266,7 @@ pub enum Command {
         to: Buyer,
     },
     /// Removes what names a person from orders; the money records stay.
+    #[stored(since = 0, fields = 2)]
     Anonymise {
         /// Which orders.
         orders: Vec<OrderId>,
@@ -241,13 +275,16 @@ pub enum Command {
         account: Option<AccountId>,
     },
     /// Takes tasks off the outbox that have been carried out and need no other record.
+    #[stored(since = 0, fields = 1)]
     FinishTasks {
         /// Their numbers. Those that are gone already are passed over.
         tasks: Vec<u64>,
     },
     /// A step of a venue's move to another group.
+    #[stored(since = 0)]
     Transfer(Box<Step>),
     /// Takes a ticket that is on offer; who offered it has never seen the code that it has from then on.
+    #[stored(since = 0, fields = 4)]
     AcceptTicket {
         /// Which ticket.
         ticket: TicketId,
@@ -259,13 +296,16 @@ pub enum Command {
         secret: Secret,
     },
     /// Takes an offer back: who made it has the ticket, with a code that nobody has seen.
+    #[stored(since = 0, fields = 1)]
     CallBackTicket {
         /// Which ticket.
         ticket: TicketId,
     },
     /// Sets what the group allows and remembers, from the next entry on. Of level 1.
+    #[stored(since = 1)]
     SetLimits(Limits),
     /// Has everybody written to who has valid tickets of a performance that was moved. Of level 4.
+    #[stored(since = 4, fields = 2)]
     Announce {
         /// Which.
         performance: PerformanceId,
@@ -273,6 +313,7 @@ pub enum Command {
         from_ms: u64,
     },
     /// What was done with an order's money at the gateway itself, as it stands there. Idempotent by nature. Of level 5.
+    #[stored(since = 5, fields = 5)]
     NoteAtGateway {
         /// Which order.
         order: OrderId,
@@ -287,9 +328,11 @@ pub enum Command {
     },
     /// Takes in an order that only a replica had whose state was not the majority's: it gets its places or its money back.
     /// Of level 1.
+    #[stored(since = 1)]
     Restore(Box<Adoption>),
     /// Begins a performance's [`Turnover`](crate::turnover::Turnover), or goes on with it: counts the next orders that were
     /// placed before. Repeated until none is left. One that was begun by another clock begins again. Of level 5.
+    #[stored(since = 5, fields = 3)]
     CountTurnover {
         /// Which.
         performance: PerformanceId,
@@ -299,6 +342,7 @@ pub enum Command {
         limit: u32,
     },
     /// Keeps what a gateway said of an order's money. Idempotent by nature. Of level 6.
+    #[stored(since = 6, fields = 2)]
     NoteCall {
         /// Which order.
         order: OrderId,
@@ -307,6 +351,7 @@ pub enum Command {
     },
     /// Gives orders that a guest placed to the account of who has proved the guest's address. Those that have an account, or another
     /// address by then, stay as they are. Of level 6.
+    #[stored(since = 6, fields = 3)]
     JoinAccount {
         /// Which orders.
         orders: Vec<OrderId>,
@@ -316,23 +361,28 @@ pub enum Command {
         account: AccountId,
     },
     /// Notes that the buyer of an order comes although the start was moved. Of level 6.
+    #[stored(since = 6, fields = 1)]
     NoteComing {
         /// Which order.
         order: OrderId,
     },
     /// The same as [`CancelTickets`](Self::CancelTickets); the order keeps who did it and why also when nothing comes back.
     /// Of level 6.
+    #[stored(since = 6)]
     Cancel(Cancellation),
     /// Gives an order another name or address. Its link and the codes of its tickets are other ones from then on, tickets that were on
     /// offer are not any more, and the buyer is written the tickets. What was given away stays as it is. Of level 6.
+    #[stored(since = 6)]
     ChangeBuyer(BuyerChange),
     /// Keeps an order's places for two more minutes from now, since its payment waits for its turn at the gateway; but no longer than
     /// half an hour after the order. Of level 6.
+    #[stored(since = 6, fields = 1)]
     AwaitTurn {
         /// Which order.
         order: OrderId,
     },
     /// Adds to how often a performance's seat map was seen, if its turnover is counted. Of level 6.
+    #[stored(since = 6, fields = 2)]
     CountViews {
         /// Whose seat map.
         performance: PerformanceId,
@@ -340,6 +390,7 @@ pub enum Command {
         views: u32,
     },
     /// Something is done at a box office. Of level 7.
+    #[stored(since = 7, fields = 2)]
     Office(OfficeId, Box<OfficeAct>),
 }
 
@@ -390,7 +441,8 @@ impl Command {
 }
 
 /// The command [`Command::Hold`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct HoldRequest {
     /// Of which performance.
     pub performance: PerformanceId,
@@ -403,7 +455,8 @@ pub struct HoldRequest {
 }
 
 /// The command [`Command::PlaceOrder`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct OrderRequest {
     /// Which hold.
     pub hold: HoldId,
@@ -416,7 +469,8 @@ pub struct OrderRequest {
 }
 
 /// The command [`Command::Cancel`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 5)]
 pub struct Cancellation {
     /// Which order.
     pub order: OrderId,
@@ -431,7 +485,8 @@ pub struct Cancellation {
 }
 
 /// The command [`Command::ChangeBuyer`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 5)]
 pub struct BuyerChange {
     /// Which order.
     pub order: OrderId,
@@ -446,7 +501,8 @@ pub struct BuyerChange {
 }
 
 /// How a customer pays.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct PaymentChoice {
     /// Which gateway, by name.
     pub gateway: String,
@@ -458,18 +514,21 @@ pub struct PaymentChoice {
     pub return_url: String,
     /// Who sells: the party of the contract, as the buyer was told. Of level 5.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[stored(since = 5)]
     pub seller: String,
 }
 
 /// What became of a payment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum PaymentResult {
     /// The gateway works on it.
+    #[stored(since = 0, fields = 1)]
     Processing {
         /// The gateway's name for the payment.
         intent: String,
     },
     /// The customer must do something first.
+    #[stored(since = 0, fields = 2)]
     ActionRequired {
         /// The gateway's name for the payment.
         intent: String,
@@ -477,6 +536,7 @@ pub enum PaymentResult {
         url: String,
     },
     /// The money is ours.
+    #[stored(since = 0, fields = 2)]
     Captured {
         /// The gateway's name for the payment.
         intent: String,
@@ -484,6 +544,7 @@ pub enum PaymentResult {
         amount: i64,
     },
     /// There will be no money.
+    #[stored(since = 0, fields = 2)]
     Declined {
         /// A stable word for the cause.
         code: String,
@@ -493,16 +554,19 @@ pub enum PaymentResult {
 }
 
 /// On what ground tickets are cancelled.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum CancelGround {
     /// The buyer's wish: the order's refund policy decides, and refuses after its time.
+    #[stored(since = 0)]
     Buyer,
     /// The seller's decision: everything comes back, at any time.
+    #[stored(since = 0)]
     Seller,
 }
 
 /// What the ledger answers, and where in the journal it says so.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Answer {
     /// The log index of the entry that gave this answer first.
     pub index: u64,
@@ -511,23 +575,28 @@ pub struct Answer {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// It is so; there is nothing to tell.
+    #[stored(since = 0)]
     Done,
     /// A hold was made.
+    #[stored(since = 0)]
     Held(Held),
     /// A hold lasts until this instant (milliseconds since 1970).
+    #[stored(since = 0, fields = 1)]
     Extended {
         /// When it lapses.
         expires_at_ms: u64,
     },
     /// This many were treated; fewer than the limit means that none is left.
+    #[stored(since = 0, fields = 1)]
     Treated {
         /// How many.
         count: u32,
     },
     /// An order was placed.
+    #[stored(since = 0, fields = 3)]
     Ordered {
         /// The order.
         order: OrderId,
@@ -537,11 +606,13 @@ pub enum Outcome {
         total: Money,
     },
     /// A payment was taken note of.
+    #[stored(since = 0, fields = 1)]
     Settled {
         /// The order's status after it.
         status: OrderStatus,
     },
     /// Tickets were cancelled, or money is on its way back.
+    #[stored(since = 0, fields = 2)]
     Refunding {
         /// Which refund of the order; none if nothing comes back.
         refund: Option<RefundId>,
@@ -549,18 +620,22 @@ pub enum Outcome {
         amount: Money,
     },
     /// A ticket is on offer, was accepted or was called back.
+    #[stored(since = 0, fields = 1)]
     Transferred {
         /// The serial that its valid code carries.
         serial: u32,
     },
     /// A step of a move was done; the venue stands so.
+    #[stored(since = 0)]
     Stands(Standing),
     /// Something was done at a box office.
+    #[stored(since = 7)]
     Office(Box<OfficeOutcome>),
 }
 
 /// What a hold keeps.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Held {
     /// The hold.
     pub hold: HoldId,
@@ -573,7 +648,8 @@ pub struct Held {
 }
 
 /// A place and what it costs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct PricedPlace {
     /// Where.
     pub place: Place,
@@ -586,10 +662,12 @@ pub struct PricedPlace {
 }
 
 /// A numbered seat, or one admission to an area.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Place {
     /// A numbered seat.
+    #[stored(since = 0)]
     Seat(SeatIndex),
     /// One admission to the area at this index of the layout.
+    #[stored(since = 0)]
     Area(u16),
 }

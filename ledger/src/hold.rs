@@ -1,12 +1,14 @@
 //! A hold: places kept for one customer until an instant.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Holder, PricedPlace, Secret};
 use crate::ids::{OrderId, PerformanceId};
 
 /// An open hold. One that lapsed, was released or was booked has no record any more.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 8)]
 pub struct Hold {
     /// Of which performance.
     pub performance: PerformanceId,
@@ -36,7 +38,8 @@ impl Hold {
 
 /// A customer for the purpose of the ticket limit: 128 bits of a hash of an account, a guest's session or an e-mail
 /// address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct CustomerKey(pub u128);
 
 impl CustomerKey {

@@ -85,6 +85,8 @@ macro_rules! id {
             }
         }
 
+        marquee_schema::scalar!($name);
+
         impl Serialize for $name {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 if serializer.is_human_readable() {

@@ -4,6 +4,7 @@
 //! that a performance's seats fit an array, and neighbours in a row are neighbours in the array. Where seats stand and
 //! how they look is the catalog's business.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// A seat's place in its layout: rows in order, seats from one end of the row to the other.
@@ -16,7 +17,8 @@ pub const SEATS_MAX: usize = 120_000;
 pub const ROW_SEATS_MAX: usize = 2_000;
 
 /// One version of a hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Layout {
     /// Names of the sections; rows and areas refer to them by index.
     pub sections: Vec<String>,
@@ -28,11 +30,13 @@ pub struct Layout {
     pub areas: Vec<Area>,
     /// What makes a seat better than its row's rank says. Records without it are shorter by this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 8)]
     pub sight: Option<Sight>,
 }
 
 /// How well one sees from each seat.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 2)]
 pub struct Sight {
     /// By seat, the square of its distance from the hall's focal point, in any one unit; empty if the hall has none.
     pub remoteness: Vec<u32>,
@@ -41,7 +45,8 @@ pub struct Sight {
 }
 
 /// A row: seats side by side.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Row {
     /// Index into [`Layout::sections`].
     pub section: u16,
@@ -54,7 +59,8 @@ pub struct Row {
 }
 
 /// A seat.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Seat {
     /// What is written on the seat.
     pub label: String,
@@ -67,18 +73,22 @@ pub struct Seat {
 }
 
 /// What is particular about a seat.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum SeatKind {
     /// An ordinary seat.
+    #[stored(since = 0)]
     Standard,
     /// A place for a wheelchair; offered by best-available only to those who ask for it.
+    #[stored(since = 0)]
     Accessible,
     /// The seat beside an accessible place, kept for the companion of who takes that place.
+    #[stored(since = 0)]
     Companion,
 }
 
 /// A general-admission area.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Area {
     /// Index into [`Layout::sections`].
     pub section: u16,

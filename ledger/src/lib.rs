@@ -46,6 +46,7 @@ pub mod ids;
 mod inventory;
 pub mod journal;
 pub mod layout;
+pub mod levels;
 pub mod limits;
 mod memory;
 pub mod migration;
@@ -75,6 +76,7 @@ pub use ids::{
 pub use journal::Journal;
 pub use layout::Layout;
 pub use limits::Limits;
+pub use marquee_schema::Level;
 pub use money::{Currency, Money};
 pub use order::Order;
 pub use position::Position;

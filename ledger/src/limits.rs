@@ -4,6 +4,7 @@
 //! group to which that never happened goes by the [`Options`] that its ledger was opened with, as groups of the first
 //! level do; those had better be the same on all replicas, and at every start.
 
+use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHandle, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +14,8 @@ use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::record;
 
 /// What a group allows, and how much it remembers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 1, fields = 3)]
 pub struct Limits {
     /// How many places one hold can have, from 1 to 1,000; more than [`TICKETS_PER_ORDER_MAX`] are never allowed.
     pub places_per_hold_max: u32,
@@ -24,6 +26,7 @@ pub struct Limits {
     /// How far the log's time is ahead of the right one, in milliseconds. It never runs backwards, so what a wrong clock did to
     /// it is undone here: the rules go by the log's time less this.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[stored(since = 3)]
     pub ahead_ms: u64,
 }
 

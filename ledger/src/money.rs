@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// An ISO 4217 code: three capital letters. Whether the code is in use is checked where it enters the system.
@@ -44,6 +45,8 @@ impl fmt::Debug for Currency {
     }
 }
 
+marquee_schema::scalar!(Currency);
+
 impl Serialize for Currency {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(self.code())
@@ -67,7 +70,8 @@ impl<'de> Deserialize<'de> for Currency {
 }
 
 /// An amount of one currency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Money {
     /// Minor units: cents for USD, yen for JPY.
     pub amount: i64,
@@ -76,16 +80,21 @@ pub struct Money {
 }
 
 /// The accounts between which an order's money moves. A posting's amounts sum to zero.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
 pub enum Account {
     /// What the payment gateway holds for us (debit positive).
+    #[stored(since = 0)]
     Gateway,
     /// What tickets were sold for: minus the price of the live tickets of a paid order.
+    #[stored(since = 0)]
     Sales,
     /// What was kept of a cancelled ticket's price under the refund policy.
+    #[stored(since = 0)]
     Fees,
     /// What was given back while the ticket stays valid, less what could not be given back because a refund failed.
+    #[stored(since = 0)]
     Goodwill,
     /// What is owed to the buyer: requested and not settled refunds.
+    #[stored(since = 0)]
     Owed,
 }

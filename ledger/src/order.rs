@@ -3,17 +3,20 @@
 //! Order, payment, ticket and refund each have their own status: "cancelled" says nothing of the money, and "refunded"
 //! says nothing of the seat.
 
+use marquee_schema::{Level, Stored};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{PaymentChoice, PricedPlace, Secret};
 use crate::hold::CustomerKey;
 use crate::ids::{AccountId, EventId, HoldId, OrderId, PerformanceId};
+use crate::levels;
 use crate::money::{Account, Currency};
 use crate::office::till::COUNTER;
 use crate::terms::RefundPolicy;
 
 /// Who buys, or has a ticket.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Buyer {
     /// The account, if they have one.
     pub account: Option<AccountId>,
@@ -23,11 +26,13 @@ pub struct Buyer {
     pub name: String,
     /// The language in which they are written to, as a BCP 47 tag; nobody writes to them if it is empty. Of level 4.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[stored(since = 4)]
     pub language: String,
 }
 
 /// An order.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 21)]
 pub struct Order {
     /// Its id.
     pub id: OrderId,
@@ -46,6 +51,7 @@ pub struct Order {
     /// Where it stands.
     pub status: OrderStatus,
     /// How it is paid.
+    #[stored(level = level_of_counter_payment)]
     pub choice: PaymentChoice,
     /// Where its payment stands.
     pub payment: PaymentStatus,
@@ -74,7 +80,13 @@ pub struct Order {
     /// Until when the whole price comes back because the start was moved. Told by the reader from the performance's terms, not
     /// kept; 0 if it was not moved.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[stored(since = 2)]
     pub whole_until_ms: u64,
+}
+
+/// An order that was paid at a till follows the rules of box offices, although it has no field of their level.
+fn level_of_counter_payment(choice: &PaymentChoice) -> Level {
+    if choice.gateway == COUNTER { levels::OFFICES } else { Level::FIRST }
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
@@ -83,40 +95,51 @@ const fn is_zero(number: &u64) -> bool {
 }
 
 /// Where an order stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum OrderStatus {
     /// The seats are held and the payment is under way.
+    #[stored(since = 0)]
     AwaitingPayment,
     /// The hold lapsed while the payment was under way. A payment that still comes books the same seats or is refunded.
+    #[stored(since = 0)]
     Lapsed,
     /// Paid; the tickets are valid.
+    #[stored(since = 0)]
     Booked,
     /// The payment was declined. The hold can be ordered again while it lasts.
+    #[stored(since = 0)]
     Declined,
     /// Paid too late, and the seats were gone: the money goes back.
+    #[stored(since = 0)]
     Unfulfilled,
     /// Every ticket was cancelled.
+    #[stored(since = 0)]
     Cancelled,
 }
 
 /// Where a payment stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum PaymentStatus {
     /// The order costs nothing.
+    #[stored(since = 0)]
     Free,
     /// The gateway has not said yet.
+    #[stored(since = 0)]
     Pending,
     /// The customer must do something at this address.
+    #[stored(since = 0, fields = 1)]
     ActionRequired {
         /// Where.
         url: String,
     },
     /// The money came.
+    #[stored(since = 0, fields = 1)]
     Captured {
         /// When, in milliseconds since 1970.
         at_ms: u64,
     },
     /// It will not come.
+    #[stored(since = 0, fields = 2)]
     Declined {
         /// A stable word for the cause.
         code: String,
@@ -126,7 +149,8 @@ pub enum PaymentStatus {
 }
 
 /// One admission.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Ticket {
     /// What it admits to, and its price.
     pub place: PricedPlace,
@@ -142,11 +166,13 @@ pub struct Ticket {
     /// After which move of the start its buyer said that they come all the same, by its `bought_before_ms`; 0 if they did not.
     /// Of level 6.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[stored(since = 6)]
     pub comes_ms: u64,
 }
 
 /// A ticket that somebody accepted from who had it before.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Gift {
     /// Who has it.
     pub holder: Buyer,
@@ -157,22 +183,27 @@ pub struct Gift {
 }
 
 /// Where a ticket stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum TicketStatus {
     /// Not paid.
+    #[stored(since = 0)]
     Pending,
     /// It admits.
+    #[stored(since = 0)]
     Valid,
     /// It was given back, or its order was never fulfilled.
+    #[stored(since = 0)]
     Cancelled,
 }
 
 /// A refund's number within its order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct RefundId(pub u16);
 
 /// Money that goes back.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Refund {
     /// Minor units.
     pub amount: i64,
@@ -186,22 +217,27 @@ pub struct Refund {
     pub task: Option<u64>,
     /// Who had it paid, if it was a person other than the buyer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 2)]
     pub by: Option<AccountId>,
 }
 
 /// Where a refund stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum RefundStatus {
     /// The gateway is to be asked, or has not said yet.
+    #[stored(since = 0)]
     Requested,
     /// The money is back.
+    #[stored(since = 0)]
     Settled,
     /// The gateway refused; a person must look at it.
+    #[stored(since = 0, fields = 1)]
     Failed {
         /// The gateway's words.
         message: String,
     },
     /// Nobody here asked for it: a person paid money back at the gateway, or the buyer went to their bank. Of level 5.
+    #[stored(since = 5, fields = 2)]
     AtGateway {
         /// The gateway's name for it.
         name: String,
@@ -229,22 +265,28 @@ impl RefundStatus {
 }
 
 /// What became of money at the gateway itself.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum GatewayAct {
     /// It was paid back.
+    #[stored(since = 5)]
     Refunded,
     /// It was paid back, and the buyer's bank sent it here again.
+    #[stored(since = 5)]
     RefundFailed,
     /// The buyer told their bank that the payment is not right. The tickets admit nobody meanwhile.
+    #[stored(since = 5)]
     Disputed,
     /// The bank found that it is.
+    #[stored(since = 5)]
     DisputeWon,
     /// The bank gave the money back to the buyer. The tickets admit nobody any more.
+    #[stored(since = 5)]
     DisputeLost,
 }
 
 /// A movement of money between accounts, or something that was done and moved none.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Posting {
     /// When, in milliseconds since 1970.
     pub at_ms: u64,
@@ -252,11 +294,13 @@ pub struct Posting {
     pub lines: Vec<(Account, i64)>,
     /// What was done that moved no money: then there are no lines. Of level 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 6)]
     pub remark: Option<Remark>,
 }
 
 /// What was done to an order, why, and who did it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 3)]
 pub struct Remark {
     /// What.
     pub deed: Deed,
@@ -267,14 +311,16 @@ pub struct Remark {
 }
 
 /// Something that is done to an order and moves no money.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Deed {
     /// Tickets were cancelled for which nothing comes back.
+    #[stored(since = 6, fields = 1)]
     Cancelled {
         /// How many.
         tickets: u16,
     },
     /// The order got another name or address.
+    #[stored(since = 6, fields = 1)]
     BuyerChanged {
         /// What proved a guest's right to it until then.
         former: Secret,

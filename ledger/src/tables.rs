@@ -29,6 +29,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use marquee_schema::Stored;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -284,13 +285,15 @@ fn noted<'t, const N: usize>(
 }
 
 /// A performance as it is sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub(crate) struct Offer {
     pub(crate) terms: Terms,
     pub(crate) status: PerformanceStatus,
     pub(crate) called_off: Option<CalledOff>,
     /// How many tickets' buyers said that they come to the start that it was moved to last.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[stored(since = 6)]
     pub(crate) coming: u32,
 }
 
@@ -300,7 +303,8 @@ const fn is_zero(number: &u32) -> bool {
 }
 
 /// How far the orders of a cancelled performance have been cancelled.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub(crate) struct CalledOff {
     pub(crate) reason: String,
     /// The last order that was treated.
@@ -310,7 +314,8 @@ pub(crate) struct CalledOff {
 }
 
 /// What is counted per performance.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub(crate) struct Header {
     /// Grows by one with every entry that touches the performance.
     pub(crate) seq: u64,
@@ -320,7 +325,8 @@ pub(crate) struct Header {
 }
 
 /// The places of an area.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub(crate) struct AreaCount {
     pub(crate) capacity: u32,
     pub(crate) held: u32,
@@ -338,7 +344,8 @@ impl AreaCount {
 }
 
 /// Seats that were taken out of sale together.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub(crate) struct Kill {
     pub(crate) performance: PerformanceId,
     pub(crate) reason: String,

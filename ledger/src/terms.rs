@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{EventId, HallId};
@@ -9,7 +10,8 @@ use crate::money::Currency;
 use crate::refusal::Refusal;
 
 /// What is fixed before a performance goes on sale. All instants are milliseconds since 1970, UTC.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 14)]
 pub struct Terms {
     /// What is shown.
     pub event: EventId,
@@ -43,11 +45,13 @@ pub struct Terms {
     /// came with it: sales end with the performance, halves of a minor unit are rounded up, whoever bought before it was moved
     /// gets the price back for a while, and an account's ticket limit is not used up by others who name its address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 2)]
     pub occupancy: Option<Occupancy>,
 }
 
 /// How long a performance has its hall.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 2, fields = 3)]
 pub struct Occupancy {
     /// From its start until then.
     pub until_ms: u64,
@@ -57,6 +61,7 @@ pub struct Occupancy {
     pub ends_sale: bool,
     /// The last time that its start was moved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 2)]
     pub moved: Option<Moved>,
 }
 
@@ -69,7 +74,8 @@ impl Occupancy {
 }
 
 /// A start that was moved: whoever had bought before may be unable to come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 2, fields = 2)]
 pub struct Moved {
     /// Who bought before then had the earlier start in mind.
     pub bought_before_ms: u64,
@@ -81,7 +87,8 @@ pub struct Moved {
 pub const LENGTH_USUAL_MS: u64 = 2 * 60 * 60 * 1_000;
 
 /// The price of a ticket.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Price {
     /// Index into the layout's categories.
     pub category: u8,
@@ -93,7 +100,8 @@ pub struct Price {
 
 /// Until when a buyer may cancel, and what comes back. An order keeps the policy that it was bought under. Unless the organizer says
 /// otherwise, everything comes back until a day before the start; what the seller cancels is always paid back whole.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct RefundPolicy {
     /// How long before the start a buyer can last cancel.
     pub until_ms_before: u64,
@@ -101,6 +109,7 @@ pub struct RefundPolicy {
     pub share_basis_points: u16,
     /// Whether half a minor unit is the buyer's. Orders say so from level 2 on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[stored(since = 2)]
     pub halves_up: bool,
 }
 
@@ -194,10 +203,12 @@ impl RefundPolicy {
 }
 
 /// Whether a performance is for sale.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum PerformanceStatus {
     /// It will take place.
+    #[stored(since = 0)]
     Scheduled,
     /// It was called off; everyone is refunded.
+    #[stored(since = 0)]
     Cancelled,
 }

@@ -13,6 +13,7 @@ mod reading;
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
+use marquee_schema::Stored;
 pub(crate) use reading::read;
 use serde::{Deserialize, Serialize};
 
@@ -32,11 +33,13 @@ pub type Day = u32;
 ///
 /// Nodes may know different rules about time zones. Whoever begins a turnover says what the clocks show, and all replicas
 /// go by that.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5)]
 pub struct Clock(pub Vec<(u64, i32)>);
 
 /// What a performance sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 11)]
 pub struct Turnover {
     /// The last order that is counted; all are if it is [`EVERY_ORDER`].
     pub through: OrderId,
@@ -62,6 +65,7 @@ pub struct Turnover {
     pub sales: BTreeMap<Currency, Sales>,
     /// How often the seat map was seen. Of level 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 6)]
     pub views: Option<NonZeroU64>,
 }
 
@@ -69,7 +73,8 @@ pub struct Turnover {
 pub const EVERY_ORDER: OrderId = OrderId(u128::MAX);
 
 /// What was sold in one currency.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 3)]
 pub struct Sales {
     /// What came and went.
     pub sums: Sums,
@@ -80,7 +85,8 @@ pub struct Sales {
 }
 
 /// What came and went.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 3)]
 pub struct Sums {
     /// What was captured, less what went back or is on its way.
     pub net: i64,
@@ -91,7 +97,8 @@ pub struct Sums {
 }
 
 /// What happened on a day.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 4)]
 pub struct DaySales {
     /// Tickets that were sold.
     pub tickets: i64,
@@ -104,7 +111,8 @@ pub struct DaySales {
 }
 
 /// The valid tickets of a price category and concession.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 2)]
 pub struct TypeSales {
     /// How many.
     pub tickets: i64,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+pub use marquee_schema::Level;
 use serde::{Deserialize, Serialize};
 
 /// A replicated log with its state. Numbers are never used again.
@@ -22,25 +23,7 @@ impl fmt::Display for GroupId {
     }
 }
 
-/// The rules by which a group's log is written and applied. Each release that changes what a machine answers, writes or
-/// reads adds a level; a group goes by a level from the entry on that says so, and never by a lower one again.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Level(pub u16);
-
-impl Level {
-    /// The rules that groups begin with.
-    pub const FIRST: Self = Self(0);
-
-    pub(crate) const fn is_first(&self) -> bool {
-        self.0 == Self::FIRST.0
-    }
-}
-
-impl fmt::Display for Level {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
+marquee_schema::scalar!(GroupId, NodeId);
 
 /// A node that holds replicas. A number is never used again: a wiped or damaged node comes back
 /// under another one, since an old number that replays an old configuration could elect itself.

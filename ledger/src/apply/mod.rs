@@ -34,6 +34,7 @@ mod turnovers;
 
 use std::rc::Rc;
 
+use marquee_schema::Level;
 use redb::WriteTransaction;
 use refunds::Why;
 
@@ -42,6 +43,7 @@ use crate::broken::Broken;
 use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request};
 use crate::journal::{ChainLink, Found, Journal};
+use crate::levels;
 use crate::limits::{self, Limits};
 use crate::memory::Memory;
 use crate::migration::{Act, Notebook, Standing};
@@ -95,6 +97,7 @@ pub struct LedgerEntry<'a> {
     state: &'a WriteTransaction,
     tables: Tables<'a>,
     at: Position,
+    level: Level,
     options: Options,
     names: &'a Names,
     limits: &'a mut Limits,
@@ -160,14 +163,27 @@ impl Ledger {
         self.names.visit(visitor)
     }
 
-    /// Begins a log entry. Its time is `at.now_ms`, or that of the last entry if that was later.
+    /// Begins a log entry of a group at [`Level::FIRST`]; see [`begin_at_level`](Self::begin_at_level).
     ///
     /// # Errors
-    /// When the storage failed, or this entry or a later one was applied before.
+    /// If the storage failed, or this entry or a later one was already applied.
     pub fn begin<'a>(
         &'a mut self,
         state: &'a WriteTransaction,
         at: Position,
+    ) -> Result<LedgerEntry<'a>, Broken> {
+        self.begin_at_level(state, at, Level::FIRST)
+    }
+
+    /// Begins a log entry under the rules of the group's feature level. Its time is `at.now_ms`, or that of the last entry if that was later.
+    ///
+    /// # Errors
+    /// When the storage failed, or this entry or a later one was applied before.
+    pub fn begin_at_level<'a>(
+        &'a mut self,
+        state: &'a WriteTransaction,
+        at: Position,
+        level: Level,
     ) -> Result<LedgerEntry<'a>, Broken> {
         let at = self.journal.begin(at)?;
         let at = Position { now_ms: at.now_ms.saturating_sub(self.limits.ahead_ms), ..at };
@@ -177,6 +193,7 @@ impl Ledger {
             tables: Tables::open(state, &self.names, &notebook)?,
             notebook,
             at,
+            level,
             options: self.options,
             names: &self.names,
             limits: &mut self.limits,
@@ -186,9 +203,9 @@ impl Ledger {
             memory: &mut self.memory,
             numbers: &mut self.numbers,
             changes: Vec::new(),
-            tells_programs: false,
-            writes_to_all: false,
-            guards_counter_sales: false,
+            tells_programs: level >= levels::WEBHOOKS,
+            writes_to_all: level >= levels::HOLDERS,
+            guards_counter_sales: level >= levels::COUNTER_SALES,
         })
     }
 
@@ -212,19 +229,23 @@ impl Ledger {
 }
 
 impl LedgerEntry<'_> {
-    /// Says whether the entry's group goes by rules under which sellers' programs hear of what happens.
+    /// The feature level of the group at this entry. A rule that changes an answer or a record must depend on it.
+    #[must_use]
+    pub const fn level(&self) -> Level {
+        self.level
+    }
+
+    /// Turns the rules of [`levels::WEBHOOKS`] on or off for this entry, regardless of its feature level.
     pub const fn tell_programs(&mut self, tells: bool) {
         self.tells_programs = tells;
     }
 
-    /// Says whether the entry's group goes by rules under which whoever has a ticket is written to, and who did not see that their
-    /// payment failed.
+    /// Turns the rules of [`levels::HOLDERS`] on or off for this entry, regardless of its feature level.
     pub const fn write_to_all(&mut self, writes: bool) {
         self.writes_to_all = writes;
     }
 
-    /// Says whether the entry's group goes by rules under which a reservation keeps its end when the time is set back, and a
-    /// performance keeps its seat map while a branch may report sales of a seized allotment.
+    /// Turns the rules of [`levels::COUNTER_SALES`] on or off for this entry, regardless of its feature level.
     pub const fn guard_counter_sales(&mut self, guards: bool) {
         self.guards_counter_sales = guards;
     }

@@ -20,6 +20,7 @@ mod keys;
 
 use chunk::{CHUNK_LEN_MAX, Row, Seal};
 use keys::{Keys, Location};
+use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +47,8 @@ pub enum Found {
 }
 
 /// The chain at an entry: whoever keeps it can later prove that nothing before it was changed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct ChainLink {
     /// The entry's log index.
     pub index: u64,

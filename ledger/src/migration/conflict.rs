@@ -1,12 +1,14 @@
 //! Orders that a group sold, or changed, after another one had taken the venue over from it.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::OrderId;
 use crate::order::{Order, RefundStatus};
 
 /// An order of which the venue's owner knows nothing, or something older.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct Conflict {
     /// Which.
     pub order: OrderId,
@@ -23,37 +25,47 @@ pub struct Conflict {
 }
 
 /// What the owner knows of an order in conflict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Origin {
     /// Nothing: it was placed afterwards.
+    #[stored(since = 0)]
     Late,
     /// How it was before.
+    #[stored(since = 0)]
     Changed,
 }
 
 /// What is to become of an order in conflict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Verdict {
     /// Its tickets are cancelled, and its money goes back. Only for one that the owner does not know.
+    #[stored(since = 0)]
     Refund,
     /// The owner takes it over, with its seats. Only for one that is booked and that the owner does not know.
+    #[stored(since = 0)]
     Keep,
     /// It stays as its owner has it. Only for one that the owner knows.
+    #[stored(since = 0)]
     Leave,
 }
 
 /// How a conflict ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum End {
     /// Its tickets are cancelled, and no money is under way any more.
+    #[stored(since = 0)]
     Refunded,
     /// Its owner has it.
+    #[stored(since = 0)]
     Kept,
     /// It stays as its owner has it.
+    #[stored(since = 0)]
     Left,
     /// Its owner has the same.
+    #[stored(since = 0)]
     Same,
     /// Nothing came of it: it was not paid, or was given back by itself.
+    #[stored(since = 0)]
     Void,
 }
 

@@ -4,12 +4,14 @@
 //! out again. It tells rows that were lost or damaged on the way; against somebody who chooses rows to collide it is no
 //! protection, and needs to be none: both groups are the cluster's own.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::rows::RowName;
 
 /// See the module.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct Digest([u64; 4]);
 
 impl Digest {

@@ -59,6 +59,7 @@ mod rows;
 
 pub use conflict::{Conflict, End, Origin, Verdict};
 pub use digest::Digest;
+use marquee_schema::Stored;
 pub(crate) use notes::{Notebook, NotedRows, NotedTasks, venue_in};
 pub(crate) use reading::performances_of;
 pub(crate) use rows::order_to_travel;
@@ -71,7 +72,8 @@ use crate::journal::ChainLink;
 use crate::order::{GatewayAct, Order, RefundId};
 
 /// A step of a venue's move. See the module.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Step {
     /// The venue's number.
     pub venue: u32,
@@ -82,42 +84,52 @@ pub struct Step {
 }
 
 /// What a step does. See the module.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Act {
     /// Begins an attempt; answered with its number in the [`Standing`].
+    #[stored(since = 0)]
     Prepare,
     /// Freezes the venue.
+    #[stored(since = 0, fields = 1)]
     Depart {
         /// The attempt that copied it.
         attempt: u64,
     },
     /// Lets the venue sell where it was. Only once the destination has discarded it.
+    #[stored(since = 0)]
     Stay,
     /// Removes the venue's rows. Only once it has settled at the destination.
+    #[stored(since = 0, fields = 1)]
     Forget {
         /// How many rows at the most.
         limit: u32,
     },
     /// Lets an attempt in.
+    #[stored(since = 0, fields = 1)]
     Await {
         /// Its number.
         attempt: u64,
     },
     /// Puts a piece aside.
+    #[stored(since = 0)]
     Arrive(Piece),
     /// Lets the venue sell here.
+    #[stored(since = 0)]
     Settle(Settlement),
     /// Shuts the move out for ever and removes what has come.
+    #[stored(since = 0, fields = 1)]
     Discard {
         /// How many rows at the most.
         limit: u32,
     },
     /// Ends selling here, since another group has taken the venue over.
+    #[stored(since = 0, fields = 1)]
     Yield {
         /// What that group knows of this one.
         base: Departure,
     },
     /// Says what becomes of an order in conflict.
+    #[stored(since = 0, fields = 2)]
     Judge {
         /// Which.
         order: OrderId,
@@ -125,6 +137,7 @@ pub enum Act {
         verdict: Verdict,
     },
     /// What a gateway says of an order in conflict.
+    #[stored(since = 0, fields = 2)]
     Late {
         /// Which.
         order: OrderId,
@@ -132,6 +145,7 @@ pub enum Act {
         news: News,
     },
     /// Takes the verdict that an order is to be kept back, since its owner refuses it.
+    #[stored(since = 0, fields = 2)]
     Withdraw {
         /// Which.
         order: OrderId,
@@ -139,6 +153,7 @@ pub enum Act {
         why: String,
     },
     /// Ends a conflict.
+    #[stored(since = 0, fields = 2)]
     Close {
         /// Which order's.
         order: OrderId,
@@ -146,15 +161,18 @@ pub enum Act {
         end: End,
     },
     /// Takes an order of a group that has yielded the venue.
+    #[stored(since = 0)]
     Adopt(Box<Adoption>),
 }
 
 /// What a gateway says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum News {
     /// Of a payment.
+    #[stored(since = 0)]
     Payment(PaymentResult),
     /// Of a refund.
+    #[stored(since = 0, fields = 2)]
     Refund {
         /// Which of the order's.
         refund: RefundId,
@@ -162,6 +180,7 @@ pub enum News {
         result: Result<(), String>,
     },
     /// Of what was done with the money at the gateway itself. Of level 5.
+    #[stored(since = 5, fields = 4)]
     AtGateway {
         /// The gateway's name for the payment.
         intent: String,
@@ -175,7 +194,8 @@ pub enum News {
 }
 
 /// An order that was sold where the venue is sold no more. Its valid tickets become valid here.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Adoption {
     /// As it stands there.
     pub order: Order,
@@ -183,11 +203,13 @@ pub struct Adoption {
     pub layout_version: u32,
     /// Whether what was paid counts on the day on which it was paid, not on that on which the order comes in. Of level 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[stored(since = 6)]
     pub keeps_day: bool,
 }
 
 /// What must be so for a venue to settle.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Settlement {
     /// The attempt's last piece: with it the venue is here whole.
     pub last: Piece,
@@ -198,7 +220,8 @@ pub struct Settlement {
 }
 
 /// Where a venue left its source.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Departure {
     /// The source's counter of ids: whoever takes the venue over counts on from there, so that no id is given twice.
     pub counter: u64,
@@ -207,7 +230,8 @@ pub struct Departure {
 }
 
 /// Where a venue stands with a group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Standing {
     /// The epoch of the last move that touched the group; 0 for a venue that never moved.
     pub epoch: u64,
@@ -216,26 +240,34 @@ pub struct Standing {
 }
 
 /// How far a venue is with a group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Stage {
     /// It sells here.
+    #[stored(since = 0)]
     Owned,
     /// It sells here, and is being copied.
+    #[stored(since = 0)]
     Copied(Copying),
     /// It is frozen.
+    #[stored(since = 0)]
     Departed(Copying),
     /// It is not here whole yet.
+    #[stored(since = 0)]
     Arriving(Arrival),
     /// Its rows are being removed.
+    #[stored(since = 0)]
     Leaving,
     /// It is not here any more.
+    #[stored(since = 0)]
     Gone,
     /// Another group took it over. Its rows are kept until no order is in conflict.
+    #[stored(since = 0)]
     Yielded(Departure),
 }
 
 /// What the source knows of a move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Copying {
     /// The epoch at which it owns the venue.
     pub from: u64,
@@ -246,7 +278,8 @@ pub struct Copying {
 }
 
 /// What the destination knows of a move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Arrival {
     /// The attempt that is let in.
     pub attempt: u64,

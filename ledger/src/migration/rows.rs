@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::broken::Broken;
@@ -14,37 +15,50 @@ use crate::order::Order;
 use crate::record;
 
 /// Which table a row is of. The list of a performance's orders does not travel: it follows from the orders.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 #[repr(u8)]
 pub enum Shelf {
     /// Layouts of halls.
+    #[stored(since = 0)]
     Layout = 1,
     /// Performances with their terms.
+    #[stored(since = 0)]
     Offer = 2,
     /// Counts of performances.
+    #[stored(since = 0)]
     Header = 3,
     /// Blocks of seats.
+    #[stored(since = 0)]
     Seats = 4,
     /// Seats out of sale.
+    #[stored(since = 0)]
     Kill = 5,
     /// Open holds.
+    #[stored(since = 0)]
     Hold = 6,
     /// Orders.
+    #[stored(since = 0)]
     Order = 7,
     /// Live tickets by customer.
+    #[stored(since = 0)]
     Customer = 8,
     /// Tasks of the outbox.
+    #[stored(since = 0)]
     Task = 9,
     /// What performances sold.
+    #[stored(since = 5)]
     Turnover = 10,
     /// What gateways said of orders' money.
+    #[stored(since = 6)]
     Calls = 11,
     /// Tills, doors and allotments.
+    #[stored(since = 7)]
     Office = 12,
 }
 
 /// A row's name: its table and its key there.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct RowName {
     /// Its table.
     pub shelf: Shelf,
@@ -68,7 +82,8 @@ impl RowName {
 }
 
 /// A row as it is from then on; one without a value is gone.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Row {
     /// Which.
     pub name: RowName,
@@ -77,7 +92,8 @@ pub struct Row {
 }
 
 /// An answer that a key was given at the source.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct KeptAnswer {
     /// The key.
     pub key: Key,
@@ -86,7 +102,8 @@ pub struct KeptAnswer {
 }
 
 /// Some rows of a venue on their way.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct Piece {
     /// Of which attempt.
     pub attempt: u64,
@@ -144,6 +161,8 @@ impl fmt::Debug for Blob {
         write!(f, "{} bytes", self.0.len())
     }
 }
+
+marquee_schema::scalar!(Blob);
 
 impl Serialize for Blob {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -17,6 +17,7 @@
 //! gets its seats if they are free; else it is a *clash*: its tickets do not admit, and its money is owed. The same holds where a venue
 //! was taken over from a copy that did not have the allotment yet.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::till::{COUNTER, Sale, Till};
@@ -33,7 +34,8 @@ pub const SEATS_MAX: u32 = 2_500;
 pub const BRANCHES_MAX: usize = 100;
 
 /// A branch, as its venue knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Branch {
     /// The channel that its orders name.
     pub name: String,
@@ -44,7 +46,8 @@ pub struct Branch {
 }
 
 /// What a branch gets of every performance, once.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct StandingRule {
     /// Which seats.
     pub share: Share,
@@ -55,7 +58,8 @@ pub struct StandingRule {
 }
 
 /// A part of the ordinary seats of some rows, as far as they are free.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Share {
     /// From 1 to 100.
     pub percent: u8,
@@ -66,16 +70,19 @@ pub struct Share {
 }
 
 /// Which seats are allotted.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Block {
     /// These, all or none.
+    #[stored(since = 7)]
     Seats(Vec<SeatIndex>),
     /// By rows.
+    #[stored(since = 7)]
     Share(Share),
 }
 
 /// An allotment, as its venue knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 10)]
 pub struct Allotment {
     /// Also the id of the kill that keeps its seats out of sale.
     pub id: AllotmentId,
@@ -100,15 +107,19 @@ pub struct Allotment {
 }
 
 /// How far an allotment is at its venue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum AllotmentStatus {
     /// The branch may be selling.
+    #[stored(since = 7)]
     Allotted,
     /// The same, and it is asked to stop.
+    #[stored(since = 7)]
     Recalled,
     /// The branch gave it back.
+    #[stored(since = 7)]
     Reclaimed,
     /// It was taken without the branch's word.
+    #[stored(since = 7)]
     Seized,
 }
 
@@ -121,7 +132,8 @@ impl Allotment {
 }
 
 /// A seat of an allotment: all that a branch needs to know of the hall.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Lot {
     /// Its index in the layout.
     pub seat: SeatIndex,
@@ -136,7 +148,8 @@ pub struct Lot {
 }
 
 /// What a branch is told of an allotment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 4)]
 pub struct Grant {
     /// As the venue has it.
     pub allotment: Allotment,
@@ -149,7 +162,8 @@ pub struct Grant {
 }
 
 /// An allotment, as its branch knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 8)]
 pub struct Consignment {
     /// The allotment.
     pub id: AllotmentId,
@@ -178,16 +192,19 @@ impl Consignment {
 }
 
 /// Something that a branch did with an allotment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Entry {
     /// It sold seats.
+    #[stored(since = 7)]
     Sold(Box<CounterSale>),
     /// It took a whole order back, and paid for it.
+    #[stored(since = 7)]
     Voided(OrderId),
 }
 
 /// A sale that was paid at an office: all that its order is made of, beside the terms.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 8)]
 pub struct CounterSale {
     /// The order's id.
     pub order: OrderId,
@@ -262,11 +279,13 @@ impl CounterSale {
 }
 
 /// The venue's side of allotments.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum VenueAct {
     /// Names a branch in the group with this number. One that has the name there already is changed.
+    #[stored(since = 7, fields = 2)]
     Name(u32, Branch),
     /// Hands seats to a branch.
+    #[stored(since = 7, fields = 4)]
     Allot {
         /// To which.
         branch: OfficeId,
@@ -278,40 +297,53 @@ pub enum VenueAct {
         back_ms_before: Option<u64>,
     },
     /// Asks the branch to relinquish.
+    #[stored(since = 7)]
     Recall(AllotmentId),
     /// Takes the seats without the branch's word: what it sold and has not reported may be sold again.
+    #[stored(since = 7)]
     Seize(AllotmentId),
     /// What a branch says about a performance. These are the only commands that it sends to its venue.
+    #[stored(since = 7, fields = 3)]
     Claim(OfficeId, PerformanceId, Claim),
 }
 
 /// What a branch says to its venue. Each is idempotent by nature.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Claim {
     /// It wants what its standing rule gives it.
+    #[stored(since = 7)]
     ByRule,
     /// Its entries of an allotment from a number on, counted from 0. Those that do not follow what is known are passed over.
+    #[stored(since = 7, fields = 3)]
     Report(AllotmentId, u32, Vec<Entry>),
     /// It has relinquished an allotment after so many entries.
+    #[stored(since = 7, fields = 2)]
     Reclaim(AllotmentId, u32),
 }
 
 /// A branch's side of allotments. All but sales and voids are idempotent by nature.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum BranchAct {
     /// Lets the branch exist in its group, under a name.
+    #[stored(since = 7)]
     Found(String),
     /// Takes an allotment; of one that it knows, only later terms.
+    #[stored(since = 7)]
     Accept(Box<Grant>),
     /// Sells without a till, on invoice, while the performance is on sale.
+    #[stored(since = 7)]
     Resell(Box<Sale>),
     /// Takes back what was sold so.
+    #[stored(since = 7)]
     Void(OrderId),
     /// Gives up the right of sale.
+    #[stored(since = 7)]
     Relinquish(AllotmentId),
     /// Notes that the venue has reclaimed it.
+    #[stored(since = 7)]
     Settle(AllotmentId),
     /// Ends its sale at once, and [relinquishes](Self::Relinquish) it unless a card has yet to pay for one of its sales: that sale
     /// may need a void. It is said again then.
+    #[stored(since = 8)]
     GiveBack(AllotmentId),
 }

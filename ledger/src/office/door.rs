@@ -5,6 +5,7 @@
 //!
 //! Whom such a scanner let in is inside, rightly or not: the passage is kept, with the objection that the ledger would have had.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{PerformanceId, TicketId};
@@ -16,7 +17,8 @@ pub const PASSAGES_MAX: usize = 64;
 pub const ENDLESS: u64 = (1 << 53) - 1;
 
 /// Who is let in, when and where.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Rules {
     /// How long before the start the first one comes in; none for any time.
     pub opens_ms_before: Option<u64>,
@@ -97,31 +99,43 @@ pub enum Fact {
 }
 
 /// Why somebody is not let in.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Denial {
     /// The ticket has admitted as often as it does.
+    #[stored(since = 7)]
     Used,
     /// The code is none of ours.
+    #[stored(since = 7)]
     Forged,
     /// It is another venue's.
+    #[stored(since = 7)]
     NotHere,
     /// It is for another performance than those of this door.
+    #[stored(since = 7)]
     OtherDate,
     /// The code is signed, but the ledger has no such ticket.
+    #[stored(since = 7)]
     Unknown,
     /// The ticket was given back, or the performance called off.
+    #[stored(since = 7)]
     Cancelled,
     /// The ticket has another code: it changed hands.
+    #[stored(since = 7)]
     GivenAway,
     /// Its payment is disputed, or the house has blocked it.
+    #[stored(since = 7)]
     Blocked,
     /// The doors are not open yet.
+    #[stored(since = 7)]
     TooEarly,
     /// They are closed.
+    #[stored(since = 7)]
     TooLate,
     /// This gate does not admit its price category.
+    #[stored(since = 7)]
     OtherGate,
     /// Who leaves with it did not come in with it.
+    #[stored(since = 7)]
     NotInside,
 }
 
@@ -142,16 +156,19 @@ impl Order {
 }
 
 /// Something that is done at the doors.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum DoorAct {
     /// Sets the rules of a performance, or of all that have none of their own.
+    #[stored(since = 7, fields = 2)]
     SetRules(Option<PerformanceId>, Rules),
     /// Lets somebody pass, or not. Idempotent by its own key.
+    #[stored(since = 7)]
     Scan(Scan),
 }
 
 /// A code that was shown, and whose signature is good.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 7)]
 pub struct Scan {
     /// Tells it from every other scan: a scanner whose question got no answer reports the same scan later.
     pub key: u128,
@@ -170,7 +187,8 @@ pub struct Scan {
 }
 
 /// What the door says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Verdict {
     /// None if they may pass.
     pub denial: Option<Denial>,
@@ -181,7 +199,8 @@ pub struct Verdict {
 }
 
 /// How a ticket was used.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 4)]
 pub struct Attendance {
     /// How often it came in.
     pub entries: u32,
@@ -194,7 +213,8 @@ pub struct Attendance {
 }
 
 /// Somebody went through a gate.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Passage {
     /// See [`Scan::key`].
     pub key: u128,
@@ -209,7 +229,8 @@ pub struct Passage {
 }
 
 /// How many came to a performance.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Visitors {
     /// Tickets that were used.
     pub admitted: u32,

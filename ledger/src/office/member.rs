@@ -3,6 +3,7 @@
 //! They are kept with the office, so that they are known while its line is cut. Each proves itself by a random key, of which the
 //! ledger has the hash: nothing is signed, and dismissing a member ends its keys with the same commit.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::AccountId;
@@ -18,7 +19,8 @@ pub const SHIFT_MS: u64 = 24 * 3_600_000;
 pub const INVITATION_MS: u64 = 24 * 3_600_000;
 
 /// A clerk, a scanner or a reseller's program.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Member {
     /// Never given to another one.
     pub number: u64,
@@ -33,9 +35,10 @@ pub struct Member {
 }
 
 /// What a member may do.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Duty {
     /// Sells and scans.
+    #[stored(since = 7, fields = 2)]
     Clerk {
         /// The platform's account that works as this clerk without signing in again.
         account: Option<AccountId>,
@@ -43,6 +46,7 @@ pub enum Duty {
         password: Option<Blob>,
     },
     /// Scans.
+    #[stored(since = 7, fields = 2)]
     Scanner {
         /// The only gate that it scans at.
         gate: String,
@@ -50,11 +54,13 @@ pub enum Duty {
         may_search: bool,
     },
     /// Sells what is allotted to its branch, on invoice.
+    #[stored(since = 7)]
     Reseller,
 }
 
 /// A key or an invitation, as the ledger knows it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 2)]
 pub struct Pass {
     /// The hash of the secret.
     pub hash: u128,
@@ -71,9 +77,10 @@ impl Pass {
 }
 
 /// Somebody begins or ends to work at an office.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum MemberAct {
     /// Adds a member.
+    #[stored(since = 7, fields = 3)]
     Enrol {
         /// See [`Member::name`].
         name: String,
@@ -83,8 +90,10 @@ pub enum MemberAct {
         invitation: Option<u128>,
     },
     /// Removes the member with this number, and its keys.
+    #[stored(since = 7)]
     Dismiss(u64),
     /// Gives a member a key.
+    #[stored(since = 7, fields = 3)]
     SignIn {
         /// Its number.
         member: u64,
@@ -94,6 +103,7 @@ pub enum MemberAct {
         key: u128,
     },
     /// Ends a key.
+    #[stored(since = 7, fields = 2)]
     SignOut {
         /// Whose.
         member: u64,

@@ -6,6 +6,7 @@
 //! The sale never waits for a device. A card payment stays [`Unpaid`] until the terminal or the clerk says that it went through; what
 //! is to be signed and printed stays a [`Job`] until that is done.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{PricedPlace, Secret, Selection};
@@ -22,7 +23,8 @@ pub const UNPAID_MAX: usize = 20;
 pub const SELLS_MS_AFTER_START: u64 = 24 * 3_600_000;
 
 /// A till as it stands. One that was never opened has the default.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Till {
     /// The number of its last receipt.
     pub receipts: u64,
@@ -37,7 +39,8 @@ pub struct Till {
 }
 
 /// The sums of a till from its opening on, in minor units.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 9)]
 pub struct Session {
     /// Of all its amounts.
     pub currency: Currency,
@@ -103,7 +106,8 @@ impl Session {
 }
 
 /// A card payment that nobody has confirmed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Unpaid {
     /// The receipt that asks for it.
     pub receipt: u64,
@@ -114,7 +118,8 @@ pub struct Unpaid {
 }
 
 /// Something that a till did.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 8)]
 pub struct Receipt {
     /// From 1, without gaps, over all sessions of the till.
     pub number: u64,
@@ -153,16 +158,19 @@ impl Receipt {
 }
 
 /// What a receipt is for.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Event {
     /// A session began with this float.
+    #[stored(since = 7)]
     Opened,
     /// Cash was put in or taken out.
+    #[stored(since = 7, fields = 1)]
     Moved {
         /// In the clerk's words.
         reason: String,
     },
     /// A sale, a return, or both: an exchange.
+    #[stored(since = 7, fields = 4)]
     Traded {
         /// What was sold.
         sold: Option<Lines>,
@@ -174,11 +182,13 @@ pub enum Event {
         tender: Tender,
     },
     /// Tickets of an order were printed: collected, or printed again.
+    #[stored(since = 7, fields = 1)]
     HandedOut {
         /// Whose.
         order: OrderId,
     },
     /// The session ended.
+    #[stored(since = 7, fields = 1)]
     Closed {
         /// Its sums.
         session: Session,
@@ -186,7 +196,8 @@ pub enum Event {
 }
 
 /// Tickets of one order on a receipt.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 4)]
 pub struct Lines {
     /// The order.
     pub order: OrderId,
@@ -199,21 +210,25 @@ pub struct Lines {
 }
 
 /// How money changes hands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Tender {
     /// Through the drawer.
+    #[stored(since = 7, fields = 1)]
     Cash {
         /// Minor units that the customer gave; none for just the amount.
         given: Option<i64>,
     },
     /// Through a terminal.
+    #[stored(since = 7)]
     Card,
     /// Later.
+    #[stored(since = 7, fields = 1)]
     Invoice {
         /// Who gets the invoice.
         to: String,
     },
     /// Not at all: the tickets cost nothing.
+    #[stored(since = 7, fields = 1)]
     Free {
         /// Why.
         reason: String,
@@ -234,7 +249,8 @@ impl Tender {
 }
 
 /// What devices said of a receipt afterwards. Each is written once.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 2)]
 pub struct Endorsements {
     /// The terminal's approval, or the name of the clerk who saw it.
     pub card: Option<String>,
@@ -243,7 +259,8 @@ pub struct Endorsements {
 }
 
 /// What devices are still to do with a receipt.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 2)]
 pub struct Job {
     /// Whether the signing device is to be asked.
     pub signs: bool,
@@ -252,9 +269,10 @@ pub struct Job {
 }
 
 /// Something that is done at a till.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum TillAct {
     /// Writes a receipt.
+    #[stored(since = 7, fields = 3)]
     Ring {
         /// Who does it.
         clerk: String,
@@ -264,30 +282,39 @@ pub enum TillAct {
         job: Job,
     },
     /// A receipt's card payment of this amount went through: see [`Endorsements::card`]. Idempotent by nature.
+    #[stored(since = 7, fields = 3)]
     Paid(u64, i64, String),
     /// A receipt was signed: see [`Endorsements::signature`]. Idempotent by nature.
+    #[stored(since = 7, fields = 2)]
     Signed(u64, String),
     /// A receipt was printed, or is not to be any more. Idempotent by nature.
+    #[stored(since = 7)]
     Printed(u64),
 }
 
 /// What a clerk rings up. Amounts are minor units.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Operation {
     /// Begins a session with so much in the drawer.
+    #[stored(since = 7, fields = 2)]
     Open(Currency, i64),
     /// Puts cash in, or takes it out if negative, for a reason.
+    #[stored(since = 7, fields = 2)]
     Move(i64, String),
     /// Sells, takes back, or both; all of it or nothing.
+    #[stored(since = 7)]
     Trade(Box<Trade>),
     /// Prints the tickets of an order.
+    #[stored(since = 7)]
     HandOut(OrderId),
     /// Ends the session with so much counted.
+    #[stored(since = 7)]
     Close(i64),
 }
 
 /// A sale, a return, or an exchange.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 4)]
 pub struct Trade {
     /// What is sold.
     pub sale: Option<Sale>,
@@ -300,7 +327,8 @@ pub struct Trade {
 }
 
 /// What is sold over a counter.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Sale {
     /// For which performance.
     pub performance: PerformanceId,
@@ -315,16 +343,19 @@ pub struct Sale {
 }
 
 /// The places of a sale.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Wanted {
     /// Free ones.
+    #[stored(since = 7)]
     Free(Selection),
     /// Those of a reservation.
+    #[stored(since = 7)]
     Reserved(HoldId),
 }
 
 /// What is taken back, at its whole price. Whatever else the order is owed is paid out with it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Return {
     /// Of which order.
     pub order: OrderId,
@@ -335,9 +366,10 @@ pub struct Return {
 }
 
 /// Something that is done for a customer, and moves no money.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum DeskAct {
     /// Keeps places unpaid.
+    #[stored(since = 7, fields = 4)]
     Reserve {
         /// Of which performance.
         performance: PerformanceId,
@@ -349,13 +381,16 @@ pub enum DeskAct {
         secret: Secret,
     },
     /// Gives a reservation's places back.
+    #[stored(since = 7)]
     Release(HoldId),
     /// Says what the door is to know of an order, instead of what was said before.
+    #[stored(since = 7, fields = 2)]
     Note(OrderId, Note),
 }
 
 /// Places that are kept by name. It ends with its hold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct Reservation {
     /// Who will ask for them.
     pub name: String,
@@ -366,7 +401,8 @@ pub struct Reservation {
 }
 
 /// What the door is to know of an order.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 2)]
 pub struct Note {
     /// Shown with each scan.
     pub text: String,

@@ -1,249 +1,158 @@
-//! The levels of rules that groups go by, and how they are raised.
+//! Feature levels: how stored data and rules change without breaking a rolling upgrade.
 //!
-//! Nodes of several versions live in one cluster while it is updated. What a command means must not depend on who applies
-//! it, so a group goes by a [`Level`] that its own log has: homes write, and every replica applies, by that, not by what
-//! their binary could do. A home raises its group once all that have, or may get, a replica of it say that they know the
-//! next level ([`KEY`] in gossip). The raising entry has a form that earlier versions cannot read: a replica that was
-//! forgotten stops there, and goes on when it is updated.
+//! During an upgrade, nodes of different versions replicate the same log. The effect of a command must not depend on the
+//! node that applies it, so each Raft group records a [`Level`] in its own log. The leader proposes commands, and every
+//! replica applies them, according to that level, even if their binaries support a higher one.
 //!
-//! | level | from | what it brings |
+//! A leader raises its group's level once every node that has a replica, or may get one, announces support for the new
+//! level ([`KEY`] in gossip). Older versions cannot read the entry that raises the level. A replica that was overlooked
+//! stops at that entry and continues once it is upgraded.
+//!
+//! | level | data format | changes |
 //! |---|---|---|
-//! | 0 | format 1 | Limits come from the settings of each node. A command that cannot be read is skipped. |
-//! | 1 | format 2 | [`Limits`] are state of the group. A command that cannot be read stops the replica. A join token is good for one newcomer, known by its key. |
-//! | 2 | format 3 | A performance says how long it has its hall; nobody else gets it then, and its sale is fairer (`Terms::occupancy`). A refund says who had it paid. Events name the languages of their subtitles. |
-//! | 3 | format 4 | The time of a group that a wrong clock set ahead is set back ([`Limits::ahead_ms`]). A node that joins gets its group, and accounts, when it starts. |
-//! | 4 | format 5 | People are written to: an order names the language of its buyer ([`Buyer::language`]), and its outbox has notices. |
-//! | 5 | format 6 | Whoever needs help has a conversation with support. People are reminded, and choose of what. What was sold is counted as it is sold. An order names its seller. The books have refunds and disputes that are made at the gateway. |
-//! | 6 | format 7 | Whoever has an account proves its address. Programs hear of sales. What gateways said of an order's money is kept; organizers hear of disputes; what was restored counts on the day on which it was paid. Letters come back. Organizers write at set times, and choose when people are reminded. Who waits for returned tickets is told. Whoever has a ticket hears what becomes of it, and who did not see that their payment failed; buyers say whether they come to another start. An order gets another name or address, and keeps who cancelled what costs nothing. Who helps hears of questions. Accounts get SMS and push, and further reminders. Views of seat maps are counted. An order keeps its places while its payment waits for its turn. |
-//! | 7 | format 8 | Box offices have tills, doors and allotments; their nodes can be confined, and shut out. Passes in wallets follow their tickets. |
-//! | 8 | format 9 | Events and venues have pictures; events have trailers, and can be drafts or promoted; performances name their version. The best seats are those near a focal point. Accounts keep lists. A branch hands an allotment over when its cards have paid; a seized allotment keeps its seat map; a reservation keeps its end when the time is set back. |
+//! | 0 | 1 | Limits come from each node's settings. An unreadable command is skipped. |
+//! | 1 | 2 | [`Limits`] are replicated state. An unreadable command stops the replica. A join token admits one node, identified by its key. |
+//! | 2 | 3 | A performance has exclusive use of its hall for a stated time (`Terms::occupancy`), with fairer ticket limits and refunds. A refund records who issued it. Events list their subtitle languages. |
+//! | 3 | 4 | A group's time can be set back after a wrong clock advanced it ([`Limits::ahead_ms`]). A joining node gets its group and its account shards when it starts. |
+//! | 4 | 5 | E-mail: an order records the buyer's language (`Buyer::language`), and the outbox holds notifications. |
+//! | 5 | 6 | Support conversations. Reminders and notification preferences. Sales are counted as they happen. An order records its seller. Refunds and disputes that start at the payment gateway are booked. |
+//! | 6 | 7 | E-mail address verification and bounces. Webhooks. Gateway responses are stored, and organizers are notified of disputes. A restored order counts on the day it was paid. Scheduled messages and configurable reminders. Waiting lists. Notifications for all ticket holders, for failed payments and for support agents. Buyers confirm a rescheduled performance. An order's name or e-mail address can change, and cancellations without a refund are recorded. SMS and push. Seat map views are counted. An order keeps its seats while its payment is queued. |
+//! | 7 | 8 | Box offices have tills, doors and allotments; their nodes can be restricted or locked out. Wallet passes follow their tickets. |
+//! | 8 | 9 | Images for events and venues. Trailers, drafts and promoted events. Performance formats such as 3D. Best-available seats are chosen near a focal point. Accounts have lists. A branch returns an allotment once its card payments are settled, a seized allotment keeps its seat map, and a reservation keeps its end when the time is set back. |
 //!
-//! **To add one**: raise [`LATEST`], add a row here, let the part name the commands that need it ([`Part::level`]), and let
-//! whatever answers differently ask the level of the entry. A field that is new in a command or record is the last one, has a default, and
-//! is not written while it has that. What a known command leads to (a refusal, a task) changes by such a field, too: who writes it
-//! asks the level, and who applies it goes by the field. Recorded data of earlier formats replays to the same hashes.
+//! # Changing a stored type or a rule
+//!
+//! Every command, answer and record derives [`Stored`], which computes the level that a value requires.
+//! [`marquee_schema`] documents the attributes.
+//!
+//! 1. **Add a level**, unless the latest one is still unreleased: record the current data format in `tests/recorded/`,
+//!    raise [`LATEST`], and add a row and a constant here. Below, `N` is the new level.
+//! 2. **Change the types.**
+//!    - Give a new variant or struct `#[stored(since = N, fields = M)]`, where `M` is its number of fields.
+//!    - Put a new field last, with `#[stored(since = N)]` and `#[serde(default)]`, and leave `fields` unchanged. Its
+//!      default must mean "behave as before". A type can gain any number of fields this way.
+//!    - If an existing field gains values that older nodes would misinterpret, such as a new bit, give it
+//!      `#[stored(level = function)]`.
+//!    - Never remove, reorder or retype a field. A renamed field or variant needs `#[serde(rename)]`.
+//! 3. **Check the level where the command is created.** The leader rejects a command that [needs](needed) more than
+//!    its group's level. Leave the field unset on a group below `N`, or handle the rejection.
+//! 4. **Check the level where the command is applied.** If an existing command gets a different answer or writes
+//!    different records, including a newly set field, compare `N` with `LedgerEntry::level` in the ledger or with
+//!    [`Entry::level`](crate::part::Entry::level) in other parts. Keep the old behavior, because old logs are replayed.
+//!    Do not infer the level from an unrelated field. Some rules do, such as those that test `Terms::occupancy`; they
+//!    must stay that way for replay.
+//! 5. **Run the crate's tests.** They print the lines to add to its `golden.txt`. No existing line may change, and all
+//!    recorded formats must replay to the same hashes.
+//!
+//! Text that is produced while a command is applied is hashed state, too. Rewording it is a change of rules.
 
-use marquee_ledger::command::OrderRequest;
-use marquee_ledger::migration::{Act, News};
-use marquee_ledger::office::OfficeAct;
-use marquee_ledger::office::allotment::BranchAct;
-#[cfg(doc)]
-use marquee_ledger::order::Buyer;
-use marquee_ledger::order::{Refund, RefundStatus, Ticket};
-use marquee_ledger::{Limits, Order, Request};
+use marquee_ledger::{Limits, Request};
 use marquee_replication::Level;
 use marquee_replication::gossip::Gossip;
+use marquee_schema::Stored;
 
 use crate::machine::Command;
-#[cfg(doc)]
-use crate::part::Part;
 
-/// The level that this version brings a group to.
+/// The highest level that this version supports, and raises groups to.
 pub const LATEST: Level = Level(8);
-/// The level from which on limits are state of the group.
+
+/// Limits are replicated state of the group.
 pub const LIMITS: Level = Level(1);
-/// The level from which on orders can be restored that only a parted replica had.
+/// Orders that existed only on a diverged replica can be restored.
 pub const RESTORING: Level = Level(1);
-/// The level from which on nothing is skipped.
+/// An unreadable command stops the replica instead of being skipped.
 pub const NOTHING_SKIPPED: Level = Level(1);
-/// The level from which on the directory knows newcomers by their keys.
+/// The directory identifies joining nodes by their keys.
 pub const NEWCOMER_KEYS: Level = Level(1);
-/// The level from which on performances have their hall for themselves.
+
+/// A performance has exclusive use of its hall.
 pub const HALLS: Level = Level(2);
-/// The level from which on a refund says who had it paid.
+/// A refund records who issued it.
 pub const ACTORS: Level = Level(2);
-/// The level from which on events name the languages of their subtitles.
+/// Events list their subtitle languages.
 pub const SUBTITLES: Level = Level(2);
 
-/// The level from which on a group's time can be set back.
+/// A group's time can be set back.
 pub const TIME: Level = Level(3);
-/// The level from which on a node founds its group when it starts, not when it joins.
+/// A node creates its group when it starts, not when it joins.
 pub const FOUNDING: Level = Level(3);
 
-/// The level from which on people are written to.
+/// E-mail is sent.
 pub const MESSAGES: Level = Level(4);
 
-/// The level from which on there are conversations with support.
+/// Customers can open support conversations.
 pub const SUPPORT: Level = Level(5);
-/// The level from which on people are reminded, and choose what they are written about.
+/// Reminders are sent, and recipients choose their topics.
 pub const REMINDERS: Level = Level(5);
-/// The level from which on sales are counted as they are made.
+/// Sales are counted as they happen.
 pub const COUNTS: Level = Level(5);
-/// The level from which on the books have what was done at the gateway itself.
+/// Refunds and disputes that start at the payment gateway are booked.
 pub const GATEWAY_ENTRIES: Level = Level(5);
-/// The level from which on an order names its seller.
+/// An order records its seller.
 pub const SELLERS: Level = Level(5);
 
-/// The level from which on what gateways said of an order's money is kept.
+/// The payment gateway's responses are stored for each order.
 pub const CALLS: Level = Level(6);
-/// The level from which on restored orders count on the day on which they were paid.
+/// A restored order counts on the day it was paid.
 pub const PAID_DAYS: Level = Level(6);
-/// The level from which on organizers are written to about disputes.
+/// Organizers are notified of disputes.
 pub const DISPUTES: Level = Level(6);
-/// The level from which on it is noted that letters came back.
+/// E-mail bounces are recorded.
 pub const RETURNS: Level = Level(6);
-/// The level from which on accounts prove their addresses.
+/// Accounts verify their e-mail addresses.
 pub const ADDRESSES: Level = Level(6);
-/// The level from which on organizers write at set times, and people wait for returned tickets.
+/// Organizers can schedule messages, and customers can join waiting lists.
 pub const TIMED: Level = Level(6);
-/// The level from which on sellers' programs hear of what happens.
-pub const WEBHOOKS: Level = Level(6);
-/// The level from which on whoever has a ticket is written to, who bought it or not; and it is noted who comes to another start.
-pub const HOLDERS: Level = Level(6);
-/// The level from which on orders get another name or address, and keep who did what moved no money, and why.
+/// Webhooks are delivered.
+pub const WEBHOOKS: Level = marquee_ledger::levels::WEBHOOKS;
+/// All ticket holders are notified, and buyers can confirm a rescheduled performance.
+pub const HOLDERS: Level = marquee_ledger::levels::HOLDERS;
+/// An order's name or e-mail address can change, and actions that move no money are recorded with their author and reason.
 pub const REMARKS: Level = Level(6);
-/// The level from which on those who help are told of questions.
+/// Support agents are notified of questions.
 pub const QUESTIONS: Level = Level(6);
-/// The level from which on accounts get short messages, and further reminders.
+/// Accounts can receive SMS, push notifications and additional reminders.
 pub const PHONES: Level = Level(6);
-/// The level from which on it is counted how often seat maps are seen.
+/// Seat map views are counted.
 pub const VIEWS: Level = Level(6);
-/// The level from which on an order keeps its places while its payment waits for its turn.
+/// An order keeps its seats while its payment is queued for the gateway.
 pub const TURNS: Level = Level(6);
 
-/// The level from which on there are tills, doors and allotments.
-pub const OFFICES: Level = Level(7);
+/// Box offices have tills, doors and allotments.
+pub const OFFICES: Level = marquee_ledger::levels::OFFICES;
 
-/// The level from which on there are pictures, trailers, versions, drafts and promoted events.
+/// The catalog has images, trailers, performance formats, drafts and promoted events.
 pub const SHOWCASE: Level = Level(8);
-/// The level from which on the best seats are those near a hall's focal point.
+/// Best-available seats are chosen near a hall's focal point.
 pub const FOCAL_POINTS: Level = Level(8);
-/// The level from which on accounts keep a watchlist, and lists to share.
+/// Accounts have a watchlist and shareable lists.
 pub const LISTS: Level = Level(8);
-/// The level from which on what a counter sold or reserved outlasts an allotment's end, another seat map and a corrected clock.
-pub const COUNTER_SALES: Level = Level(8);
+/// Counter sales and reservations survive the end of an allotment, a change of seat map and a clock correction.
+pub const COUNTER_SALES: Level = marquee_ledger::levels::COUNTER_SALES;
 
-/// Under which key nodes tell the highest level that they know. One that tells none knows the first only.
+/// The gossip key under which a node announces the highest level that it supports. Without it, that is level 0.
 pub const KEY: &str = "level";
 
-/// The level that a group must have reached for a command to be written to its log.
+/// The level that a group needs before the command may be written to its log.
 #[must_use]
 pub fn needed(command: &Command) -> Level {
-    command.level()
+    command.required_level()
 }
 
-/// The same for a command of the ledger, which knows nothing of levels.
-pub(crate) fn of_ledger(command: &marquee_ledger::Command) -> Level {
-    use marquee_ledger::Command as Of;
-    if let Of::DefineLayout { layout, .. } = command
-        && layout.sight.is_some()
-    {
-        return FOCAL_POINTS;
-    }
-    if let Of::Office(_office, act) = command {
-        return if matches!(**act, OfficeAct::Branch(BranchAct::GiveBack(_))) {
-            COUNTER_SALES
-        } else {
-            OFFICES
-        };
-    }
-    if let Of::AmendPerformance { keeps_kinds: true, .. } = command {
-        return COUNTS;
-    }
-    if let Of::OpenPerformance { terms, .. } | Of::AmendPerformance { terms, .. } = command
-        && terms.occupancy.is_some()
-    {
-        return HALLS;
-    }
-    if let Of::PlaceOrder(OrderRequest { payment, .. }) | Of::Buy { payment, .. } = command
-        && !payment.seller.is_empty()
-    {
-        return SELLERS;
-    }
-    if let Of::PlaceOrder(OrderRequest { buyer, .. }) | Of::Buy { buyer, .. } = command
-        && !buyer.language.is_empty()
-    {
-        return MESSAGES;
-    }
-    if let Of::Announce { .. } = command {
-        return MESSAGES;
-    }
-    if let Of::JoinAccount { .. } = command {
-        return ADDRESSES;
-    }
-    if let Of::Cancel(_) | Of::ChangeBuyer(_) = command {
-        return REMARKS;
-    }
-    if let Of::NoteAtGateway { .. } = command {
-        return GATEWAY_ENTRIES;
-    }
-    if let Of::Transfer(step) = command
-        && let Act::Late { news: News::AtGateway { .. }, .. } = &step.act
-    {
-        return GATEWAY_ENTRIES;
-    }
-    if let Of::NoteCall { .. } = command {
-        return CALLS;
-    }
-    if let Of::NoteComing { .. } = command {
-        return HOLDERS;
-    }
-    if let Of::TransferTicket { to: holder, .. } | Of::AcceptTicket { holder, .. } = command
-        && !holder.language.is_empty()
-    {
-        return MESSAGES;
-    }
-    if let Of::AwaitTurn { .. } = command {
-        return TURNS;
-    }
-    if let Of::CountViews { .. } = command {
-        return VIEWS;
-    }
-    if let Of::CountTurnover { .. } = command {
-        return COUNTS;
-    }
-    if let Of::CancelTickets { by: Some(_), .. } | Of::RefundOrder { by: Some(_), .. } = command {
-        return ACTORS;
-    }
-    if let Of::Transfer(step) = command
-        && let Act::Adopt(adoption) = &step.act
-    {
-        return of_order(&adoption.order);
-    }
-    if let Of::SetLimits(limits) = command {
-        return if limits.ahead_ms > 0 { TIME } else { LIMITS };
-    }
-    let Of::Restore(lost) = command else { return Level::FIRST };
-    let day = if lost.keeps_day { PAID_DAYS } else { RESTORING };
-    of_order(&lost.order).max(day)
-}
-
-/// Whether who has a ticket, or is offered it, is written to in a language that is known.
-fn has_said(ticket: &Ticket) -> bool {
-    let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
-    holder.into_iter().chain(&ticket.offered).any(|who| !who.language.is_empty())
-}
-
-/// The level that an order needs by what it has.
-fn of_order(order: &Order) -> Level {
-    let is_at_gateway = |refund: &Refund| matches!(refund.status, RefundStatus::AtGateway { .. });
-    if order.is_paid_at_counter() {
-        OFFICES
-    } else if order.tickets.iter().any(|ticket| ticket.comes_ms > 0) {
-        HOLDERS
-    } else if order.remarks().next().is_some() {
-        REMARKS
-    } else if !order.choice.seller.is_empty() || order.refunds.iter().any(is_at_gateway) {
-        SELLERS.max(GATEWAY_ENTRIES)
-    } else if !order.buyer.language.is_empty() || order.tickets.iter().any(has_said) {
-        MESSAGES
-    } else if order.refund_policy.halves_up {
-        HALLS
-    } else {
-        Level::FIRST
-    }
-}
-
-/// The highest level that a node knows, as far as it has told; none while it is not heard.
+/// The highest level that a node has announced, or `None` if gossip has no information about the node.
 #[must_use]
 pub fn told_by(gossip: &Gossip, node: marquee_replication::NodeId) -> Option<Level> {
-    let told = gossip.nodes();
-    let said = told.borrow().get(&node).map(|said| said.get(KEY).and_then(|level| level.parse().ok()));
-    said.map(|level| level.map_or(Level::FIRST, Level))
+    let nodes = gossip.nodes();
+    let announced =
+        nodes.borrow().get(&node).map(|state| state.get(KEY).and_then(|level| level.parse().ok()));
+    announced.map(|level| level.map_or(Level::FIRST, Level))
 }
 
-/// The command that raises a group to the latest level.
+/// The command in the log entry that raises a group's level.
 #[must_use]
 pub const fn raising(limits: Limits) -> Command {
     Command::Ledger(Request { key: None, command: marquee_ledger::Command::SetLimits(limits) })
 }
+
+#[cfg(test)]
+mod tests;

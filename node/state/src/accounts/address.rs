@@ -4,6 +4,7 @@
 //! Whoever has got hold of somebody's session and password could do that as well, so the account goes back to the address that it had, for
 //! [`RETURN_MS`], by a link that was sent there. Until then nobody else can have that address.
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::email::EmailAddress;
@@ -13,7 +14,8 @@ use super::entity::Account;
 pub const RETURN_MS: u64 = 7 * 24 * 3_600_000;
 
 /// How an account stands with its address. Accounts that were made below level 6 have not proved theirs.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 3)]
 pub struct AddressState {
     /// Whether whoever has the account has read a letter that went there.
     pub is_proved: bool,
@@ -24,7 +26,8 @@ pub struct AddressState {
 }
 
 /// An address that an account had.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 2)]
 pub struct Left {
     /// Which.
     pub email: EmailAddress,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// What is kept of a program's name for itself, in bytes.
@@ -9,7 +10,8 @@ const BYTES_MAX: usize = 256;
 
 /// A `User-Agent`, cut to what is worth keeping; empty if the program said nothing. It is what the program claims: good
 /// for people to recognise their devices by, and for nothing else.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct UserAgent(String);
 
 impl UserAgent {

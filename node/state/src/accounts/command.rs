@@ -1,6 +1,7 @@
 //! What can be asked of the accounts, and what they answer.
 
 use marquee_ledger::{AccountId, EventId, OrderId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::agent::UserAgent;
@@ -24,14 +25,17 @@ pub const REFRESH_GRACE_MS: u64 = 30_000;
 /// What is asked. Where a `version` is named, the command is refused as [`Refusal::Stale`] when the account has another.
 /// Where a `credential` is named, it is the number of the password that was checked, and the command is refused as
 /// [`Refusal::CredentialChanged`] when the account has another.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Command {
     /// Makes an account.
+    #[stored(since = 0)]
     Create(Create),
     /// Changes what is told, or else nothing.
+    #[stored(since = 0)]
     Update(Update),
     /// Removes an account with everything that is known of the person, and ends its sessions. Its orders are listed as
     /// unfinished until they have been anonymised too.
+    #[stored(since = 0, fields = 3)]
     Delete {
         /// Which.
         account: AccountId,
@@ -41,6 +45,7 @@ pub enum Command {
         credential: Option<u64>,
     },
     /// Gives an account these roles. Its sessions end if it loses one.
+    #[stored(since = 0, fields = 3)]
     SetRoles {
         /// Which.
         account: AccountId,
@@ -50,11 +55,14 @@ pub enum Command {
         roles: Roles,
     },
     /// Begins a session.
+    #[stored(since = 0)]
     OpenSession(OpenSession),
     /// Exchanges a refresh token. One that was exchanged longer than [`REFRESH_GRACE_MS`] ago, or never issued, ends the
     /// session: somebody else has a copy of it.
+    #[stored(since = 0)]
     RefreshSession(RefreshSession),
     /// Ends a session. Idempotent.
+    #[stored(since = 0, fields = 2)]
     EndSession {
         /// Whose.
         account: AccountId,
@@ -62,6 +70,7 @@ pub enum Command {
         session: SessionId,
     },
     /// Ends the sessions of an account.
+    #[stored(since = 0, fields = 2)]
     EndSessions {
         /// Whose.
         account: AccountId,
@@ -69,6 +78,7 @@ pub enum Command {
         except: Option<SessionId>,
     },
     /// Notes that an order is an account's. Idempotent. If the account is gone, the order waits to be anonymised.
+    #[stored(since = 0, fields = 2)]
     IndexOrder {
         /// Whose.
         account: AccountId,
@@ -76,6 +86,7 @@ pub enum Command {
         order: OrderId,
     },
     /// Notes that these orders of a deleted account were anonymised, and its reviews of these events removed. Idempotent.
+    #[stored(since = 0, fields = 3)]
     FinishDeletion {
         /// Whose they were.
         account: AccountId,
@@ -87,6 +98,7 @@ pub enum Command {
     },
     /// Notes that an account has a review of an event, or is about to. Idempotent. If the account is gone, the review waits
     /// to be removed.
+    #[stored(since = 0, fields = 2)]
     NoteReview {
         /// Whose.
         account: AccountId,
@@ -94,6 +106,7 @@ pub enum Command {
         event: EventId,
     },
     /// Follows something. Idempotent.
+    #[stored(since = 0, fields = 2)]
     Follow {
         /// Who.
         account: AccountId,
@@ -101,9 +114,11 @@ pub enum Command {
         what: Followed,
         /// In which language they read news of it, as a BCP 47 tag; empty for no news. Of level 5.
         #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[stored(since = 5)]
         language: String,
     },
     /// Follows something no more. Idempotent.
+    #[stored(since = 0, fields = 2)]
     Unfollow {
         /// Who.
         account: AccountId,
@@ -111,6 +126,7 @@ pub enum Command {
         what: Followed,
     },
     /// An address is proved: the account's own, or the next one, which the account has from then on. Idempotent. Of level 6, as all below.
+    #[stored(since = 6, fields = 2)]
     ProveAddress {
         /// Whose.
         account: AccountId,
@@ -119,6 +135,7 @@ pub enum Command {
     },
     /// Whoever is at an address that the account has, or had lately, keeps it: the account gets no other one, or goes back to it. All
     /// sessions end, and the password is another.
+    #[stored(since = 6, fields = 3)]
     KeepAddress {
         /// Whose.
         account: AccountId,
@@ -128,6 +145,7 @@ pub enum Command {
         password: PasswordHash,
     },
     /// Changes a list of events. Of level 8.
+    #[stored(since = 8, fields = 3)]
     EditList {
         /// Whose.
         account: AccountId,
@@ -164,7 +182,8 @@ impl Command {
 }
 
 /// The command [`Command::Create`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct Create {
     /// The number of the shard that its e-mail address belongs to; its id names it.
     pub shard: u32,
@@ -181,7 +200,8 @@ pub struct Create {
 }
 
 /// The command [`Command::Update`]. What is `None` stays as it is.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 8)]
 pub struct Update {
     /// Which account.
     pub account: AccountId,
@@ -201,20 +221,24 @@ pub struct Update {
     pub keep: Option<SessionId>,
     /// Another e-mail address, which it gets once that is proved. Of level 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 6)]
     pub next_email: Option<EmailAddress>,
 }
 
 /// What becomes of a postal code. (An option in an option would not survive the log: `MessagePack` has one nil.)
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum ZipChange {
     /// It is this one.
+    #[stored(since = 0)]
     To(ZipCode),
     /// There is none.
+    #[stored(since = 0)]
     Removed,
 }
 
 /// The command [`Command::OpenSession`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 7)]
 pub struct OpenSession {
     /// Whose.
     pub account: AccountId,
@@ -234,7 +258,8 @@ pub struct OpenSession {
 }
 
 /// The command [`Command::RefreshSession`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct RefreshSession {
     /// Whose.
     pub account: AccountId,
@@ -250,7 +275,8 @@ pub struct RefreshSession {
 
 /// How long tokens are good for, in milliseconds. The settings say so; the command brings it along, since replicas must
 /// agree.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Lifetimes {
     /// An access token.
     pub access_ms: u64,
@@ -259,32 +285,40 @@ pub struct Lifetimes {
 }
 
 /// What came of a command that was not refused. There is nothing personal in it: it is kept with the command's key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// An account was made, at version 1.
+    #[stored(since = 0)]
     Created(AccountId),
     /// The account was changed.
+    #[stored(since = 0, fields = 1)]
     Updated {
         /// The version that it has.
         version: u64,
     },
     /// The account is gone.
+    #[stored(since = 0)]
     Deleted,
     /// The session goes on: this is what its access token says.
+    #[stored(since = 0)]
     Session(Continued),
     /// A refresh token came a second time: the session was ended.
+    #[stored(since = 0)]
     Reused,
     /// So many sessions were ended.
+    #[stored(since = 0, fields = 1)]
     Ended {
         /// How many.
         count: u32,
     },
     /// It is noted.
+    #[stored(since = 0)]
     Noted,
 }
 
 /// A session that goes on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Continued {
     /// Whose.
     pub account: AccountId,
@@ -299,37 +333,46 @@ pub struct Continued {
 }
 
 /// Why a command was not carried out. A refusal touches nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such account. A retry is of no use.
     #[error("there is no such account")]
+    #[stored(since = 0)]
     UnknownAccount,
     /// No such session, or it has ended. A retry is of no use.
     #[error("there is no such session, or it has ended")]
+    #[stored(since = 0)]
     UnknownSession,
     /// Another account has the e-mail address. A retry is of no use.
     #[error("there is an account with this e-mail address")]
+    #[stored(since = 0)]
     EmailTaken,
     /// The account was changed meanwhile. Read it again; a retry is useful with what is there then.
     #[error("the account has version {version}")]
+    #[stored(since = 0, fields = 1)]
     Stale {
         /// The version that it has.
         version: u64,
     },
     /// The password was changed since it was checked. Check it again.
     #[error("the password was changed meanwhile")]
+    #[stored(since = 0)]
     CredentialChanged,
     /// More orders or reviews than one command may name.
     #[error("at most {ORDERS_MAX} orders at once")]
+    #[stored(since = 0)]
     TooManyOrders,
     /// The account follows as much as it may.
     #[error("at most {FOLLOWS_MAX} things can be followed")]
+    #[stored(since = 0)]
     TooManyFollows,
     /// The address is neither the account's nor to be. A retry is of no use. Of level 6.
     #[error("the account has another e-mail address")]
+    #[stored(since = 6)]
     OtherAddress,
     /// There is no room for another list, or in this one. Remove something first. Of level 8.
     #[error("an account has at most {LISTS_MAX} lists of at most {LISTED_MAX} events")]
+    #[stored(since = 8)]
     ListsFull,
 }
 

@@ -1,6 +1,7 @@
 //! What is kept of an account and of a session.
 
 use marquee_ledger::AccountId;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::address::AddressState;
@@ -13,7 +14,8 @@ use super::roles::Roles;
 use super::tokens::SessionId;
 
 /// A person's account.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 8)]
 pub struct Account {
     /// Its id.
     pub id: AccountId,
@@ -33,11 +35,13 @@ pub struct Account {
     pub roles: Roles,
     /// How it stands with its address. Of level 6.
     #[serde(default, skip_serializing_if = "AddressState::is_first")]
+    #[stored(since = 6)]
     pub address: AddressState,
 }
 
 /// What proves that somebody is who has the account. Apart from it, so that whoever shows accounts has no hashes at hand.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Credential {
     /// Grows with every change of the password. Who checked a password names the number that they checked, so that
     /// nothing comes of a password that was changed meanwhile.
@@ -47,7 +51,8 @@ pub struct Credential {
 }
 
 /// A stay: begins with a sign-in, ends with a sign-out or some time after the last visit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 9)]
 pub struct Session {
     /// Its id.
     pub id: SessionId,

@@ -11,6 +11,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_ledger::{AccountId, Broken, EventId, TableVisitor, VenueId};
+use marquee_schema::Stored;
 use marquee_search::fold::fold;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
@@ -23,19 +24,23 @@ pub const FOLLOWS_MAX: usize = 500;
 pub const PERFORMER_CHARS_MAX: usize = 200;
 
 /// What can be followed.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Followed {
     /// An event.
+    #[stored(since = 0)]
     Event(EventId),
     /// A venue.
+    #[stored(since = 0)]
     Venue(VenueId),
     /// Somebody who performs, by name.
+    #[stored(since = 0)]
     Performer(Performer),
 }
 
 /// The name of somebody who performs; names that differ in case and accents only are one.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 0)]
 pub struct Performer(String);
 
 /// Text that is no performer's name.
@@ -106,7 +111,8 @@ impl Followed {
 }
 
 /// Something that is followed, and since when.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Follow {
     /// What.
     pub what: Followed,
@@ -114,6 +120,7 @@ pub struct Follow {
     pub since_ms: u64,
     /// In which language news of it are written, as a BCP 47 tag; nobody writes any if it is empty. Of level 5.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[stored(since = 5)]
     pub language: String,
 }
 

@@ -9,6 +9,7 @@
 use marquee_ledger::command::Secret;
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId};
+use marquee_schema::Stored;
 use redb::{ReadableTable, Table};
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +25,8 @@ pub const LISTED_MAX: usize = 500;
 pub const LIST_NAME_CHARS_MAX: usize = 80;
 
 /// Events that somebody has collected.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 3)]
 pub struct EventList {
     /// Unique within its account, as it is written.
     pub name: String,
@@ -35,17 +37,22 @@ pub struct EventList {
 }
 
 /// A change of a list.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum ListEdit {
     /// Adds an event, and begins the list if there is none.
+    #[stored(since = 8)]
     Add(EventId),
     /// Takes an event out.
+    #[stored(since = 8)]
     Remove(EventId),
     /// Gives it this link, unless it has one.
+    #[stored(since = 8)]
     Share(Secret),
     /// Ends its link for good.
+    #[stored(since = 8)]
     Unshare,
     /// Removes it.
+    #[stored(since = 8)]
     Delete,
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::{AccountId, Broken, EventId, OrderId, TableVisitor};
-use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::address::AddressState;
@@ -20,7 +19,6 @@ use super::revocations::Revocations;
 use super::roles::Roles;
 use super::tables::{Names, Tables};
 use super::tokens::SessionId;
-use crate::levels;
 use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
@@ -86,24 +84,6 @@ impl Part for Accounts {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
-    }
-
-    fn level(command: &Command) -> Level {
-        if let Command::EditList { .. } = command {
-            return levels::LISTS;
-        }
-        let proves = matches!(
-            command,
-            Command::ProveAddress { .. }
-                | Command::KeepAddress { .. }
-                | Command::Update(Update { next_email: Some(_), .. })
-        );
-        let wants_news = matches!(command, Command::Follow { language, .. } if !language.is_empty());
-        match (proves, wants_news) {
-            (true, _) => levels::ADDRESSES,
-            (false, true) => levels::REMINDERS,
-            (false, false) => Level::FIRST,
-        }
     }
 
     /// Sessions end here at once, elsewhere by the feed.

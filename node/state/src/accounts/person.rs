@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::visible::{plain, visible};
@@ -13,8 +14,9 @@ pub const NAME_CHARS_MAX: usize = 200;
 pub const ZIP_CHARS_MAX: usize = 20;
 
 /// A person's name, as it stands on tickets.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 0)]
 pub struct PersonName(String);
 
 /// Text that is no name.
@@ -42,8 +44,9 @@ impl FromStr for PersonName {
 }
 
 /// A postal code, for what is on nearby.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 0)]
 pub struct ZipCode(String);
 
 /// Text that is no postal code.

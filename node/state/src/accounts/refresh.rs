@@ -11,6 +11,7 @@ use std::str::FromStr;
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::AccountId;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::tokens::SessionId;
@@ -30,7 +31,8 @@ pub struct RefreshToken {
 }
 
 /// What is kept of a refresh token.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct RefreshHash([u8; 32]);
 
 /// Text that is no refresh token.

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// A role of an account.
@@ -60,7 +61,8 @@ impl FromStr for Role {
 }
 
 /// The roles of an account; at least that of a customer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct Roles(u8);
 
 impl Default for Roles {

@@ -12,6 +12,7 @@ use std::time::Duration;
 use data_encoding::BASE64URL_NOPAD;
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use marquee_ledger::AccountId;
+use marquee_schema::Stored;
 use moka::sync::Cache;
 use serde::{Deserialize, Serialize};
 
@@ -28,7 +29,8 @@ const SIGNATURE_BYTES: usize = 64;
 const VERIFIED_MAX: u64 = 200_000;
 
 /// Names a session: 48 bits of milliseconds and 80 random bits, so that nobody guesses one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct SessionId(pub u128);
 
 impl SessionId {

@@ -4,6 +4,7 @@
 //! numbers by seat, so a map that was stored without it sells as it always did.
 
 use marquee_ledger::layout::Sight;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::seat_map::SeatMap;
@@ -14,13 +15,16 @@ const CINEMA_DEPTH: f64 = 2.0 / 3.0;
 const FRONT_DEPTH: f64 = 0.25;
 
 /// Which seats are offered first. Under each of these, seats with a restricted view come last. Points are in the map's lengths.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum BestSeats {
     /// Those of the lowest rank.
+    #[stored(since = 8)]
     ByRank,
     /// Those near this point, two thirds back from a screen. It is found anew whenever the hall is drawn.
+    #[stored(since = 8, fields = 2)]
     BeforeScreen(u32, u32),
     /// Those near the focal point that the hall's author set.
+    #[stored(since = 8, fields = 2)]
     Around(u32, u32),
 }
 

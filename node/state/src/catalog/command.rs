@@ -6,6 +6,7 @@ use std::sync::Arc;
 use marquee_ledger::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::entity::{Aid, Event, EventFacts, Format, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
@@ -13,12 +14,12 @@ use super::migration::Step;
 use super::pictures::{PICTURES_MAX, PictureEdit, Pictured};
 use super::programme::{Act, PROMOTED_MAX};
 use super::seat_map::SeatMap;
-use crate::levels;
 use crate::quoted::Quoted;
 use crate::reviews::Summary;
 
 /// Who asks for what.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Command {
     /// Who asks.
     pub by: By,
@@ -27,7 +28,8 @@ pub struct Command {
 }
 
 /// Who asks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct By {
     /// Their account; what they make is theirs.
     pub account: AccountId,
@@ -37,9 +39,10 @@ pub struct By {
 
 /// What is asked. Where an action names a `version`, it is refused as [`Refusal::Stale`] when the entity has another;
 /// without one it changes whatever is there.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Action {
     /// Makes a venue.
+    #[stored(since = 0, fields = 3)]
     CreateVenue {
         /// Its number, given out by the directory; without one the catalog counts by itself, as a lone one may.
         number: Option<u32>,
@@ -49,6 +52,7 @@ pub enum Action {
         facts: VenueFacts,
     },
     /// Writes a venue anew.
+    #[stored(since = 0, fields = 3)]
     UpdateVenue {
         /// Which.
         venue: VenueId,
@@ -58,6 +62,7 @@ pub enum Action {
         facts: VenueFacts,
     },
     /// Removes a venue and its halls; refused while performances take place there.
+    #[stored(since = 0, fields = 2)]
     DeleteVenue {
         /// Which.
         venue: VenueId,
@@ -65,6 +70,7 @@ pub enum Action {
         version: Option<u64>,
     },
     /// Makes a hall.
+    #[stored(since = 0, fields = 4)]
     CreateHall {
         /// In which venue.
         venue: VenueId,
@@ -76,6 +82,7 @@ pub enum Action {
         seat_map: Box<SeatMap>,
     },
     /// Gives a hall another name.
+    #[stored(since = 0, fields = 3)]
     RenameHall {
         /// Which.
         hall: HallId,
@@ -85,6 +92,7 @@ pub enum Action {
         name: String,
     },
     /// Gives a hall another version of its seat map. Performances keep the version that they are sold by.
+    #[stored(since = 0, fields = 3)]
     PutSeatMap {
         /// Which.
         hall: HallId,
@@ -94,6 +102,7 @@ pub enum Action {
         seat_map: Box<SeatMap>,
     },
     /// Removes a hall; refused while performances take place there.
+    #[stored(since = 0, fields = 2)]
     DeleteHall {
         /// Which.
         hall: HallId,
@@ -101,13 +110,16 @@ pub enum Action {
         version: Option<u64>,
     },
     /// Makes events: all or none.
+    #[stored(since = 0, fields = 1)]
     CreateEvents {
         /// At most [`EVENTS_MAX`], each with its owner's name for it.
         events: Vec<(Option<String>, EventFacts)>,
     },
     /// Makes or publishes drafts, or promotes an event.
+    #[stored(since = 8)]
     Programme(Act),
     /// Writes an event anew.
+    #[stored(since = 0, fields = 3)]
     UpdateEvent {
         /// Which.
         event: EventId,
@@ -117,6 +129,7 @@ pub enum Action {
         facts: EventFacts,
     },
     /// Removes an event; refused while it has performances.
+    #[stored(since = 0, fields = 2)]
     DeleteEvent {
         /// Which.
         event: EventId,
@@ -124,6 +137,7 @@ pub enum Action {
         version: Option<u64>,
     },
     /// Makes a performance and puts it on sale. Who asks must own the event and the venue.
+    #[stored(since = 0, fields = 5)]
     CreatePerformance {
         /// Its owner's name for it.
         key: Option<String>,
@@ -137,6 +151,7 @@ pub enum Action {
         offer: Offer,
     },
     /// Writes a performance's times and terms anew.
+    #[stored(since = 0, fields = 3)]
     UpdatePerformance {
         /// Which.
         performance: PerformanceId,
@@ -146,6 +161,7 @@ pub enum Action {
         offer: Offer,
     },
     /// Gives a performance other times and leaves its terms as they are.
+    #[stored(since = 0, fields = 3)]
     Reschedule {
         /// Which.
         performance: PerformanceId,
@@ -155,6 +171,7 @@ pub enum Action {
         schedule: Schedule,
     },
     /// Calls a performance off; everyone is refunded.
+    #[stored(since = 0, fields = 3)]
     CancelPerformance {
         /// Which.
         performance: PerformanceId,
@@ -164,6 +181,7 @@ pub enum Action {
         reason: String,
     },
     /// Removes a performance that never had an order.
+    #[stored(since = 0, fields = 2)]
     DeletePerformance {
         /// Which.
         performance: PerformanceId,
@@ -171,8 +189,10 @@ pub enum Action {
         version: Option<u64>,
     },
     /// A step of a venue's move to another group, for the ledger and for the catalog.
+    #[stored(since = 0)]
     Transfer(Box<Step>),
     /// Changes the pictures of an event or a venue.
+    #[stored(since = 8, fields = 2)]
     EditPictures {
         /// Whose.
         of: Pictured,
@@ -185,7 +205,8 @@ pub enum Action {
 pub const EVENTS_MAX: usize = 500;
 
 /// When and on which terms a performance is sold, by the names that people use.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 9)]
 pub struct Offer {
     /// Which version of the hall's seat map; without one the latest, or the one that the performance has.
     pub seat_map_version: Option<u32>,
@@ -208,11 +229,13 @@ pub struct Offer {
     pub accessibility: BTreeSet<Aid>,
     /// In which version it is shown; as before, unless it is said. Of level 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 8)]
     pub formats: Option<BTreeSet<Format>>,
 }
 
 /// What a ticket costs, by the keys of its category and concession.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct OfferedPrice {
     /// Key of the seat map's category.
     pub category: String,
@@ -223,69 +246,86 @@ pub struct OfferedPrice {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// These were made, in the order in which they were asked for.
+    #[stored(since = 0)]
     Created(Vec<Created>),
     /// It was written and has this version.
+    #[stored(since = 0, fields = 1)]
     Updated {
         /// The version.
         version: u64,
     },
     /// It is gone.
+    #[stored(since = 0)]
     Deleted,
     /// A step of a move was done; this is what the ledger says.
+    #[stored(since = 0)]
     Transferred(marquee_ledger::Outcome),
 }
 
 /// What was made. All begin at version 1.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Created {
     /// A venue.
+    #[stored(since = 0)]
     Venue(VenueId),
     /// A hall.
+    #[stored(since = 0)]
     Hall(HallId),
     /// An event.
+    #[stored(since = 0)]
     Event(EventId),
     /// A performance.
+    #[stored(since = 0)]
     Performance(PerformanceId),
 }
 
 /// Why a command was not carried out. A refusal touches nothing, neither here nor in the ledger.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such venue.
     #[error("there is no such venue")]
+    #[stored(since = 0)]
     UnknownVenue,
     /// No such hall.
     #[error("there is no such hall")]
+    #[stored(since = 0)]
     UnknownHall,
     /// The hall has no such version of its seat map.
     #[error("the hall has no version {version} of its seat map")]
+    #[stored(since = 0, fields = 1)]
     UnknownSeatMap {
         /// The version that was asked for.
         version: u32,
     },
     /// No such event.
     #[error("there is no such event")]
+    #[stored(since = 0)]
     UnknownEvent,
     /// No such performance.
     #[error("there is no such performance")]
+    #[stored(since = 0)]
     UnknownPerformance,
     /// Who asks does not own it.
     #[error("this belongs to somebody else")]
+    #[stored(since = 0)]
     NotYours,
     /// It was changed meanwhile. Read it again; a retry is useful with what is there now.
     #[error("it has version {version} now")]
+    #[stored(since = 0, fields = 1)]
     Stale {
         /// The version that it has.
         version: u64,
     },
     /// Performances refer to it, so that it cannot be removed.
     #[error("it has performances")]
+    #[stored(since = 0)]
     HasPerformances,
     /// Who asks has another of its kind under this key.
     #[error("the key {} is taken", Quoted(.key))]
+    #[stored(since = 0, fields = 2)]
     KeyTaken {
         /// The key.
         key: String,
@@ -294,9 +334,11 @@ pub enum Refusal {
     },
     /// The event's owner promotes as many as one may. A retry is useful after one promotion has ended.
     #[error("an organizer promotes at most {} events at a time", PROMOTED_MAX)]
+    #[stored(since = 8)]
     TooManyPromoted,
     /// A price for a category that the seat map does not have.
     #[error("the seat map has no price category {}", Quoted(.category))]
+    #[stored(since = 0, fields = 2)]
     UnknownCategory {
         /// The category's key.
         category: String,
@@ -305,6 +347,7 @@ pub enum Refusal {
     },
     /// A price for a concession that the offer does not name.
     #[error("the offer has no concession {}", Quoted(.concession))]
+    #[stored(since = 0, fields = 2)]
     UnknownConcession {
         /// The concession's key.
         concession: String,
@@ -313,15 +356,19 @@ pub enum Refusal {
     },
     /// The seat map contradicts itself, or the hall has too many versions of it; the words say which.
     #[error("{0}")]
+    #[stored(since = 0)]
     Invalid(String),
     /// The ledger refuses: see its codes.
     #[error(transparent)]
+    #[stored(since = 0)]
     Sale(marquee_ledger::Refusal),
     /// The event or venue has no picture with this hash.
     #[error("there is no such picture")]
+    #[stored(since = 8)]
     UnknownPicture,
     /// A retry is useful once one is removed.
     #[error("an event or a venue can have {PICTURES_MAX} pictures")]
+    #[stored(since = 8)]
     TooManyPictures,
 }
 
@@ -378,37 +425,10 @@ impl Action {
         })
     }
 
-    /// The level that a group must have reached for it.
+    /// The feature level that a group needs for this action.
     #[must_use]
     pub fn level(&self) -> Level {
-        match self {
-            Self::CreateEvents { events } => {
-                events.iter().map(|(_key, facts)| facts.level()).max().unwrap_or(Level::FIRST)
-            }
-            Self::Programme(_) => levels::SHOWCASE,
-            Self::UpdateEvent { facts, .. } => facts.level(),
-            Self::CreatePerformance { offer, .. } | Self::UpdatePerformance { offer, .. } => {
-                if offer.formats.is_some() { levels::SHOWCASE } else { offer.schedule.level() }
-            }
-            Self::Reschedule { schedule, .. } => schedule.level(),
-            Self::EditPictures { .. } => levels::SHOWCASE,
-            Self::CreateHall { seat_map, .. } | Self::PutSeatMap { seat_map, .. }
-                if seat_map.best.is_some() =>
-            {
-                levels::FOCAL_POINTS
-            }
-            Self::CreateVenue { .. }
-            | Self::UpdateVenue { .. }
-            | Self::DeleteVenue { .. }
-            | Self::CreateHall { .. }
-            | Self::RenameHall { .. }
-            | Self::PutSeatMap { .. }
-            | Self::DeleteHall { .. }
-            | Self::DeleteEvent { .. }
-            | Self::CancelPerformance { .. }
-            | Self::DeletePerformance { .. }
-            | Self::Transfer(_) => Level::FIRST,
-        }
+        self.required_level()
     }
 }
 

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use marquee_ledger::terms::{LENGTH_USUAL_MS, Occupancy, PerformanceStatus, Price, RefundPolicy, Terms};
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
+use marquee_schema::Stored;
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -19,7 +20,8 @@ use super::showcase::{Picture, Showcase};
 use crate::levels;
 
 /// What every entity has.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Stamp {
     /// Counts the writes, from 1. An update names the version that it changes.
     pub version: u64,
@@ -34,7 +36,8 @@ pub struct Stamp {
 }
 
 /// A place where events take place.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Venue {
     /// Its id; the id's owner field is the venue's number.
     pub id: VenueId,
@@ -44,11 +47,13 @@ pub struct Venue {
     pub facts: VenueFacts,
     /// In the order of the gallery. Of level 8.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[stored(since = 8)]
     pub pictures: Vec<Picture>,
 }
 
 /// What is told of a venue.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 9)]
 pub struct VenueFacts {
     /// Its name.
     pub name: String,
@@ -71,7 +76,8 @@ pub struct VenueFacts {
 }
 
 /// A point on earth, in millionths of a degree: exact to eleven centimetres.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Point {
     /// North of the equator.
     pub lat_micro: i32,
@@ -80,7 +86,8 @@ pub struct Point {
 }
 
 /// A room with seats.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Hall {
     /// Its id.
     pub id: HallId,
@@ -95,7 +102,8 @@ pub struct Hall {
 }
 
 /// What is known of a seat map without reading it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct MapSummary {
     /// The price categories; prices refer to them by index.
     pub categories: Vec<Category>,
@@ -109,7 +117,8 @@ pub struct MapSummary {
 }
 
 /// A price category of a seat map.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Category {
     /// What prices refer to it by.
     pub key: String,
@@ -120,7 +129,8 @@ pub struct Category {
 }
 
 /// What is shown.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Event {
     /// Its id.
     pub id: EventId,
@@ -130,11 +140,13 @@ pub struct Event {
     pub facts: EventFacts,
     /// How it is presented. Of level 8.
     #[serde(default, skip_serializing_if = "Showcase::is_plain")]
+    #[stored(since = 8)]
     pub showcase: Showcase,
 }
 
 /// What is told of an event. It is written by position, up to its last field that says something.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 0, fields = 9)]
 pub struct EventFacts {
     /// What it is.
     pub kind: EventKind,
@@ -156,12 +168,15 @@ pub struct EventFacts {
     pub age_rating: String,
     /// The languages of its subtitles or surtitles, as BCP 47 tags.
     #[serde(default)]
+    #[stored(since = 2)]
     pub subtitle_languages: Vec<String>,
     /// How many hours before its dates people are reminded: 0 if they are not, and on the day before unless it is said. Of level 6.
     #[serde(default)]
+    #[stored(since = 6)]
     pub reminder_hours: Option<u16>,
     /// The web address of its trailer. May be empty. Of level 8.
     #[serde(default)]
+    #[stored(since = 8)]
     pub trailer: String,
 }
 
@@ -172,7 +187,8 @@ impl EventFacts {
         self.duration_min.map_or(LENGTH_USUAL_MS, |minutes| u64::from(minutes) * 60_000)
     }
 
-    /// The level that a group must have reached to keep what is told here.
+    /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
+    #[doc(hidden)]
     #[must_use]
     pub const fn level(&self) -> Level {
         match (self.reminder_hours, self.subtitle_languages.is_empty()) {
@@ -217,7 +233,8 @@ impl Serialize for EventFacts {
 }
 
 /// One dated showing of an event in one hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 12)]
 pub struct Performance {
     /// Its id.
     pub id: PerformanceId,
@@ -247,11 +264,13 @@ pub struct Performance {
     pub accessibility: BTreeSet<Aid>,
     /// In which version it is shown. Of level 8.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[stored(since = 8)]
     pub formats: BTreeSet<Format>,
 }
 
 /// When a performance takes place and is sold.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Schedule {
     /// When it starts.
     pub starts_at_ms: u64,
@@ -263,6 +282,7 @@ pub struct Schedule {
     pub on_sale_until_ms: u64,
     /// How long it has its hall; the group's home says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 2)]
     pub occupancy: Option<Occupancy>,
 }
 
@@ -271,7 +291,8 @@ impl Schedule {
     pub const NOMINAL: Self =
         Self { starts_at_ms: 1, doors_at_ms: None, on_sale_from_ms: 0, on_sale_until_ms: 1, occupancy: None };
 
-    /// The level that a group must have reached for it.
+    /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
+    #[doc(hidden)]
     #[must_use]
     pub const fn level(&self) -> Level {
         if self.occupancy.is_none() { Level::FIRST } else { levels::HALLS }
@@ -298,7 +319,8 @@ impl Schedule {
 }
 
 /// The terms on which a performance is sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct Sale {
     /// Of all prices.
     pub currency: Currency,
@@ -315,7 +337,8 @@ pub struct Sale {
 }
 
 /// How long seats are kept while somebody decides and pays.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Pace {
     /// How long a hold lasts.
     pub hold_ms: u64,
@@ -398,7 +421,7 @@ impl Performance {
 macro_rules! words {
     ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $word:literal),+ $(,)? }) => {
         $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
         pub enum $name {
             $($(#[$variant_doc])* $variant),+
         }
@@ -448,25 +471,35 @@ words! {
     #[derive(Default)]
     VenueKind {
         /// For plays and shows.
+        #[stored(since = 0)]
         Theater = "theater",
         /// For movies.
+        #[stored(since = 0)]
         Cinema = "cinema",
         /// For sport and large concerts, under a roof.
+        #[stored(since = 0)]
         Arena = "arena",
         /// For sport, open to the sky.
+        #[stored(since = 0)]
         Stadium = "stadium",
         /// For music.
+        #[stored(since = 0)]
         ConcertHall = "concert_hall",
         /// For opera and ballet.
+        #[stored(since = 0)]
         OperaHouse = "opera_house",
         /// For standing and dancing.
+        #[stored(since = 0)]
         Club = "club",
         /// For comedians.
+        #[stored(since = 0)]
         ComedyClub = "comedy_club",
         /// Open air.
+        #[stored(since = 0)]
         OpenAir = "open_air",
         /// Any other.
         #[default]
+        #[stored(since = 0)]
         Other = "other",
     }
 }
@@ -476,29 +509,41 @@ words! {
     #[derive(Default)]
     EventKind {
         /// A film.
+        #[stored(since = 0)]
         Movie = "movie",
         /// Music.
+        #[stored(since = 0)]
         Concert = "concert",
         /// A play.
+        #[stored(since = 0)]
         Theatre = "theatre",
         /// A musical.
+        #[stored(since = 0)]
         Musical = "musical",
         /// An opera.
+        #[stored(since = 0)]
         Opera = "opera",
         /// Ballet and dance.
+        #[stored(since = 0)]
         Dance = "dance",
         /// A match or a race.
+        #[stored(since = 0)]
         Sport = "sport",
         /// Stand-up and the like.
+        #[stored(since = 0)]
         Comedy = "comedy",
         /// For children and those who bring them.
+        #[stored(since = 0)]
         Family = "family",
         /// Several days or stages.
+        #[stored(since = 0)]
         Festival = "festival",
         /// A lecture or a reading.
+        #[stored(since = 0)]
         Talk = "talk",
         /// Any other.
         #[default]
+        #[stored(since = 0)]
         Other = "other",
     }
 }
@@ -507,14 +552,19 @@ words! {
     /// What a performance has for those who need it.
     Aid {
         /// Captions or surtitles.
+        #[stored(since = 0)]
         Captions = "captions",
         /// An audio description.
+        #[stored(since = 0)]
         AudioDescription = "audio_description",
         /// Sign language.
+        #[stored(since = 0)]
         SignLanguage = "sign_language",
         /// A hearing loop or headsets.
+        #[stored(since = 0)]
         Hearing = "hearing",
         /// With softer sound and light, and doors that stay open.
+        #[stored(since = 0)]
         Relaxed = "relaxed",
     }
 }
@@ -523,14 +573,19 @@ words! {
     /// In which version a performance is shown.
     Format {
         /// Stereoscopic.
+        #[stored(since = 8)]
         ThreeD = "3d",
         /// On an IMAX screen.
+        #[stored(since = 8)]
         Imax = "imax",
         /// In the language in which it was made.
+        #[stored(since = 8)]
         Original = "original",
         /// In the language of the place.
+        #[stored(since = 8)]
         Dubbed = "dubbed",
         /// With subtitles.
+        #[stored(since = 8)]
         Subtitled = "subtitled",
     }
 }
@@ -552,7 +607,7 @@ mod tests {
             let facts = EventFacts { title, subtitle_languages, reminder_hours, ..EventFacts::default() };
             let bytes = rmp_serde::to_vec(&facts).unwrap();
             // A list of so many.
-            assert_eq!((bytes[0], facts.level()), (0x90 + fields, level));
+            assert_eq!((bytes[0], facts.required_level()), (0x90 + fields, level));
             assert_eq!(rmp_serde::from_slice::<EventFacts>(&bytes).unwrap(), facts);
         }
     }

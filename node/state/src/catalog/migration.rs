@@ -8,10 +8,12 @@
 //! settled, all of it is told by its new group, with stamps above those of its former one.
 
 use marquee_ledger::migration::{Blob, KeptAnswer};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// A step of a venue's move.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Step {
     /// What the ledger does.
     pub ledger: marquee_ledger::migration::Step,
@@ -24,7 +26,8 @@ pub struct Step {
 }
 
 /// A record of the catalog on its way.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Item {
     /// Which.
     pub name: ItemName,
@@ -33,7 +36,8 @@ pub struct Item {
 }
 
 /// Which record of the catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct ItemName {
     /// What it is.
     pub kind: ItemKind,
@@ -44,7 +48,8 @@ pub struct ItemName {
 }
 
 /// Something that was written after an instant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct ChangedItem {
     /// What.
     pub name: ItemName,
@@ -57,20 +62,25 @@ pub struct ChangedItem {
 }
 
 /// What a record is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum ItemKind {
     /// A venue.
+    #[stored(since = 0)]
     Venue,
     /// A hall.
+    #[stored(since = 0)]
     Hall,
     /// A version of a hall's seat map.
+    #[stored(since = 0)]
     Map,
     /// A performance.
+    #[stored(since = 0)]
     Performance,
 }
 
 /// All that there is of a venue.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Manifest {
     /// Each with the hash of its record; that of a seat map, which never changes, is 0.
     pub items: Vec<(ItemName, u128)>,
@@ -81,7 +91,8 @@ pub struct Manifest {
 }
 
 /// Where a venue stands with a group's catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub(super) struct Migration {
     /// The epoch of the group's placement of it.
     pub(super) epoch: u64,
@@ -90,15 +101,19 @@ pub(super) struct Migration {
 }
 
 /// How far a venue is with a group's catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub(super) enum MigrationStage {
     /// It is written here.
+    #[stored(since = 0)]
     Owned,
     /// Nobody writes to it.
+    #[stored(since = 0)]
     Frozen,
     /// It is not here whole yet.
+    #[stored(since = 0)]
     Arriving,
     /// It is not here any more.
+    #[stored(since = 0)]
     Gone,
 }
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use marquee_ledger::migration::KeptAnswer;
 use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{AccountId, Broken, EventId, HallId, PerformanceId, TableVisitor, VenueId};
-use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
 mod migration;
@@ -157,10 +156,6 @@ impl Part for Catalog {
 
     fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
         Ok(Snapshot::new(state, namespace).all()?.into_iter().map(Public::Catalog).collect())
-    }
-
-    fn level(command: &Command) -> Level {
-        command.action.level()
     }
 
     fn is_transient(refusal: &Refusal) -> bool {

@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use data_encoding::HEXLOWER;
 use marquee_ledger::{EventId, VenueId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::checks::Faults;
@@ -18,29 +19,36 @@ use crate::visible::clear;
 pub const PICTURES_MAX: usize = 100;
 
 /// What has pictures.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Pictured {
     /// An event, with the portraits of its performers.
+    #[stored(since = 8)]
     Event(EventId),
     /// A venue.
+    #[stored(since = 8)]
     Venue(VenueId),
 }
 
 /// A change to a list of pictures. Every role but the gallery's is one picture's: the one that had it goes to the gallery.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum PictureEdit {
     /// Appends a picture unless it is there. A majority of the group must have its file by then.
+    #[stored(since = 8)]
     Add(Picture),
     /// Changes what the caption names.
+    #[stored(since = 8, fields = 2)]
     Describe(PictureHash, Caption),
     /// Puts these first, in this order; the others follow as they stood.
+    #[stored(since = 8)]
     Order(Vec<PictureHash>),
     /// Takes a picture away. Its file is swept later.
+    #[stored(since = 8)]
     Remove(PictureHash),
 }
 
 /// What an organizer says of a picture; what is none stays as it is.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 3)]
 pub struct Caption {
     /// Where pages put it.
     pub role: Option<PictureRole>,

@@ -11,6 +11,7 @@ use std::fmt;
 
 use data_encoding::HEXLOWER;
 use marquee_ledger::EventId;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 use subtle::ConstantTimeEq as _;
 
@@ -22,7 +23,8 @@ use crate::keys::random;
 pub const PROMOTED_MAX: usize = 3;
 
 /// What an event has until it is published.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 2)]
 pub struct Draft {
     /// The secret of its preview link.
     pub preview: PreviewKey,
@@ -31,15 +33,17 @@ pub struct Draft {
 }
 
 /// 128 random bits; in links, 32 hexadecimal digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8)]
 pub struct PreviewKey([u8; 16]);
 
 /// A change of an organizer's programme. One of several events, at most [`EVENTS_MAX`](super::command::EVENTS_MAX), is carried out
 /// for all or none, and answered with the highest of their versions. Events that are public already are passed over by all that is
 /// meant for drafts, so that it can be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Act {
     /// Makes events as drafts.
+    #[stored(since = 8, fields = 2)]
     Draft {
         /// Each with its owner's name for it.
         events: Vec<(Option<String>, EventFacts)>,
@@ -47,14 +51,19 @@ pub enum Act {
         seed: [u8; 32],
     },
     /// Makes drafts public.
+    #[stored(since = 8)]
     Publish(BTreeSet<EventId>),
     /// Sets the instant at which drafts are published, or takes it back.
+    #[stored(since = 8, fields = 2)]
     Schedule(BTreeSet<EventId>, Option<u64>),
     /// Publishes those whose time has come by the log: one that was postponed or removed meanwhile is left alone.
+    #[stored(since = 8)]
     PublishDue(BTreeSet<EventId>),
     /// Gives a draft another preview link, which ends the one before.
+    #[stored(since = 8, fields = 2)]
     RenewPreview(EventId, PreviewKey),
     /// Begins or ends an event's promotion; refused beyond [`PROMOTED_MAX`].
+    #[stored(since = 8, fields = 2)]
     Promote(EventId, bool),
 }
 

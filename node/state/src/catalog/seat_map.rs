@@ -4,6 +4,7 @@
 //! a seat. The seat at index `i` of the columns is seat `i` of the [layout](layout_of) that the ledger sells from.
 
 use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
+use marquee_schema::Stored;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -11,7 +12,8 @@ use super::best_seats::{BestSeats, sight_of};
 use super::entity::{Category, MapSummary};
 
 /// One version of a hall's seat map. Lengths are hundredths of the distance between two seats.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 0, fields = 8)]
 pub struct SeatMap {
     /// How wide the map is.
     pub width: u32,
@@ -31,14 +33,17 @@ pub struct SeatMap {
     pub areas: Vec<MapArea>,
     /// What its author drew, as JSON, if it is short: blocks and tables, where this has single seats.
     #[serde(default)]
+    #[stored(since = 0)]
     pub drawing: Option<String>,
     /// Where its best seats are. Without it the ranks of rows alone decide, whatever the view.
     #[serde(default)]
+    #[stored(since = 8)]
     pub best: Option<BestSeats>,
 }
 
 /// What everyone looks at.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Stage {
     /// `stage`, `screen`, `pitch`, ....
     pub shape: String,
@@ -49,7 +54,8 @@ pub struct Stage {
 }
 
 /// A part of a hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Section {
     /// What documents refer to it by.
     pub key: String,
@@ -59,11 +65,13 @@ pub struct Section {
     pub rank: u32,
     /// `#rrggbb`, the tint of the ground of its seats. Records of sections without it are shorter by this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 0)]
     pub color: Option<String>,
 }
 
 /// A row of seats.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct MapRow {
     /// Index into [`SeatMap::sections`].
     pub section: u16,
@@ -76,7 +84,8 @@ pub struct MapRow {
 }
 
 /// The seats, column by column; all columns are equally long.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct SeatColumns {
     /// From the left.
     pub x: Vec<u32>,
@@ -91,12 +100,14 @@ pub struct SeatColumns {
 }
 
 /// What is particular about a seat, in bits.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 0)]
 pub struct SeatFlags(pub u8);
 
 /// A general-admission area.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct MapArea {
     /// What documents refer to it by.
     pub key: String,

@@ -6,6 +6,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::programme::Draft;
@@ -14,7 +15,8 @@ use super::programme::Draft;
 pub const WIDTHS: [u32; 7] = [160, 320, 480, 640, 960, 1280, 1920];
 
 /// How an event is presented.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 4)]
 pub struct Showcase {
     /// In the order of the gallery.
     pub pictures: Vec<Picture>,
@@ -27,7 +29,8 @@ pub struct Showcase {
 }
 
 /// What the log knows of a picture. Its pixels are a file, named by the hash.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 8)]
 pub struct Picture {
     /// The name of its file.
     pub hash: PictureHash,
@@ -48,24 +51,30 @@ pub struct Picture {
 }
 
 /// The BLAKE3 hash of a picture's file; in text, 64 hexadecimal digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 8)]
 pub struct PictureHash(pub [u8; 32]);
 
 /// Where pages put a picture.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum PictureRole {
     /// Upright, 2:3, in lists and beside the title.
+    #[stored(since = 8)]
     Poster,
     /// Wide, behind the title.
+    #[stored(since = 8)]
     Hero,
     /// One of several, uncropped.
+    #[stored(since = 8)]
     Gallery,
     /// Square, of the performer with this name.
+    #[stored(since = 8)]
     Portrait(String),
 }
 
 /// A point of a picture, in percent from its upper left corner.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 8, fields = 2)]
 pub struct Focus {
     /// 0 to 100.
     pub x: u8,

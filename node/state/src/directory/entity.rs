@@ -5,13 +5,15 @@ use std::net::SocketAddr;
 
 use marquee_ledger::migration::Departure;
 use marquee_replication::{GroupId, NodeId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// How many account shards there are. Never changes: an account's id names its shard.
 pub const SHARDS: u32 = 64;
 
 /// A place on earth, in degrees.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Point {
     /// From -90 to 90.
     pub latitude: f64,
@@ -20,7 +22,8 @@ pub struct Point {
 }
 
 /// What a node says of itself.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 6)]
 pub struct NodeFacts {
     /// Its name, unique in the cluster.
     pub name: String,
@@ -37,7 +40,8 @@ pub struct NodeFacts {
 }
 
 /// A node.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct NodeRecord {
     /// Its number, never used again.
     pub id: NodeId,
@@ -49,17 +53,21 @@ pub struct NodeRecord {
     pub joined_ms: u64,
     /// The group that it founds when it starts for the first time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 3)]
     pub founds: Option<GroupKind>,
 }
 
 /// Whether a node is to be given work.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum NodeStatus {
     /// Homes and replicas are placed on it.
+    #[stored(since = 0)]
     Active,
     /// What it is home of goes elsewhere; its replicas stay.
+    #[stored(since = 0)]
     Draining,
     /// It left for good, or is lost: nothing of it counts any more.
+    #[stored(since = 0)]
     Removed,
 }
 
@@ -76,7 +84,8 @@ impl NodeStatus {
 }
 
 /// The node of a box office that is confined to its venues: it has none of the cluster's secrets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 4)]
 pub struct Office {
     /// The node; its solo group has the same number.
     pub node: NodeId,
@@ -89,7 +98,8 @@ pub struct Office {
 }
 
 /// The public keys of a confined box office (Ed25519).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct OfficeKeys {
     /// The key that it joined with, and that its certificates are for.
     pub identity: NewcomerKey,
@@ -123,7 +133,8 @@ impl Office {
 }
 
 /// A group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct GroupRecord {
     /// Its number, that of the node that founded it.
     pub id: GroupId,
@@ -136,12 +147,14 @@ pub struct GroupRecord {
 }
 
 /// Who may take over a group.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum GroupKind {
     /// Any replica.
     #[default]
+    #[stored(since = 0)]
     Shared,
     /// Nobody by itself: one voter, and the others only learn.
+    #[stored(since = 0)]
     Solo,
 }
 
@@ -164,7 +177,8 @@ impl GroupKind {
 }
 
 /// Which group owns a venue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 4)]
 pub struct Placement {
     /// The venue's number.
     pub venue: u32,
@@ -176,11 +190,13 @@ pub struct Placement {
     pub moving_to: Option<GroupId>,
     /// That it is, or was, taken over without its group. Known until nothing that was sold meanwhile is in conflict.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 0)]
     pub seizure: Option<Seizure>,
 }
 
 /// That a venue is taken over without the solo group that has it, since that is lost or cut off.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 5)]
 pub struct Seizure {
     /// The group that loses it.
     pub from: GroupId,
@@ -215,7 +231,8 @@ impl Placement {
 }
 
 /// Which group owns each account shard.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 1)]
 pub struct ShardMap {
     /// By shard: [`SHARDS`] of them.
     pub groups: Vec<GroupId>,
@@ -242,7 +259,8 @@ pub type TokenHash = [u8; 32];
 pub type NewcomerKey = [u8; 32];
 
 /// A token that lets one node join.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub(super) struct Token {
     /// Until when, in milliseconds since 1970.
     pub(super) expires_ms: u64,
@@ -250,11 +268,13 @@ pub(super) struct Token {
     pub(super) used_by: Option<NodeId>,
     /// What that node has to prove if it asks again, since the answer was lost. Forgotten when it starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 1)]
     pub(super) newcomer: Option<Newcomer>,
 }
 
 /// A node that was let in, and has not started yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 1, fields = 2)]
 pub(super) struct Newcomer {
     /// Its key.
     pub(super) key: NewcomerKey,

@@ -109,17 +109,6 @@ impl Part for Directory {
     fn may_repeat(command: &Command) -> bool {
         !matches!(command, Command::PlaceVenue { .. })
     }
-
-    fn level(command: &Command) -> Level {
-        if let Command::IssueOfficeToken { .. }
-        | Command::JoinOffice { .. }
-        | Command::Entrust { .. }
-        | Command::ShutOut { .. } = command
-        {
-            return levels::OFFICES;
-        }
-        if matches!(command, Command::JoinWithKey { .. }) { levels::NEWCOMER_KEYS } else { Level::FIRST }
-    }
 }
 
 /// Why a command ends early.

@@ -153,10 +153,7 @@ impl Machine {
         let level = at.level;
         let at = marquee_ledger::Position { index: at.index, now_ms: at.now_ms };
         let ahead_ms = self.ledger.ahead_ms();
-        let mut ledger = self.ledger.begin(state, at)?;
-        ledger.tell_programs(level >= levels::WEBHOOKS);
-        ledger.write_to_all(level >= levels::HOLDERS);
-        ledger.guard_counter_sales(level >= levels::COUNTER_SALES);
+        let mut ledger = self.ledger.begin_at_level(state, at, level)?;
         let parts_at = self.journal.begin(at)?;
         // As the ledger's rules go.
         let parts_at =

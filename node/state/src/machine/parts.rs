@@ -4,6 +4,7 @@
 
 use marquee_ledger::journal::Found;
 use marquee_ledger::{Broken, Journal, Key, Request};
+use marquee_schema::Stored;
 use redb::{ReadTransaction, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -61,33 +62,38 @@ macro_rules! command {
 }
 
 macro_rules! parts {
-    ($($(#[$doc:meta])* $subject:ident::$part:ident $command:tt)*) => {
+    ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$part:ident $command:tt)*) => {
         /// A command of any part.
-        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+        #[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
         pub enum Command {
             /// Of the ledger.
+            #[stored(since = 0)]
             Ledger(Request),
-            $($(#[$doc])* $part $command,)*
+            $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $part $command,)*
         }
 
         /// What a command is answered with.
-        #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+        #[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
         pub enum Answer {
             /// By the ledger.
+            #[stored(since = 0)]
             Ledger(marquee_ledger::Answer),
-            $($(#[$doc])* $part(Decision<$subject::$part>),)*
+            $($(#[doc = $doc])* #[stored(since = $since)] $part(Decision<$subject::$part>),)*
             /// By the directory's group: another group owns the accounts of that shard, or that venue. Nothing was done.
+            #[stored(since = 0)]
             Elsewhere,
             /// By the journal of the parts: the key was used for another request.
+            #[stored(since = 0)]
             KeyReused,
             /// Below level 1: the command is none of this version's, and nothing was done.
+            #[stored(since = 0)]
             Unreadable,
         }
 
         /// What is kept of an answer.
-        #[derive(Serialize, Deserialize)]
+        #[derive(Serialize, Stored, Deserialize)]
         enum Kept {
-            $($part(Decision<$subject::$part>),)*
+            $(#[stored(since = $since)] $part(Decision<$subject::$part>),)*
         }
 
         impl From<Kept> for Answer {
@@ -132,16 +138,10 @@ macro_rules! parts {
                 }
             }
 
-            /// The level that a group must have reached for it.
+            /// The feature level that a group needs for this command.
             #[must_use]
             pub fn level(&self) -> marquee_replication::Level {
-                match self {
-                    Self::Ledger(request) => crate::levels::of_ledger(&request.command),
-                    $(Self::$part { .. } => {
-                        let asked = $subject::$part::asked(self);
-                        asked.map_or(marquee_replication::Level::FIRST, |(_key, command)| $subject::$part::level(command))
-                    })*
-                }
+                self.required_level()
             }
         }
 
@@ -216,6 +216,7 @@ macro_rules! parts {
 
 parts! {
     /// Of the catalog.
+    #[stored(since = 0, fields = 2)]
     catalog::Catalog {
         /// Makes a repetition harmless.
         key: Option<Key>,
@@ -223,6 +224,7 @@ parts! {
         command: catalog::Command,
     }
     /// Of the accounts.
+    #[stored(since = 0, fields = 2)]
     accounts::Accounts {
         /// Makes a repetition harmless.
         key: Option<Key>,
@@ -230,6 +232,7 @@ parts! {
         command: accounts::Command,
     }
     /// Of the directory.
+    #[stored(since = 0, fields = 2)]
     directory::Directory {
         /// Makes a repetition harmless.
         key: Option<Key>,
@@ -237,10 +240,13 @@ parts! {
         command: directory::Command,
     }
     /// Of the reviews. All of them may be repeated.
+    #[stored(since = 0)]
     reviews::Reviews(reviews::Command)
     /// Of the messages. All of them may be repeated.
+    #[stored(since = 4)]
     messages::Messages(messages::Command)
     /// Of the conversations with support.
+    #[stored(since = 5, fields = 2)]
     support::Support {
         /// Makes a repetition harmless.
         key: Option<Key>,
@@ -248,8 +254,10 @@ parts! {
         command: support::Command,
     }
     /// Of the webhooks. All of them may be repeated.
+    #[stored(since = 6)]
     webhooks::Webhooks(webhooks::Command)
     /// Of the passes in wallets. All of them may be repeated.
+    #[stored(since = 7)]
     wallets::Wallets(wallets::Command)
 }
 

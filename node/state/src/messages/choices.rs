@@ -10,6 +10,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{AccountId, Broken, TableVisitor};
+use marquee_schema::{Level, Stored};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -18,15 +19,19 @@ use crate::accounts::{EmailAddress, shard_of};
 use crate::tables::read_table;
 
 /// What is written about only to who wants it. All else is about a purchase of one's own, or was asked for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
 pub enum Topic {
     /// That a performance is near for which somebody has tickets.
+    #[stored(since = 5)]
     Reminders,
     /// Dates of what somebody follows.
+    #[stored(since = 5)]
     News,
     /// What organizers have to say to who has tickets.
+    #[stored(since = 5)]
     Announcements,
     /// That tickets came back to a performance that was sold out. Of level 6.
+    #[stored(since = 6)]
     Returns,
 }
 
@@ -64,9 +69,16 @@ impl Topic {
 }
 
 /// The topics that somebody does not want to be written about.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
-pub struct Unwanted(u8);
+#[stored(since = 5)]
+pub struct Unwanted(#[stored(level = level_of_topics)] u8);
+
+/// The highest feature level among the topics in a bit set.
+fn level_of_topics(bits: &u8) -> Level {
+    let topics = Topic::ALL.into_iter().filter(|topic| bits & topic.bit() != 0);
+    topics.map(|topic| topic.required_level()).max().unwrap_or(Level::FIRST)
+}
 
 impl Unwanted {
     /// Whether it has a topic.
@@ -83,7 +95,8 @@ impl Unwanted {
 }
 
 /// An address, without saying it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 2)]
 pub struct Mailbox {
     /// The shard that it belongs to.
     pub shard: u32,
@@ -102,11 +115,13 @@ impl Mailbox {
 }
 
 /// Whose choice it is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Chooser {
     /// An account, for what it is written at its address.
+    #[stored(since = 5)]
     Account(AccountId),
     /// Who reads what comes to the address: for everybody there.
+    #[stored(since = 5)]
     Reader,
 }
 

@@ -1,6 +1,7 @@
 //! What can be asked of the messages, and what they answer.
 
 use marquee_ledger::{AccountId, PerformanceId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::announcements::{Announced, PER_DAY_MAX, PER_PERFORMANCE_MAX, PERFORMANCES_MAX, TEXT_CHARS_MAX};
@@ -24,9 +25,10 @@ pub const QUESTIONS_PER_DAY_MAX: usize = 50;
 pub const REASON_BYTES_MAX: usize = 500;
 
 /// What is asked. All of it may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Command {
     /// Writes messages to people of one shard. One that was written before stays as it is.
+    #[stored(since = 4, fields = 2)]
     Write {
         /// The shard of their addresses.
         shard: u32,
@@ -34,6 +36,7 @@ pub enum Command {
         messages: Vec<Draft>,
     },
     /// Notes what became of messages. One that does not wait any more stays as it is.
+    #[stored(since = 4, fields = 2)]
     Settle {
         /// Their shard.
         shard: u32,
@@ -41,6 +44,7 @@ pub enum Command {
         results: Vec<(MessageId, Sending)>,
     },
     /// Forgets what an account was written at an address. What others booked with the same address stays.
+    #[stored(since = 4, fields = 2)]
     Forget {
         /// Which address.
         to: EmailAddress,
@@ -48,6 +52,7 @@ pub enum Command {
         account: AccountId,
     },
     /// Tells accounts what they were written at addresses of other shards. Of level 5, as all below.
+    #[stored(since = 5, fields = 2)]
     Tell {
         /// The accounts' shard.
         shard: u32,
@@ -55,6 +60,7 @@ pub enum Command {
         notes: Vec<Note>,
     },
     /// Notes that an account has read what it was told.
+    #[stored(since = 5, fields = 2)]
     Read {
         /// Which account.
         account: AccountId,
@@ -62,6 +68,7 @@ pub enum Command {
         until_ms: u64,
     },
     /// Notes what somebody does not want to be written about; all else they do.
+    #[stored(since = 5, fields = 3)]
     Choose {
         /// Where they are written to.
         at: Mailbox,
@@ -71,6 +78,7 @@ pub enum Command {
         unwanted: Unwanted,
     },
     /// Nobody at an address is written about a topic any more.
+    #[stored(since = 5, fields = 2)]
     Refuse {
         /// Where they were written to.
         at: Mailbox,
@@ -78,11 +86,13 @@ pub enum Command {
         topic: Topic,
     },
     /// Forgets what an account was told and has announced.
+    #[stored(since = 5, fields = 1)]
     ForgetAccount {
         /// Which account.
         account: AccountId,
     },
     /// Takes in what an organizer has to say. One that is known stays as it is.
+    #[stored(since = 5, fields = 3)]
     Announce {
         /// Whose account writes it.
         by: AccountId,
@@ -92,6 +102,7 @@ pub enum Command {
         announced: Announced,
     },
     /// Notes that an announcement was written to all.
+    #[stored(since = 5, fields = 3)]
     FinishAnnouncement {
         /// Whose account wrote it.
         by: AccountId,
@@ -101,6 +112,7 @@ pub enum Command {
         recipients: u32,
     },
     /// Notes what is known of a letter after it was sent. Of level 6.
+    #[stored(since = 6, fields = 3)]
     Return {
         /// Its shard.
         shard: u32,
@@ -110,6 +122,7 @@ pub enum Command {
         news: Return,
     },
     /// Takes in what an organizer wants to have said at a set time, or changes it. Of level 6, as all below.
+    #[stored(since = 6, fields = 3)]
     PutTimed {
         /// Whose account writes it.
         by: AccountId,
@@ -119,6 +132,7 @@ pub enum Command {
         timed: Timed,
     },
     /// Forgets a message with a set time.
+    #[stored(since = 6, fields = 2)]
     RemoveTimed {
         /// Whose account wrote it.
         by: AccountId,
@@ -126,6 +140,7 @@ pub enum Command {
         id: u128,
     },
     /// Notes that one was written to all for a date.
+    #[stored(since = 6, fields = 4)]
     FinishTimed {
         /// Whose account wrote it.
         by: AccountId,
@@ -137,6 +152,7 @@ pub enum Command {
         recipients: u32,
     },
     /// Somebody wants to hear when tickets come back to a performance.
+    #[stored(since = 6, fields = 3)]
     Wish {
         /// Which.
         performance: PerformanceId,
@@ -146,6 +162,7 @@ pub enum Command {
         language: String,
     },
     /// These people do not want to hear of it any more.
+    #[stored(since = 6, fields = 2)]
     Unwish {
         /// Of which performance.
         performance: PerformanceId,
@@ -153,11 +170,13 @@ pub enum Command {
         who: Vec<Wisher>,
     },
     /// Nobody can hear of it any more.
+    #[stored(since = 6, fields = 1)]
     EndWishes {
         /// Of which performance.
         performance: PerformanceId,
     },
     /// Notes who was written to of those who wait.
+    #[stored(since = 6, fields = 2)]
     NoteCalls {
         /// For which performance.
         performance: PerformanceId,
@@ -165,6 +184,7 @@ pub enum Command {
         calls: Calls,
     },
     /// Changes how an account is reached beside e-mail.
+    #[stored(since = 6, fields = 2)]
     Profile {
         /// Which account.
         account: AccountId,
@@ -172,6 +192,7 @@ pub enum Command {
         change: ProfileChange,
     },
     /// Notes what became of a short message. One that does not wait any more stays as it is.
+    #[stored(since = 6, fields = 3)]
     SettleShort {
         /// Whose it is.
         account: AccountId,
@@ -183,11 +204,13 @@ pub enum Command {
 }
 
 /// The command [`Command::Profile`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum ProfileChange {
     /// Replaces the preferences.
+    #[stored(since = 6)]
     Prefer(Preferences),
     /// Has a code sent to a number. The account keeps the one that it has until the code is typed in.
+    #[stored(since = 6, fields = 3)]
     SendCode {
         /// Where it goes.
         number: PhoneNumber,
@@ -197,8 +220,10 @@ pub enum ProfileChange {
         language: String,
     },
     /// Somebody typed in this code.
+    #[stored(since = 6)]
     Prove(u32),
     /// Forgets the number, and a code that waits.
+    #[stored(since = 6)]
     RemovePhone,
 }
 
@@ -231,11 +256,13 @@ impl Command {
 }
 
 /// What became of an attempt to send a message.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Sending {
     /// A mail server has taken it.
+    #[stored(since = 4)]
     Sent,
     /// It is tried again.
+    #[stored(since = 4, fields = 2)]
     Later {
         /// When, in milliseconds since 1970.
         next_ms: u64,
@@ -243,13 +270,16 @@ pub enum Sending {
         because: String,
     },
     /// It will not be sent.
+    #[stored(since = 4, fields = 1)]
     GivenUp {
         /// Why.
         because: String,
     },
     /// Its reader chose not to be written about this. Of level 5.
+    #[stored(since = 5)]
     Unwanted,
     /// There is no such mailbox. Of level 6.
+    #[stored(since = 6, fields = 1)]
     NoMailbox {
         /// What the server says.
         because: String,
@@ -257,9 +287,10 @@ pub enum Sending {
 }
 
 /// What is known of a letter after it was sent.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Return {
     /// It came back.
+    #[stored(since = 6, fields = 2)]
     Bounced {
         /// Why.
         because: String,
@@ -267,44 +298,53 @@ pub enum Return {
         is_lasting: bool,
     },
     /// Its reader complained, and is written to no more about what can be refused.
+    #[stored(since = 6)]
     Complaint,
     /// Somebody says that its address is right, whatever came back from there.
+    #[stored(since = 6)]
     AddressRight,
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// So many messages were not there before.
+    #[stored(since = 4, fields = 1)]
     Written {
         /// How many.
         count: u32,
     },
     /// It is noted.
+    #[stored(since = 4)]
     Noted,
     /// The code is wrong or too old. No refusal, since the guess is counted.
+    #[stored(since = 6)]
     WrongCode,
 }
 
 /// Why a command was not carried out.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// More messages than one command may name.
     #[error("at most {AT_ONCE_MAX} messages at once")]
+    #[stored(since = 4)]
     TooMany,
     /// Longer than announcements may be, or about more performances.
     #[error("at most {TEXT_CHARS_MAX} characters, about {PERFORMANCES_MAX} performances")]
+    #[stored(since = 5)]
     TooLong,
     /// The organizer has written enough today.
     #[error(
         "at most {PER_PERFORMANCE_MAX} announcements a day go to who has tickets of a performance, {PER_DAY_MAX} in all"
     )]
+    #[stored(since = 5)]
     EnoughToday,
     /// Longer than messages with a set time may be, for too many price categories, or too far from the date.
     #[error(
         "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a date",
         -DAYS.start(), DAYS.end()
     )]
+    #[stored(since = 6)]
     BeyondBounds,
     /// The organizer has more messages with a set time than one may have.
     #[error(
@@ -312,12 +352,15 @@ pub enum Refusal {
         timed::PER_DAY_MAX,
         timed::KEPT_MAX
     )]
+    #[stored(since = 6)]
     EnoughTimed,
     /// More people wait for tickets of a performance than can be written to.
     #[error("{LINE_MAX} people wait for these tickets already")]
+    #[stored(since = 6)]
     LongLine,
     /// The account has asked for enough codes today.
     #[error("at most {CODES_PER_DAY_MAX} codes are sent in a day")]
+    #[stored(since = 6)]
     EnoughCodes,
 }
 

@@ -7,15 +7,15 @@ use std::str::FromStr;
 use marquee_ledger::change::{Notice, TicketNotice};
 use marquee_ledger::order::GatewayAct;
 use marquee_ledger::{AccountId, ConversationId, OrderId, PerformanceId};
-use marquee_replication::Level;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::choices::Topic;
 use crate::accounts::{EmailAddress, UserAgent};
-use crate::levels;
 
 /// What a message is known by: the first half is a hash of its recipient's address, the second one of its cause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[stored(since = 4)]
 pub struct MessageId(pub u128);
 
 impl MessageId {
@@ -65,9 +65,10 @@ impl FromStr for MessageId {
 }
 
 /// What a message is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum About {
     /// Something happened to an order.
+    #[stored(since = 4, fields = 2)]
     Order {
         /// Which.
         order: OrderId,
@@ -75,6 +76,7 @@ pub enum About {
         notice: Notice,
     },
     /// Somebody forgot the password of their account.
+    #[stored(since = 4, fields = 2)]
     Password {
         /// Which account.
         account: AccountId,
@@ -82,8 +84,10 @@ pub enum About {
         credential: u64,
     },
     /// Somebody looks for the bookings that were made with their address.
+    #[stored(since = 4)]
     Bookings,
     /// Something was said in a conversation with support.
+    #[stored(since = 5, fields = 2)]
     Conversation {
         /// Which.
         conversation: ConversationId,
@@ -91,8 +95,10 @@ pub enum About {
         line: u16,
     },
     /// A performance is near. Of level 5, as all below.
+    #[stored(since = 5)]
     Reminder(Held),
     /// An organizer has something to say to who has tickets.
+    #[stored(since = 5, fields = 3)]
     Announcement {
         /// Why somebody is written to.
         held: Held,
@@ -102,14 +108,17 @@ pub enum About {
         reply_to: EmailAddress,
         /// Whether it is for who bought, also when others have the tickets. Of level 6.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        #[stored(since = 6)]
         to_buyer: bool,
     },
     /// Dates were announced of what an account follows.
+    #[stored(since = 5, fields = 1)]
     News {
         /// Which, by their start; at most [`NEWS_MAX`].
         performances: Vec<PerformanceId>,
     },
     /// A buyer disputes a payment, or their bank has decided: for the organizer. Of level 6.
+    #[stored(since = 6, fields = 3)]
     Dispute {
         /// Whose payment.
         order: OrderId,
@@ -119,23 +128,28 @@ pub enum About {
         act: GatewayAct,
     },
     /// An account is to prove the address. Of level 6, as all below.
+    #[stored(since = 6, fields = 1)]
     Address {
         /// Which account.
         account: AccountId,
     },
     /// An account is to get another address than the one that is written to, or has got it lately.
+    #[stored(since = 6, fields = 1)]
     AddressChange {
         /// Which account.
         account: AccountId,
     },
     /// Somebody signed in to an account with a device that is not known for theirs.
+    #[stored(since = 6, fields = 1)]
     SignIn {
         /// What they signed in with.
         agent: UserAgent,
     },
     /// Tickets came back to the message's performance, which was sold out.
+    #[stored(since = 6)]
     Returned,
     /// Somebody asks for help, and the reader can give it.
+    #[stored(since = 6, fields = 2)]
     Question {
         /// In which conversation.
         conversation: ConversationId,
@@ -167,7 +181,8 @@ pub enum Counted {
 pub const NEWS_MAX: usize = 10;
 
 /// Tickets that somebody has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 2)]
 pub struct Held {
     /// Of which order.
     pub order: OrderId,
@@ -266,26 +281,11 @@ impl About {
     pub const fn is_for_buyers(&self) -> bool {
         !matches!(self, Self::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. })
     }
-
-    /// The level that a group must have reached to keep it.
-    pub(super) const fn level(&self) -> Level {
-        match self {
-            Self::Returned | Self::Announcement { to_buyer: true, .. } => levels::TIMED,
-            Self::Dispute { .. } => levels::DISPUTES,
-            Self::Question { .. } => levels::QUESTIONS,
-            Self::Address { .. } | Self::AddressChange { .. } | Self::SignIn { .. } => levels::ADDRESSES,
-            Self::Conversation { .. }
-            | Self::Reminder(_)
-            | Self::Announcement { to_buyer: false, .. }
-            | Self::News { .. } => levels::REMINDERS,
-            Self::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. } => levels::HOLDERS,
-            Self::Order { .. } | Self::Password { .. } | Self::Bookings => levels::MESSAGES,
-        }
-    }
 }
 
 /// A message to be written.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 4, fields = 5)]
 pub struct Draft {
     /// Its id.
     pub id: MessageId,
@@ -299,21 +299,15 @@ pub struct Draft {
     pub about: About,
     /// The performance that it is about, for who lists messages. Of level 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[stored(since = 5)]
     pub performance: Option<PerformanceId>,
 }
 
-impl Draft {
-    /// The level that a group must have reached to keep it.
-    pub(super) fn level(&self) -> Level {
-        let named = if self.performance.is_some() { levels::REMINDERS } else { levels::MESSAGES };
-        self.about.level().max(named)
-    }
-}
-
 /// Where a message stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum State {
     /// It is to be sent.
+    #[stored(since = 4, fields = 2)]
     Waiting {
         /// Not before this instant, in milliseconds since 1970.
         next_ms: u64,
@@ -321,11 +315,13 @@ pub enum State {
         because: String,
     },
     /// A mail server has taken it.
+    #[stored(since = 4, fields = 1)]
     Sent {
         /// When, in milliseconds since 1970.
         at_ms: u64,
     },
     /// It will not be sent.
+    #[stored(since = 4, fields = 2)]
     GivenUp {
         /// When that was known, in milliseconds since 1970.
         at_ms: u64,
@@ -333,11 +329,13 @@ pub enum State {
         because: String,
     },
     /// It is not sent: its reader chose not to be written about this. Of level 5.
+    #[stored(since = 5, fields = 1)]
     Unwanted {
         /// When that was known, in milliseconds since 1970.
         at_ms: u64,
     },
     /// It came back: nobody has read it. Of level 6.
+    #[stored(since = 6, fields = 3)]
     Bounced {
         /// When that was known, in milliseconds since 1970.
         at_ms: u64,
@@ -349,7 +347,8 @@ pub enum State {
 }
 
 /// A message with what became of it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 4, fields = 4)]
 pub struct Message {
     /// What it is.
     pub draft: Draft,

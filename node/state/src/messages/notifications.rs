@@ -10,6 +10,7 @@
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
+use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +21,8 @@ use crate::tables::read_table;
 pub const KEPT_MAX: usize = 200;
 
 /// Something that an account was told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 4)]
 pub struct Notification {
     /// The message that says the same.
     pub id: MessageId,
@@ -33,7 +35,8 @@ pub struct Notification {
 }
 
 /// What a notification is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 2)]
 pub struct Noted {
     /// What.
     pub about: About,
@@ -42,7 +45,8 @@ pub struct Noted {
 }
 
 /// Something that an account is to be told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 3)]
 pub struct Note {
     /// Which account.
     pub account: AccountId,

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
 use marquee_ledger::{AccountId, Broken, TableVisitor};
-use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::announcements::{Announcements, PERFORMANCES_MAX, TEXT_CHARS_MAX};
-use super::choices::{Mailbox, Topic};
+use super::choices::Mailbox;
 use super::command::{
     ASKED_PER_DAY_MAX, AT_ONCE_MAX, Change, Command, Outcome, ProfileChange, QUESTIONS_PER_DAY_MAX,
     REASON_BYTES_MAX, Refusal, Sending,
@@ -215,42 +214,6 @@ impl Part for Messages {
 
     fn may_repeat(_command: &Command) -> bool {
         true
-    }
-
-    fn level(command: &Command) -> Level {
-        let of_result = |(_id, result): &(MessageId, Sending)| match result {
-            Sending::Sent | Sending::Later { .. } | Sending::GivenUp { .. } => levels::MESSAGES,
-            Sending::Unwanted => levels::REMINDERS,
-            Sending::NoMailbox { .. } => levels::RETURNS,
-        };
-        let highest = |least: Level, all: &mut dyn Iterator<Item = Level>| all.fold(least, Level::max);
-        match command {
-            Command::Write { messages, .. } => {
-                highest(levels::MESSAGES, &mut messages.iter().map(Draft::level))
-            }
-            Command::Settle { results, .. } => highest(levels::MESSAGES, &mut results.iter().map(of_result)),
-            Command::Forget { .. } => levels::MESSAGES,
-            Command::Tell { notes, .. } => {
-                highest(levels::REMINDERS, &mut notes.iter().map(|note| note.noted.about.level()))
-            }
-            Command::Choose { unwanted, .. } if unwanted.has(Topic::Returns) => levels::TIMED,
-            Command::Refuse { topic: Topic::Returns, .. } => levels::TIMED,
-            Command::Read { .. }
-            | Command::Choose { .. }
-            | Command::Refuse { .. }
-            | Command::ForgetAccount { .. }
-            | Command::Announce { .. }
-            | Command::FinishAnnouncement { .. } => levels::REMINDERS,
-            Command::Return { .. } => levels::RETURNS,
-            Command::Profile { .. } | Command::SettleShort { .. } => levels::PHONES,
-            Command::PutTimed { .. }
-            | Command::RemoveTimed { .. }
-            | Command::FinishTimed { .. }
-            | Command::Wish { .. }
-            | Command::Unwish { .. }
-            | Command::EndWishes { .. }
-            | Command::NoteCalls { .. } => levels::TIMED,
-        }
     }
 }
 

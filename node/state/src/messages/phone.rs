@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// For how long a code is good, in milliseconds.
@@ -13,8 +14,9 @@ pub const CODES: u32 = 1_000_000;
 const GUESSES_MAX: u8 = 5;
 
 /// A number as E.164 has it: `+`, and 7 to 15 digits of which the first ones are the country's.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 6)]
 pub struct PhoneNumber(String);
 
 /// Text that is no number, or does not say its country.
@@ -53,7 +55,8 @@ impl fmt::Debug for PhoneNumber {
 }
 
 /// Where an account gets SMS.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 2)]
 pub struct Phone {
     /// The number that was proved last.
     pub number: Option<PhoneNumber>,
@@ -62,7 +65,8 @@ pub struct Phone {
 }
 
 /// A code, and where it goes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 4)]
 pub struct Challenge {
     /// The number that it proves.
     pub number: PhoneNumber,

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::change::{Notice, TicketNotice};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::entity::About;
 
 /// All of it is off until it is chosen.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 3)]
 pub struct Preferences {
     /// What goes to the phone, and how.
     pub wanted: BTreeSet<(Channel, Kind)>,
@@ -19,11 +21,13 @@ pub struct Preferences {
 }
 
 /// How a short message reaches a phone.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Channel {
     /// To the number that the account has proved.
+    #[stored(since = 6)]
     Sms,
     /// To the devices on which the account uses the operator's app.
+    #[stored(since = 6)]
     Push,
 }
 
@@ -42,21 +46,28 @@ impl Channel {
 }
 
 /// A kind of notification that can go to a phone.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Kind {
     /// A date was moved or called off, tickets were cancelled, or a payment came too late.
+    #[stored(since = 6)]
     Changes,
     /// Tickets were bought or accepted, or money goes back.
+    #[stored(since = 6)]
     Bookings,
     /// A performance is near.
+    #[stored(since = 6)]
     Reminders,
     /// An organizer writes to ticket holders.
+    #[stored(since = 6)]
     Announcements,
     /// Tickets came back to a sold-out date.
+    #[stored(since = 6)]
     Returns,
     /// Dates of what the account follows.
+    #[stored(since = 6)]
     News,
     /// Support has answered.
+    #[stored(since = 6)]
     Support,
 }
 
@@ -120,11 +131,13 @@ impl Kind {
 }
 
 /// How long before a performance somebody wants a further reminder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum Lead {
     /// Seven days.
+    #[stored(since = 6)]
     Week,
     /// Three hours.
+    #[stored(since = 6)]
     Hours,
 }
 

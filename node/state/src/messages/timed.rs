@@ -10,6 +10,7 @@
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
+use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -29,16 +30,19 @@ pub const PER_DAY_MAX: usize = 3;
 const DAY_MINUTES: u16 = 24 * 60;
 
 /// Who reads it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Readers {
     /// Who has tickets: the buyer, and whoever was given one.
+    #[stored(since = 6)]
     Holders,
     /// Who bought tickets that are valid, whoever has them.
+    #[stored(since = 6)]
     Buyers,
 }
 
 /// What is said, to whom and when.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 8)]
 pub struct Timed {
     /// What is shown.
     pub event: EventId,
@@ -75,7 +79,8 @@ impl Timed {
 }
 
 /// A message with a set time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 6)]
 pub struct TimedMessage {
     /// Made by who writes it; the same when that is repeated.
     pub id: u128,

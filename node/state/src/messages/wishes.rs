@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
+use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
@@ -25,11 +26,13 @@ use crate::tables::read_table;
 pub const LINE_MAX: u64 = 10_000;
 
 /// Who wants to hear of it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Wisher {
     /// An account, at the address that it has then.
+    #[stored(since = 6)]
     Account(AccountId),
     /// Whoever reads the mail at an address.
+    #[stored(since = 6)]
     Guest(EmailAddress),
 }
 
@@ -46,7 +49,8 @@ impl Wisher {
 }
 
 /// The wish to hear when tickets come back.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 3)]
 pub struct Wish {
     /// Whose it is.
     pub who: Wisher,
@@ -57,7 +61,8 @@ pub struct Wish {
 }
 
 /// Who was written to of those who wait for tickets. A round lasts from when seats come back until none is free any more.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 4)]
 pub struct Calls {
     /// Counts the rounds.
     pub round: u32,

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use marquee_ledger::{AccountId, EventId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// The most characters of a review or an answer.
@@ -15,8 +16,9 @@ const PRIOR_REVIEWS: f64 = 8.0;
 const PRIOR_MEAN: f64 = 3.7;
 
 /// One star to five.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 #[serde(try_from = "u8", into = "u8")]
+#[stored(since = 0)]
 pub struct Stars(u8);
 
 /// No number of stars.
@@ -39,7 +41,8 @@ impl From<Stars> for u8 {
 }
 
 /// What one person thought of an event.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 10)]
 pub struct Review {
     /// Of which event.
     pub event: EventId,
@@ -64,7 +67,8 @@ pub struct Review {
 }
 
 /// What the organizer says to a review.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 2)]
 pub struct Answered {
     /// The words.
     pub text: String,
@@ -73,7 +77,8 @@ pub struct Answered {
 }
 
 /// Why a review is hidden.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 3)]
 pub struct Hidden {
     /// Who of support hid it.
     pub by: AccountId,
@@ -84,7 +89,8 @@ pub struct Hidden {
 }
 
 /// All reviews of an event that are not hidden.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 0, fields = 1)]
 pub struct Summary {
     /// How many reviews have one star, two, and so on.
     pub counts: [u32; 5],

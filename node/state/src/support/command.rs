@@ -2,6 +2,7 @@
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::entity::{
@@ -13,11 +14,13 @@ use super::entity::{
 pub const LETTERS_MAX: usize = 200;
 
 /// What is asked.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Command {
     /// Begins a conversation.
+    #[stored(since = 5)]
     Open(Box<Opening>),
     /// Says something in one.
+    #[stored(since = 5, fields = 5)]
     Say {
         /// Which.
         conversation: ConversationId,
@@ -31,6 +34,7 @@ pub enum Command {
         is_mailed: bool,
     },
     /// Has somebody see to a conversation, or nobody.
+    #[stored(since = 5, fields = 2)]
     Assign {
         /// Which.
         conversation: ConversationId,
@@ -38,6 +42,7 @@ pub enum Command {
         to: Option<AccountId>,
     },
     /// Says where a conversation stands.
+    #[stored(since = 5, fields = 3)]
     Mark {
         /// Which.
         conversation: ConversationId,
@@ -47,6 +52,7 @@ pub enum Command {
         seen: u16,
     },
     /// Takes off letters that were written.
+    #[stored(since = 5, fields = 2)]
     Post {
         /// The shard of their conversations.
         shard: u32,
@@ -54,11 +60,13 @@ pub enum Command {
         letters: Vec<(ConversationId, u16)>,
     },
     /// Removes all conversations of an account.
+    #[stored(since = 5, fields = 1)]
     Forget {
         /// Whose.
         account: AccountId,
     },
     /// Removes one conversation.
+    #[stored(since = 5, fields = 1)]
     Remove {
         /// Which.
         conversation: ConversationId,
@@ -66,7 +74,8 @@ pub enum Command {
 }
 
 /// What a conversation begins with.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 7)]
 pub struct Opening {
     /// Who needs help.
     pub requester: Requester,
@@ -101,38 +110,47 @@ impl Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// A conversation began.
+    #[stored(since = 5)]
     Opened(ConversationId),
     /// It is written; the number of the line.
+    #[stored(since = 5)]
     Said(u16),
     /// It is noted.
+    #[stored(since = 5)]
     Noted,
 }
 
 /// Why a command was not carried out. Nothing was changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// There is none with this id.
     #[error("there is no such conversation")]
+    #[stored(since = 5)]
     Unknown,
     /// The subject or the text is empty, or longer than they may be.
     #[error(
         "a subject has 1 to {SUBJECT_CHARS_MAX} characters on one line, and a message 1 to {TEXT_CHARS_MAX}"
     )]
+    #[stored(since = 5)]
     Unfit,
     /// The conversation has as many lines as it may.
     #[error("a conversation has at most {LINES_MAX} messages, {ASKED_MAX} before the last answers")]
+    #[stored(since = 5)]
     Full,
     /// The same person began too many.
     #[error("at most {OPENED_PER_DAY_MAX} conversations begin in a day")]
+    #[stored(since = 5)]
     TooMany,
     /// The requester, or somebody else who helps, wrote something meanwhile.
     #[error("somebody has written something since")]
+    #[stored(since = 5)]
     Asked,
     /// The requester wrote too much.
     #[error("at most {ASKED_PER_DAY_MAX} messages are written in a day")]
+    #[stored(since = 5)]
     WrittenEnough,
 }
 

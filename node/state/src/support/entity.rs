@@ -2,6 +2,7 @@
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use crate::accounts::{EmailAddress, shard_of};
@@ -20,7 +21,8 @@ pub const OPENED_PER_DAY_MAX: usize = 10;
 pub const ASKED_PER_DAY_MAX: u16 = 50;
 
 /// Who needs help.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 4)]
 pub struct Requester {
     /// Their account; none for guests.
     pub account: Option<AccountId>,
@@ -54,13 +56,16 @@ impl Requester {
 }
 
 /// Where a conversation stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
 pub enum State {
     /// The requester waits for an answer.
+    #[stored(since = 5)]
     Open,
     /// The requester has one.
+    #[stored(since = 5)]
     Answered,
     /// It is settled.
+    #[stored(since = 5)]
     Closed,
 }
 
@@ -89,7 +94,8 @@ impl State {
 }
 
 /// A conversation, without what is said in it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 12)]
 pub struct Conversation {
     /// Its id.
     pub id: ConversationId,
@@ -120,18 +126,22 @@ pub struct Conversation {
 }
 
 /// Who says something.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Author {
     /// Who needs help.
+    #[stored(since = 5)]
     Requester,
     /// Who helps, to the requester.
+    #[stored(since = 5)]
     Agent(AccountId),
     /// Who helps, to others who do. The requester never sees it.
+    #[stored(since = 5)]
     Note(AccountId),
 }
 
 /// What somebody says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 5, fields = 4)]
 pub struct Line {
     /// Its number in the conversation, from 1 on.
     pub number: u16,

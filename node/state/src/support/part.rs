@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{Broken, ConversationId, TableVisitor};
-use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::command::{Change, Command, LETTERS_MAX, Opening, Outcome, Refusal};
@@ -125,10 +124,6 @@ impl Part for Support {
             | Command::Remove { .. } => true,
             Command::Open(_) | Command::Say { .. } => false,
         }
-    }
-
-    fn level(_command: &Command) -> Level {
-        levels::SUPPORT
     }
 }
 

@@ -3,10 +3,12 @@
 use std::fmt;
 
 use marquee_ledger::{PerformanceId, TicketId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// A ticket in one person's hands, written `tkt_…-0-en`. The next holder's pass is another one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct PassId {
     /// The ticket.
     pub ticket: TicketId,
@@ -37,16 +39,19 @@ impl fmt::Display for PassId {
 }
 
 /// Who is told when a pass changes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Device {
     /// A phone or watch, by the identifier of its library of passes, which is not empty.
+    #[stored(since = 7)]
     Apple(String),
     /// Google, which knows the phones itself.
+    #[stored(since = 7)]
     Google,
 }
 
 /// What tells registrations apart.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 3)]
 pub struct RegistrationKey {
     /// The ticket's performance, by which updates find it.
     pub performance: PerformanceId,
@@ -57,7 +62,8 @@ pub struct RegistrationKey {
 }
 
 /// A pass on a device.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 7, fields = 5)]
 pub struct Registration {
     /// Which pass, and where.
     pub key: RegistrationKey,

@@ -3,13 +3,11 @@
 use std::convert::Infallible;
 
 use marquee_ledger::{Broken, TableVisitor};
-use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::command::{Command, DEVICES_MAX, Outcome, Refusal};
 use super::entity::{Device, Registration};
 use super::tables::{Names, Tables};
-use crate::levels;
 use crate::machine::Public;
 use crate::part::{Decision, Entry, Part};
 use crate::partition::Partition;
@@ -100,9 +98,5 @@ impl Part for Wallets {
 
     fn may_repeat(_command: &Command) -> bool {
         true
-    }
-
-    fn level(_command: &Command) -> Level {
-        levels::OFFICES
     }
 }

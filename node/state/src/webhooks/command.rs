@@ -1,6 +1,7 @@
 //! What can be asked of the webhooks, and what they answer.
 
 use marquee_ledger::AccountId;
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 use super::entity::{Attempt, DeliveryId, Endpoint, EndpointId, Happening, Kinds, Secret, State};
@@ -20,9 +21,10 @@ pub const ATTEMPTS_KEPT: usize = 8;
 pub const SAID_BYTES_MAX: usize = 300;
 
 /// What is asked. All of it may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Command {
     /// Adds an endpoint. One that is known stays as it is.
+    #[stored(since = 6, fields = 5)]
     Add {
         /// Whose.
         account: AccountId,
@@ -36,6 +38,7 @@ pub enum Command {
         secret: Secret,
     },
     /// Changes an endpoint.
+    #[stored(since = 6, fields = 5)]
     Change {
         /// Whose.
         account: AccountId,
@@ -49,6 +52,7 @@ pub enum Command {
         is_on: Option<bool>,
     },
     /// Gives an endpoint another secret. That of before signs as well for a day.
+    #[stored(since = 6, fields = 3)]
     Roll {
         /// Whose.
         account: AccountId,
@@ -58,6 +62,7 @@ pub enum Command {
         secret: Secret,
     },
     /// Removes an endpoint with its deliveries.
+    #[stored(since = 6, fields = 2)]
     Remove {
         /// Whose.
         account: AccountId,
@@ -65,11 +70,13 @@ pub enum Command {
         id: EndpointId,
     },
     /// Removes all endpoints of an account.
+    #[stored(since = 6, fields = 1)]
     Forget {
         /// Which account.
         account: AccountId,
     },
     /// Tells an account's endpoints what happened. What was told before stays as it is.
+    #[stored(since = 6, fields = 2)]
     Tell {
         /// Which account.
         account: AccountId,
@@ -77,6 +84,7 @@ pub enum Command {
         told: Vec<(DeliveryId, Happening)>,
     },
     /// Tells one endpoint something that is not for the others.
+    #[stored(since = 6, fields = 3)]
     Try {
         /// Whose.
         account: AccountId,
@@ -86,6 +94,7 @@ pub enum Command {
         told: (DeliveryId, Happening),
     },
     /// Has a delivery sent again.
+    #[stored(since = 6, fields = 3)]
     Replay {
         /// Whose.
         account: AccountId,
@@ -95,6 +104,7 @@ pub enum Command {
         delivery: DeliveryId,
     },
     /// Has sent again what was told after a place in the log, some at a time.
+    #[stored(since = 6, fields = 3)]
     ReplayAfter {
         /// Whose.
         account: AccountId,
@@ -104,6 +114,7 @@ pub enum Command {
         after: Place,
     },
     /// Notes what came of attempts.
+    #[stored(since = 6, fields = 2)]
     Settle {
         /// Of which shard.
         shard: u32,
@@ -113,7 +124,8 @@ pub enum Command {
 }
 
 /// What came of an attempt.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 7)]
 pub struct Settled {
     /// Whose endpoint it was.
     pub account: AccountId,
@@ -151,18 +163,22 @@ impl Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Outcome {
     /// An endpoint as it stands.
+    #[stored(since = 6)]
     Endpoint(Box<Endpoint>),
     /// Deliveries are sent again.
+    #[stored(since = 6)]
     Replayed(Replayed),
     /// It is noted.
+    #[stored(since = 6)]
     Noted,
 }
 
 /// Deliveries that are sent again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 2)]
 pub struct Replayed {
     /// How many.
     pub count: u32,
@@ -171,19 +187,23 @@ pub struct Replayed {
 }
 
 /// Why a command was not carried out. Nothing was changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// There is no endpoint with this id.
     #[error("there is no such endpoint")]
+    #[stored(since = 6)]
     UnknownEndpoint,
     /// There is no delivery with this id, or not any more.
     #[error("there is no such delivery; they are kept for 30 days")]
+    #[stored(since = 6)]
     UnknownDelivery,
     /// The account has as many as it may.
     #[error("at most {ENDPOINTS_MAX} endpoints")]
+    #[stored(since = 6)]
     TooManyEndpoints,
     /// Longer than it may be, or more than one command may name.
     #[error("an address has at most {URL_BYTES_MAX} bytes, and a command names at most {AT_ONCE_MAX} things")]
+    #[stored(since = 6)]
     TooMuch,
 }
 

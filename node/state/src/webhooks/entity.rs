@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId};
+use marquee_schema::Stored;
 use serde::{Deserialize, Serialize};
 
 /// Text that is no id of this kind.
@@ -14,7 +15,8 @@ pub struct NotAnId;
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident $prefix:literal) => {
         $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+        #[stored(since = 6)]
         pub struct $name(pub u128);
 
         impl $name {
@@ -65,27 +67,37 @@ impl DeliveryId {
 }
 
 /// What programs hear of.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
 pub enum Kind {
     /// A booking is paid, or was free: its tickets are valid.
+    #[stored(since = 6)]
     BookingPaid,
     /// The payment came when the places were gone: the money goes back.
+    #[stored(since = 6)]
     BookingUnfulfilled,
     /// Tickets of a booking were cancelled.
+    #[stored(since = 6)]
     BookingCancelled,
     /// Money goes back, and the tickets stay valid.
+    #[stored(since = 6)]
     BookingRefunded,
     /// The buyer disputes the payment, or a dispute has ended.
+    #[stored(since = 6)]
     BookingDisputed,
     /// A ticket has passed to somebody else.
+    #[stored(since = 6)]
     TicketPassed,
     /// A performance was announced.
+    #[stored(since = 6)]
     PerformanceScheduled,
     /// A performance is at another time or place, or sold on other terms.
+    #[stored(since = 6)]
     PerformanceChanged,
     /// A performance was called off.
+    #[stored(since = 6)]
     PerformanceCancelled,
     /// Somebody wants to see whether an endpoint answers. It is told to that one only.
+    #[stored(since = 6)]
     Test,
 }
 
@@ -144,8 +156,9 @@ impl Kind {
 }
 
 /// Some kinds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
 #[serde(transparent)]
+#[stored(since = 6)]
 pub struct Kinds(u32);
 
 impl Kinds {
@@ -174,7 +187,8 @@ impl FromIterator<Kind> for Kinds {
 }
 
 /// The key that deliveries are signed with.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6)]
 pub struct Secret(pub [u8; 32]);
 
 impl fmt::Debug for Secret {
@@ -184,7 +198,8 @@ impl fmt::Debug for Secret {
 }
 
 /// A program of an organizer's.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 9)]
 pub struct Endpoint {
     /// Its id.
     pub id: EndpointId,
@@ -207,18 +222,22 @@ pub struct Endpoint {
 }
 
 /// Whether anything is sent to an endpoint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum Standing {
     /// It is.
+    #[stored(since = 6)]
     On,
     /// Its organizer switched it off.
+    #[stored(since = 6)]
     Off,
     /// It answered at an instant (milliseconds since 1970) that it is gone.
+    #[stored(since = 6)]
     Gone(u64),
 }
 
 /// Something that happened, as far as a program is told of it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 7)]
 pub struct Happening {
     /// What.
     pub kind: Kind,
@@ -237,7 +256,8 @@ pub struct Happening {
 }
 
 /// An attempt to deliver something.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 4)]
 pub struct Attempt {
     /// When, in milliseconds since 1970.
     pub at_ms: u64,
@@ -250,18 +270,22 @@ pub struct Attempt {
 }
 
 /// Where a delivery stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
 pub enum State {
     /// It is to be sent, not before this instant in milliseconds since 1970.
+    #[stored(since = 6)]
     Waiting(u64),
     /// The program has it.
+    #[stored(since = 6)]
     Delivered,
     /// It is not tried any more.
+    #[stored(since = 6)]
     GivenUp,
 }
 
 /// Something that an endpoint is told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[stored(since = 6, fields = 9)]
 pub struct Delivery {
     /// Its id, the same for each attempt.
     pub id: DeliveryId,

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{AccountId, Broken, TableVisitor};
-use marquee_replication::Level;
 use redb::WriteTransaction;
 
 use super::command::{
@@ -12,7 +11,6 @@ use super::command::{
 };
 use super::entity::{Delivery, DeliveryId, Endpoint, EndpointId, Happening, Standing, State};
 use super::tables::{Names, Place, Tables};
-use crate::levels;
 use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
@@ -90,10 +88,6 @@ impl Part for Webhooks {
 
     fn may_repeat(_command: &Command) -> bool {
         true
-    }
-
-    fn level(_command: &Command) -> Level {
-        levels::WEBHOOKS
     }
 }
 

@@ -1,0 +1,104 @@
+//! Generates the implementations and the golden-bytes test of a validated type.
+
+use proc_macro2::TokenStream;
+use quote::{format_ident, quote};
+use syn::Ident;
+
+use crate::parse::{Record, Style, Type};
+
+pub(crate) fn all(parsed: &Type) -> TokenStream {
+    let ident = &parsed.ident;
+    let patterns: Vec<_> = parsed.records.iter().map(pattern).collect();
+    let levels = parsed.records.iter().map(required_level);
+    let _serialize = if let Some(into) = &parsed.into {
+        quote!(::serde::Serialize::serialize(&Into::<#into>::into(Clone::clone(self)), serializer))
+    } else {
+        let arms = (0..).zip(&parsed.records).map(|(index, record)| serialize(parsed, index, record));
+        quote!(match self { #(#patterns => { #arms })* })
+    };
+    let test = format_ident!("golden_bytes_of_{ident}");
+    quote! {
+        #[automatically_derived]
+        impl ::marquee_schema::Stored for #ident {
+            fn required_level(&self) -> ::marquee_schema::Level {
+                match self { #(#patterns => { #levels })* }
+            }
+        }
+
+        #[cfg(test)]
+        #[test]
+        #[allow(non_snake_case)]
+        fn #test() {
+            ::marquee_schema_test::assert_golden::<#ident>(concat!(env!("CARGO_MANIFEST_DIR"), "/golden.txt"));
+        }
+    }
+}
+
+/// The variables that [`pattern`] binds to the fields.
+fn bindings(record: &Record) -> Vec<Ident> {
+    (0..record.fields.len()).map(|index| format_ident!("field{index}")).collect()
+}
+
+fn pattern(record: &Record) -> TokenStream {
+    let (variant, bindings) = (record.variant.iter(), bindings(record));
+    let members = record.fields.iter().map(|field| &field.member);
+    quote!(Self #(::#variant)* { #(#members: #bindings),* })
+}
+
+fn required_level(record: &Record) -> TokenStream {
+    let since = record.since;
+    let fields = record.fields.iter().zip(bindings(record)).map(|(field, value)| {
+        let function = field.level.iter();
+        let level = quote!(::marquee_schema::Stored::required_level(#value) #(.max(#function(#value)))*);
+        match field.since {
+            None => level,
+            Some(since) => quote! {
+                if ::marquee_schema::is_set(#value) {
+                    #level.max(::marquee_schema::Level(#since))
+                } else {
+                    ::marquee_schema::Level::FIRST
+                }
+            },
+        }
+    });
+    quote!(::marquee_schema::Level(#since) #(.max(#fields))*)
+}
+
+/// Makes the same calls to the serializer as serde's own derive, except for added fields.
+fn serialize(parsed: &Type, index: u32, record: &Record) -> TokenStream {
+    let (type_name, name, values) = (&parsed.name, &record.name, bindings(record));
+    if parsed.is_transparent {
+        return quote!(::serde::Serialize::serialize(#(#values),*, serializer));
+    }
+    let is_variant = record.variant.is_some();
+    let names = if is_variant { quote!(#type_name, #index, #name) } else { quote!(#type_name) };
+    let (method, compound) = match (record.style, is_variant) {
+        (Style::Unit, false) => return quote!(serializer.serialize_unit_struct(#names)),
+        (Style::Unit, true) => return quote!(serializer.serialize_unit_variant(#names)),
+        (Style::Newtype, false) => return quote!(serializer.serialize_newtype_struct(#names, #(#values)*)),
+        (Style::Newtype, true) => return quote!(serializer.serialize_newtype_variant(#names, #(#values)*)),
+        (Style::Tuple, false) => (quote!(serialize_tuple_struct), quote!(SerializeTupleStruct)),
+        (Style::Tuple, true) => (quote!(serialize_tuple_variant), quote!(SerializeTupleVariant)),
+        (Style::Named, false) => (quote!(serialize_struct), quote!(SerializeStruct)),
+        (Style::Named, true) => (quote!(serialize_struct_variant), quote!(SerializeStructVariant)),
+    };
+    // The record ends at the last added field that is set. Unset fields before it are written to keep its position.
+    let original = record.fields.iter().filter(|field| field.since.is_none()).count();
+    let mut length = quote!(#original);
+    let mut writes = Vec::new();
+    for (position, (field, value)) in record.fields.iter().zip(&values).enumerate() {
+        let name = (record.style == Style::Named).then_some(&field.name).into_iter();
+        let mut write = quote!(::serde::ser::#compound::serialize_field(&mut record, #(#name,)* #value)?;);
+        if field.since.is_some() {
+            length = quote!(if ::marquee_schema::is_set(#value) { #position + 1 } else { #length });
+            write = quote!(if #position < length { #write });
+        }
+        writes.push(write);
+    }
+    quote! {
+        let length = #length;
+        let mut record = serializer.#method(#names, length)?;
+        #(#writes)*
+        ::serde::ser::#compound::end(record)
+    }
+}

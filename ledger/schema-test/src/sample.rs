@@ -1,0 +1,367 @@
+//! Builds sample values of any type by acting as its deserializer.
+//!
+//! For golden tests, only the outermost struct or enum varies. Nested structs get their required fields and nested enums
+//! a fixed variant, so extending one type does not change the samples of the types that contain it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::de::value::U32Deserializer;
+use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
+
+/// A random value of `T`. Each string in it is empty or one of `words`.
+///
+/// # Panics
+/// If `T` rejects 10,000 attempts in a row.
+#[must_use]
+pub fn random<T: DeserializeOwned>(seed: u64, words: &'static [&'static str]) -> T {
+    let mut rng = fastrand::Rng::with_seed(seed);
+    // Sparse values matter: in a full one, the newest field hides the feature levels of all the others.
+    let unset_percent = rng.u8(..90);
+    let mut sampler = Sampler { random: Some(Random { rng, unset_percent, words }), ..Sampler::default() };
+    let value = (0..10_000).find_map(|_attempt| T::deserialize(&mut sampler).ok());
+    value.unwrap_or_else(|| panic!("seed {seed} produced no valid {}", std::any::type_name::<T>()))
+}
+
+/// Selects one sample of the outermost type.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Choice {
+    pub(crate) variant: usize,
+    /// The number of optional fields that are present.
+    pub(crate) optional: usize,
+    /// A bit for each of those fields that is empty, zero or `None`.
+    pub(crate) unset: u32,
+}
+
+/// The outermost type, as observed while the last sample was built.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Shape {
+    pub(crate) variants: Names,
+    /// The number of named fields.
+    pub(crate) fields: usize,
+    /// The number of named fields that have no default.
+    pub(crate) required: usize,
+}
+
+type Names = &'static [&'static str];
+
+#[derive(Default)]
+pub(crate) struct Sampler {
+    choice: Choice,
+    shape: Shape,
+    /// The number of required fields per record, learned from rejected attempts.
+    required: BTreeMap<(&'static str, Names), usize>,
+    is_nested: bool,
+    is_unset: bool,
+    /// Gives each scalar another value, so that misplaced fields are detected.
+    counter: u8,
+    random: Option<Random>,
+}
+
+struct Random {
+    rng: fastrand::Rng,
+    unset_percent: u8,
+    words: Names,
+}
+
+#[derive(Debug)]
+pub(crate) enum Error {
+    /// A record ended before its last required field.
+    TooShort,
+    /// The sampler has learned from the attempt and must start again.
+    Retry,
+    Other(String),
+}
+
+impl Sampler {
+    /// Builds the chosen sample with `build`.
+    pub(crate) fn run<T>(&mut self, choice: Choice, build: &dyn Fn(&mut Self) -> Result<T, Error>) -> T {
+        loop {
+            *self = Self { choice, required: std::mem::take(&mut self.required), ..Self::default() };
+            match build(self) {
+                Ok(value) => return value,
+                Err(Error::Retry) => {}
+                Err(error) => panic!("failed to build a sample: {error}"),
+            }
+        }
+    }
+
+    pub(crate) const fn shape(&self) -> Shape {
+        self.shape
+    }
+
+    fn is_set(&mut self) -> bool {
+        self.random.as_mut().map_or(!self.is_unset, |random| random.rng.u8(..100) >= random.unset_percent)
+    }
+
+    fn number(&mut self) -> u8 {
+        self.counter = self.random.as_mut().map_or(self.counter % 250 + 1, |random| random.rng.u8(1..));
+        if self.is_set() { self.counter } else { 0 }
+    }
+
+    /// Limited to 5, the highest rating of a review, unless the sample is random.
+    fn byte(&mut self) -> u8 {
+        let number = self.number();
+        if number == 0 || self.random.is_some() { number } else { number % 5 + 1 }
+    }
+
+    /// Three capital letters, which are also a valid currency code, unless the sample is random.
+    fn text(&mut self) -> String {
+        match (self.number(), &self.random) {
+            (0, _) => String::new(),
+            (number, Some(random)) => random.words[usize::from(number) % random.words.len()].to_owned(),
+            (number, None) => [b'A', b'A' + number / 26, b'A' + number % 26].map(char::from).iter().collect(),
+        }
+    }
+
+    fn variant(&mut self, variants: Names) -> usize {
+        if let Some(random) = &mut self.random {
+            random.rng.usize(..variants.len())
+        } else if self.is_nested {
+            usize::from(!self.is_unset && variants.len() > 1)
+        } else {
+            self.shape.variants = variants;
+            self.choice.variant
+        }
+    }
+
+    fn items(&mut self, count: usize) -> Items<'_> {
+        self.is_nested = true;
+        Items { sampler: self, count, unset: 0 }
+    }
+
+    fn collection(&mut self) -> Items<'_> {
+        let count = if self.is_set() { 2 } else { 0 };
+        self.items(count)
+    }
+
+    fn fields(&mut self, name: &'static str, fields: Names) -> Items<'_> {
+        let required = self.required.get(&(name, fields)).copied().unwrap_or(0);
+        if self.random.is_some() {
+            return self.items(fields.len());
+        }
+        if self.is_nested {
+            return self.items(required);
+        }
+        self.shape = Shape { fields: fields.len(), required, ..self.shape };
+        let Choice { optional, unset, .. } = self.choice;
+        Items { unset: u128::from(unset) << required, ..self.items(required + optional) }
+    }
+
+    fn learn(&mut self, name: &'static str, fields: Names, error: Error) -> Error {
+        let Error::TooShort = error else { return error };
+        *self.required.entry((name, fields)).or_default() += 1;
+        Error::Retry
+    }
+}
+
+macro_rules! numbers {
+    ($($method:ident $visit:ident),+) => {$(
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+            visitor.$visit(self.number().into())
+        }
+    )+};
+}
+
+impl<'de> de::Deserializer<'de> for &mut Sampler {
+    type Error = Error;
+
+    numbers! {
+        deserialize_u16 visit_u16, deserialize_u32 visit_u32, deserialize_u64 visit_u64, deserialize_u128 visit_u128,
+        deserialize_i16 visit_i16, deserialize_i32 visit_i32, deserialize_i64 visit_i64, deserialize_f64 visit_f64
+    }
+
+    serde::forward_to_deserialize_any!(i8 i128 f32 char identifier ignored_any);
+
+    fn is_human_readable(&self) -> bool {
+        false
+    }
+
+    fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, Error> {
+        Err(Error::other("the sampler does not support this type"))
+    }
+
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_bool(self.is_set())
+    }
+
+    fn deserialize_u8<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_u8(self.byte())
+    }
+
+    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_str(&self.text())
+    }
+
+    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_str(visitor)
+    }
+
+    /// Sixteen bytes, the length of an id.
+    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_bytes(&u128::from(self.number()).to_be_bytes())
+    }
+
+    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_bytes(visitor)
+    }
+
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.is_nested = true;
+        if self.is_set() { visitor.visit_some(self) } else { visitor.visit_none() }
+    }
+
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_unit()
+    }
+
+    fn deserialize_unit_struct<V: Visitor<'de>>(self, _name: &str, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_unit()
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _name: &str, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_seq(self.items(1))
+    }
+
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_seq(self.collection())
+    }
+
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_map(self.collection())
+    }
+
+    fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_seq(self.items(length))
+    }
+
+    fn deserialize_tuple_struct<V: Visitor<'de>>(
+        self,
+        _name: &str,
+        length: usize,
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        visitor.visit_seq(self.items(length))
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        fields: Names,
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        match visitor.visit_seq(self.fields(name, fields)) {
+            Err(error) => Err(self.learn(name, fields, error)),
+            value => value,
+        }
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _name: &str,
+        variants: Names,
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        let index = self.variant(variants);
+        visitor.visit_enum(Variant { sampler: self, index: index as u32, name: variants[index] })
+    }
+}
+
+/// The fields of a record, or the elements of a collection.
+struct Items<'s> {
+    sampler: &'s mut Sampler,
+    count: usize,
+    /// A bit for each remaining item that is unset, lowest first.
+    unset: u128,
+}
+
+impl<'de> de::SeqAccess<'de> for Items<'_> {
+    type Error = Error;
+
+    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
+        if self.count == 0 {
+            return Ok(None);
+        }
+        let was_unset = self.sampler.is_unset;
+        self.sampler.is_unset |= self.unset & 1 == 1;
+        (self.count, self.unset) = (self.count - 1, self.unset >> 1);
+        let item = seed.deserialize(&mut *self.sampler)?;
+        self.sampler.is_unset = was_unset;
+        Ok(Some(item))
+    }
+}
+
+impl<'de> de::MapAccess<'de> for Items<'_> {
+    type Error = Error;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
+        de::SeqAccess::next_element_seed(self, seed)
+    }
+
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
+        seed.deserialize(&mut *self.sampler)
+    }
+}
+
+struct Variant<'s> {
+    sampler: &'s mut Sampler,
+    index: u32,
+    name: &'static str,
+}
+
+impl<'de> de::EnumAccess<'de> for Variant<'_> {
+    type Error = Error;
+    type Variant = Self;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Error> {
+        Ok((seed.deserialize(U32Deserializer::<Error>::new(self.index))?, self))
+    }
+}
+
+impl<'de> de::VariantAccess<'de> for Variant<'_> {
+    type Error = Error;
+
+    fn unit_variant(self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Error> {
+        self.sampler.is_nested = true;
+        seed.deserialize(self.sampler)
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_seq(self.sampler.items(length))
+    }
+
+    fn struct_variant<V: Visitor<'de>>(self, fields: Names, visitor: V) -> Result<V::Value, Error> {
+        de::Deserializer::deserialize_struct(self.sampler, self.name, fields, visitor)
+    }
+}
+
+impl Error {
+    pub(crate) fn other(message: impl fmt::Display) -> Self {
+        Self::Other(message.to_string())
+    }
+}
+
+impl de::Error for Error {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        Self::other(message)
+    }
+
+    fn invalid_length(_length: usize, _expected: &dyn de::Expected) -> Self {
+        Self::TooShort
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooShort | Self::Retry => f.write_str("a value has the wrong length"),
+            Self::Other(message) => f.write_str(message),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

@@ -1,0 +1,136 @@
+//! Feature levels and backward-compatible serialization for stored and replicated types.
+//!
+//! Commands and records are positional MessagePack, and nodes of different versions share them during a rolling
+//! upgrade. `#[derive(Stored)]` takes the place of `#[derive(Serialize)]` for these types and generates three things:
+//!
+//! - `Serialize`, which omits added fields from the end of a record while they have their default values. A value that
+//!   uses no added field therefore has the bytes that it had before the field existed.
+//! - [`Stored::required_level`], the lowest feature level at which every node can read the value.
+//! - A unit test that compares the type's bytes and feature levels with the crate's `golden.txt`. The crate needs
+//!   `marquee-schema-test` as a development dependency.
+//!
+//! ```text
+//! #[derive(Stored, Deserialize)]
+//! #[stored(since = 0, fields = 2)]
+//! struct Buyer {
+//!     email: String,
+//!     name: String,
+//!     #[stored(since = 4)]
+//!     #[serde(default)]
+//!     language: String,
+//! }
+//! ```
+//!
+//! | attribute | on | meaning |
+//! |---|---|---|
+//! | `since = N` | every struct and enum variant | The feature level that introduced it and its original fields. |
+//! | `fields = N` | every struct and enum variant, except unit and newtype ones | The number of original fields. They are always written. This number never changes. |
+//! | `since = N` | every field after the original ones | The feature level that a value needs unless the field has its default. The field also needs `#[serde(default)]`, `Default` and `PartialEq`. |
+//! | `level = function` | any field | A `fn(&Field) -> Level` for a field in which only some values need a higher feature level. |
+//!
+//! A missing `since` is a compile error, and so is a field whose type is not `Stored`. The derive supports the serde
+//! attributes `default`, `rename`, `alias`, `transparent`, `try_from` and `into`, and rejects all others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::SocketAddr;
+use std::num::NonZeroU64;
+use std::sync::Arc;
+
+use bytes::Bytes;
+pub use marquee_schema_derive::Stored;
+use serde::{Deserialize, Serialize};
+
+/// A feature level: the version of the rules by which a Raft group writes and applies its log.
+///
+/// Each release that changes what a state machine answers, writes or reads adds a level. A log entry raises the group's
+/// level, and the level never decreases.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Level(pub u16);
+
+impl Level {
+    /// The level of a new group.
+    pub const FIRST: Self = Self(0);
+
+    /// Whether this is [`FIRST`](Self::FIRST).
+    #[must_use]
+    pub const fn is_first(&self) -> bool {
+        self.0 == Self::FIRST.0
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// A type that is stored in a table or replicated through the log. Derive it; see the [crate] documentation.
+pub trait Stored {
+    /// The highest feature level among the variants and fields that this value uses, including nested values.
+    fn required_level(&self) -> Level;
+}
+
+/// Implements [`Stored`] for types that have no fields or variants that could evolve, such as ids.
+#[macro_export]
+macro_rules! scalar {
+    ($($scalar:ty),+) => {$(
+        impl $crate::Stored for $scalar {
+            #[inline]
+            fn required_level(&self) -> $crate::Level {
+                $crate::Level::FIRST
+            }
+        }
+    )+};
+}
+
+scalar!((), bool, u8, u16, u32, u64, u128, i16, i32, i64, f64, NonZeroU64, String, Bytes, SocketAddr);
+
+macro_rules! collections {
+    ($([$($generics:tt)*] $collection:ty),+) => {$(
+        impl<T: Stored, $($generics)*> Stored for $collection {
+            fn required_level(&self) -> Level {
+                self.iter().map(T::required_level).max().unwrap_or(Level::FIRST)
+            }
+        }
+    )+};
+}
+
+collections!([] Option<T>, [] Vec<T>, [] BTreeSet<T>, [const N: usize] [T; N]);
+
+impl<K: Stored, V: Stored> Stored for BTreeMap<K, V> {
+    fn required_level(&self) -> Level {
+        let levels = self.keys().map(K::required_level).chain(self.values().map(V::required_level));
+        levels.max().unwrap_or(Level::FIRST)
+    }
+}
+
+impl<T: Stored, E: Stored> Stored for Result<T, E> {
+    fn required_level(&self) -> Level {
+        self.as_ref().map_or_else(E::required_level, T::required_level)
+    }
+}
+
+impl<A: Stored, B: Stored> Stored for (A, B) {
+    fn required_level(&self) -> Level {
+        self.0.required_level().max(self.1.required_level())
+    }
+}
+
+impl<T: Stored> Stored for Box<T> {
+    fn required_level(&self) -> Level {
+        T::required_level(self)
+    }
+}
+
+impl<T: Stored> Stored for Arc<T> {
+    fn required_level(&self) -> Level {
+        T::required_level(self)
+    }
+}
+
+/// Called by derived code to decide whether a value uses an added field.
+#[doc(hidden)]
+pub fn is_set<T: Default + PartialEq>(field: &T) -> bool {
+    *field != T::default()
+}
