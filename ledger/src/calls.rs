@@ -6,7 +6,7 @@
 //! An order has at most [`CALLS_MAX`] of these, and none any more two years after it was placed.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::order::RefundId;
 
@@ -16,7 +16,7 @@ pub const CALLS_MAX: usize = 16;
 pub const SAID_BYTES_MAX: usize = 200;
 
 /// A question that a gateway was asked as often as it took; or something that it told by itself.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Call {
     /// Which of the order's refunds it is about; none for the payment.

@@ -1,7 +1,7 @@
 //! What an entry changed, told to live views and to the outbox's workers after its commit.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::command::PaymentChoice;
 use crate::ids::{AccountId, OrderId, PerformanceId};
@@ -59,7 +59,7 @@ pub struct SeatChange {
 }
 
 /// Where a seat stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[repr(u8)]
 pub enum SeatStatus {
     /// For sale.
@@ -91,7 +91,7 @@ impl SeatStatus {
 }
 
 /// What people are written about an order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Notice {
     /// The tickets are valid.
     #[stored(since = 4)]
@@ -131,7 +131,7 @@ pub enum Notice {
 }
 
 /// What somebody is written about a ticket that another bought.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum TicketNotice {
     /// It is offered to them.
     #[stored(since = 6)]
@@ -151,7 +151,7 @@ pub enum TicketNotice {
 }
 
 /// What only a seller's programs hear of: nobody is written to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Report {
     /// A ticket has passed to somebody else.
     #[stored(since = 6, fields = 2)]
@@ -203,7 +203,7 @@ impl Report {
 }
 
 /// What the home must do outside of the ledger: at least once, with the order's id as the key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Task {
     /// Ask the gateway for an order's money, and ask again until it is captured or declined. Ends with
     /// [`SettlePayment`](crate::Command::SettlePayment).

@@ -1,7 +1,7 @@
 //! What can be asked of the ledger, and what it answers.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::calls::Call;
 use crate::ids::{AccountId, HallId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
@@ -16,7 +16,7 @@ use crate::terms::Terms;
 use crate::turnover::Clock;
 
 /// A command and, if its sender may repeat it, the key that makes the repetition harmless.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Request {
     /// Without a key the command is applied as often as it arrives; only commands that are idempotent by nature come so.
@@ -26,7 +26,7 @@ pub struct Request {
 }
 
 /// An idempotency key, hashed where the request entered the system.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Key {
     /// Hash of who asked and of the key that they chose.
@@ -36,7 +36,7 @@ pub struct Key {
 }
 
 /// A secret that proves a guest's right to a hold or an order. Made at random by the node that proposes.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Secret(pub u128);
 
@@ -47,7 +47,7 @@ impl std::fmt::Debug for Secret {
 }
 
 /// Who holds seats: limits are counted per holder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Holder {
     /// A signed-in customer.
     #[stored(since = 0)]
@@ -58,7 +58,7 @@ pub enum Holder {
 }
 
 /// What a customer wants to hold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Selection {
     /// These seats, all or none, each with its concession (index into the terms' concessions).
     #[stored(since = 0)]
@@ -72,7 +72,7 @@ pub enum Selection {
 }
 
 /// The best seats side by side.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct BestAvailable {
     /// One concession per wanted seat.
@@ -86,7 +86,7 @@ pub struct BestAvailable {
 }
 
 /// Places in one area.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct AreaWish {
     /// Index into the layout's areas.
@@ -98,7 +98,7 @@ pub struct AreaWish {
 }
 
 /// A command.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Records a version of a hall's layout. Recording the same again changes nothing.
     #[stored(since = 0, fields = 3)]
@@ -127,8 +127,8 @@ pub enum Command {
         /// All its terms from then on; orders keep what they were bought under.
         terms: Terms,
         /// Whether categories and concessions keep their numbers once there are holds or orders, which refer to them. Of level 5.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         #[stored(since = 5)]
+        #[serde(default)]
         keeps_kinds: bool,
     },
     /// Removes a performance that never had an order.
@@ -229,8 +229,8 @@ pub enum Command {
         /// Why, in the words of who asks.
         reason: String,
         /// Who did it, if it was not the buyer. Of level 2.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
         #[stored(since = 2)]
+        #[serde(default)]
         by: Option<AccountId>,
     },
     /// Pays money back while the tickets stay valid.
@@ -243,8 +243,8 @@ pub enum Command {
         /// Why.
         reason: String,
         /// Who did it, if it was not the buyer. Of level 2.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
         #[stored(since = 2)]
+        #[serde(default)]
         by: Option<AccountId>,
     },
     /// What the gateway said of a refund. Idempotent by nature.
@@ -441,7 +441,7 @@ impl Command {
 }
 
 /// The command [`Command::Hold`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct HoldRequest {
     /// Of which performance.
@@ -455,7 +455,7 @@ pub struct HoldRequest {
 }
 
 /// The command [`Command::PlaceOrder`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct OrderRequest {
     /// Which hold.
@@ -469,7 +469,7 @@ pub struct OrderRequest {
 }
 
 /// The command [`Command::Cancel`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 5)]
 pub struct Cancellation {
     /// Which order.
@@ -485,7 +485,7 @@ pub struct Cancellation {
 }
 
 /// The command [`Command::ChangeBuyer`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 5)]
 pub struct BuyerChange {
     /// Which order.
@@ -501,7 +501,7 @@ pub struct BuyerChange {
 }
 
 /// How a customer pays.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct PaymentChoice {
     /// Which gateway, by name.
@@ -513,13 +513,13 @@ pub struct PaymentChoice {
     #[serde(default)]
     pub return_url: String,
     /// Who sells: the party of the contract, as the buyer was told. Of level 5.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[stored(since = 5)]
+    #[serde(default)]
     pub seller: String,
 }
 
 /// What became of a payment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PaymentResult {
     /// The gateway works on it.
     #[stored(since = 0, fields = 1)]
@@ -554,7 +554,7 @@ pub enum PaymentResult {
 }
 
 /// On what ground tickets are cancelled.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum CancelGround {
     /// The buyer's wish: the order's refund policy decides, and refuses after its time.
     #[stored(since = 0)]
@@ -565,7 +565,7 @@ pub enum CancelGround {
 }
 
 /// What the ledger answers, and where in the journal it says so.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Answer {
     /// The log index of the entry that gave this answer first.
@@ -575,7 +575,7 @@ pub struct Answer {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// It is so; there is nothing to tell.
     #[stored(since = 0)]
@@ -634,7 +634,7 @@ pub enum Outcome {
 }
 
 /// What a hold keeps.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Held {
     /// The hold.
@@ -648,7 +648,7 @@ pub struct Held {
 }
 
 /// A place and what it costs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct PricedPlace {
     /// Where.
@@ -662,7 +662,7 @@ pub struct PricedPlace {
 }
 
 /// A numbered seat, or one admission to an area.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Place {
     /// A numbered seat.
     #[stored(since = 0)]

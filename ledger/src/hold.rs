@@ -1,13 +1,13 @@
 //! A hold: places kept for one customer until an instant.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::command::{Holder, PricedPlace, Secret};
 use crate::ids::{OrderId, PerformanceId};
 
 /// An open hold. One that lapsed, was released or was booked has no record any more.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Hold {
     /// Of which performance.
@@ -38,7 +38,7 @@ impl Hold {
 
 /// A customer for the purpose of the ticket limit: 128 bits of a hash of an account, a guest's session or an e-mail
 /// address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct CustomerKey(pub u128);
 

@@ -5,7 +5,7 @@
 //! how they look is the catalog's business.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// A seat's place in its layout: rows in order, seats from one end of the row to the other.
 pub type SeatIndex = u32;
@@ -17,7 +17,7 @@ pub const SEATS_MAX: usize = 120_000;
 pub const ROW_SEATS_MAX: usize = 2_000;
 
 /// One version of a hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Layout {
     /// Names of the sections; rows and areas refer to them by index.
@@ -29,13 +29,13 @@ pub struct Layout {
     /// The general-admission areas.
     pub areas: Vec<Area>,
     /// What makes a seat better than its row's rank says. Records without it are shorter by this field.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 8)]
+    #[serde(default)]
     pub sight: Option<Sight>,
 }
 
 /// How well one sees from each seat.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Sight {
     /// By seat, the square of its distance from the hall's focal point, in any one unit; empty if the hall has none.
@@ -45,7 +45,7 @@ pub struct Sight {
 }
 
 /// A row: seats side by side.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Row {
     /// Index into [`Layout::sections`].
@@ -59,7 +59,7 @@ pub struct Row {
 }
 
 /// A seat.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Seat {
     /// What is written on the seat.
@@ -73,7 +73,7 @@ pub struct Seat {
 }
 
 /// What is particular about a seat.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum SeatKind {
     /// An ordinary seat.
     #[stored(since = 0)]
@@ -87,7 +87,7 @@ pub enum SeatKind {
 }
 
 /// A general-admission area.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Area {
     /// Index into [`Layout::sections`].

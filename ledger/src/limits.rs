@@ -6,7 +6,7 @@
 
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHandle, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::apply::Options;
 use crate::broken::Broken;
@@ -14,7 +14,7 @@ use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::record;
 
 /// What a group allows, and how much it remembers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 1, fields = 3)]
 pub struct Limits {
     /// How many places one hold can have, from 1 to 1,000; more than [`TICKETS_PER_ORDER_MAX`] are never allowed.
@@ -25,14 +25,9 @@ pub struct Limits {
     pub keys_max: u64,
     /// How far the log's time is ahead of the right one, in milliseconds. It never runs backwards, so what a wrong clock did to
     /// it is undone here: the rules go by the log's time less this.
-    #[serde(default, skip_serializing_if = "is_zero")]
     #[stored(since = 3)]
+    #[serde(default)]
     pub ahead_ms: u64,
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde wants it so")]
-const fn is_zero(number: &u64) -> bool {
-    *number == 0
 }
 
 const PLACES: std::ops::RangeInclusive<u32> = 1..=1_000;

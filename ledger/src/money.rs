@@ -70,7 +70,7 @@ impl<'de> Deserialize<'de> for Currency {
 }
 
 /// An amount of one currency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Money {
     /// Minor units: cents for USD, yen for JPY.
@@ -80,7 +80,7 @@ pub struct Money {
 }
 
 /// The accounts between which an order's money moves. A posting's amounts sum to zero.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Account {
     /// What the payment gateway holds for us (debit positive).
     #[stored(since = 0)]

@@ -4,7 +4,7 @@
 //! says nothing of the seat.
 
 use marquee_schema::{Level, Stored};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::command::{PaymentChoice, PricedPlace, Secret};
 use crate::hold::CustomerKey;
@@ -15,7 +15,7 @@ use crate::office::till::COUNTER;
 use crate::terms::RefundPolicy;
 
 /// Who buys, or has a ticket.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Buyer {
     /// The account, if they have one.
@@ -25,13 +25,13 @@ pub struct Buyer {
     /// Their name, as it stands on the ticket. May be empty.
     pub name: String,
     /// The language in which they are written to, as a BCP 47 tag; nobody writes to them if it is empty. Of level 4.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[stored(since = 4)]
+    #[serde(default)]
     pub language: String,
 }
 
 /// An order.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 21)]
 pub struct Order {
     /// Its id.
@@ -79,8 +79,8 @@ pub struct Order {
     pub changed_at_index: u64,
     /// Until when the whole price comes back because the start was moved. Told by the reader from the performance's terms, not
     /// kept; 0 if it was not moved.
-    #[serde(default, skip_serializing_if = "is_zero")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub whole_until_ms: u64,
 }
 
@@ -89,13 +89,8 @@ fn level_of_counter_payment(choice: &PaymentChoice) -> Level {
     if choice.gateway == COUNTER { levels::OFFICES } else { Level::FIRST }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
-const fn is_zero(number: &u64) -> bool {
-    *number == 0
-}
-
 /// Where an order stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum OrderStatus {
     /// The seats are held and the payment is under way.
     #[stored(since = 0)]
@@ -118,7 +113,7 @@ pub enum OrderStatus {
 }
 
 /// Where a payment stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PaymentStatus {
     /// The order costs nothing.
     #[stored(since = 0)]
@@ -149,7 +144,7 @@ pub enum PaymentStatus {
 }
 
 /// One admission.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Ticket {
     /// What it admits to, and its price.
@@ -165,13 +160,13 @@ pub struct Ticket {
     pub gift: Option<Gift>,
     /// After which move of the start its buyer said that they come all the same, by its `bought_before_ms`; 0 if they did not.
     /// Of level 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub comes_ms: u64,
 }
 
 /// A ticket that somebody accepted from who had it before.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Gift {
     /// Who has it.
@@ -183,7 +178,7 @@ pub struct Gift {
 }
 
 /// Where a ticket stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum TicketStatus {
     /// Not paid.
     #[stored(since = 0)]
@@ -197,12 +192,12 @@ pub enum TicketStatus {
 }
 
 /// A refund's number within its order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct RefundId(pub u16);
 
 /// Money that goes back.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Refund {
     /// Minor units.
@@ -216,13 +211,13 @@ pub struct Refund {
     /// The outbox's task that asks for it, while it does.
     pub task: Option<u64>,
     /// Who had it paid, if it was a person other than the buyer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub by: Option<AccountId>,
 }
 
 /// Where a refund stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum RefundStatus {
     /// The gateway is to be asked, or has not said yet.
     #[stored(since = 0)]
@@ -265,7 +260,7 @@ impl RefundStatus {
 }
 
 /// What became of money at the gateway itself.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum GatewayAct {
     /// It was paid back.
     #[stored(since = 5)]
@@ -285,7 +280,7 @@ pub enum GatewayAct {
 }
 
 /// A movement of money between accounts, or something that was done and moved none.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Posting {
     /// When, in milliseconds since 1970.
@@ -293,13 +288,13 @@ pub struct Posting {
     /// By how much each account changes, in minor units; the sum is zero.
     pub lines: Vec<(Account, i64)>,
     /// What was done that moved no money: then there are no lines. Of level 6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub remark: Option<Remark>,
 }
 
 /// What was done to an order, why, and who did it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Remark {
     /// What.
@@ -311,7 +306,7 @@ pub struct Remark {
 }
 
 /// Something that is done to an order and moves no money.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Deed {
     /// Tickets were cancelled for which nothing comes back.
     #[stored(since = 6, fields = 1)]
@@ -466,7 +461,7 @@ mod tests {
     use crate::record;
 
     /// A ticket as it was kept when giving it away took no acceptance.
-    #[derive(Serialize)]
+    #[derive(serde::Serialize)]
     struct Before {
         place: PricedPlace,
         status: TicketStatus,

@@ -1,7 +1,7 @@
 //! Why a command was not carried out. A refusal never touches seats, holds, orders or money.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
@@ -9,7 +9,7 @@ use crate::office::OfficeRefusal;
 
 /// A refusal. Journals keep it as it is encoded, so every variant has to stay readable. Clients read a word that is made of it where
 /// HTTP is spoken.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// The key was used for another request. Use a fresh key; a retry is useless.
     #[error("this idempotency key was used for another request")]

@@ -31,8 +31,8 @@ use std::rc::Rc;
 
 use marquee_schema::Stored;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use crate::broken::Broken;
 use crate::change::{SeatStatus, Task};
@@ -285,25 +285,20 @@ fn noted<'t, const N: usize>(
 }
 
 /// A performance as it is sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct Offer {
     pub(crate) terms: Terms,
     pub(crate) status: PerformanceStatus,
     pub(crate) called_off: Option<CalledOff>,
     /// How many tickets' buyers said that they come to the start that it was moved to last.
-    #[serde(default, skip_serializing_if = "is_zero")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub(crate) coming: u32,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde calls it so")]
-const fn is_zero(number: &u32) -> bool {
-    *number == 0
-}
-
 /// How far the orders of a cancelled performance have been cancelled.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct CalledOff {
     pub(crate) reason: String,
@@ -314,7 +309,7 @@ pub(crate) struct CalledOff {
 }
 
 /// What is counted per performance.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct Header {
     /// Grows by one with every entry that touches the performance.
@@ -325,7 +320,7 @@ pub(crate) struct Header {
 }
 
 /// The places of an area.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct AreaCount {
     pub(crate) capacity: u32,
@@ -344,7 +339,7 @@ impl AreaCount {
 }
 
 /// Seats that were taken out of sale together.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub(crate) struct Kill {
     pub(crate) performance: PerformanceId,

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::{EventId, HallId};
 use crate::money::Currency;
 use crate::refusal::Refusal;
 
 /// What is fixed before a performance goes on sale. All instants are milliseconds since 1970, UTC.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 14)]
 pub struct Terms {
     /// What is shown.
@@ -44,13 +44,13 @@ pub struct Terms {
     /// How long it has its hall: nobody else can have it then. Of level 2. Without it that is not looked at, and neither is what
     /// came with it: sales end with the performance, halves of a minor unit are rounded up, whoever bought before it was moved
     /// gets the price back for a while, and an account's ticket limit is not used up by others who name its address.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub occupancy: Option<Occupancy>,
 }
 
 /// How long a performance has its hall.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 3)]
 pub struct Occupancy {
     /// From its start until then.
@@ -60,8 +60,8 @@ pub struct Occupancy {
     /// Whether the sale ends with it. It does not where the end is guessed.
     pub ends_sale: bool,
     /// The last time that its start was moved.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub moved: Option<Moved>,
 }
 
@@ -74,7 +74,7 @@ impl Occupancy {
 }
 
 /// A start that was moved: whoever had bought before may be unable to come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 2)]
 pub struct Moved {
     /// Who bought before then had the earlier start in mind.
@@ -87,7 +87,7 @@ pub struct Moved {
 pub const LENGTH_USUAL_MS: u64 = 2 * 60 * 60 * 1_000;
 
 /// The price of a ticket.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Price {
     /// Index into the layout's categories.
@@ -100,7 +100,7 @@ pub struct Price {
 
 /// Until when a buyer may cancel, and what comes back. An order keeps the policy that it was bought under. Unless the organizer says
 /// otherwise, everything comes back until a day before the start; what the seller cancels is always paid back whole.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct RefundPolicy {
     /// How long before the start a buyer can last cancel.
@@ -108,8 +108,8 @@ pub struct RefundPolicy {
     /// The share of the price that comes back, in hundredths of a percent: 10,000 is everything.
     pub share_basis_points: u16,
     /// Whether half a minor unit is the buyer's. Orders say so from level 2 on.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub halves_up: bool,
 }
 
@@ -203,7 +203,7 @@ impl RefundPolicy {
 }
 
 /// Whether a performance is for sale.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum PerformanceStatus {
     /// It will take place.
     #[stored(since = 0)]

@@ -15,7 +15,7 @@ use std::num::NonZeroU64;
 
 use marquee_schema::Stored;
 pub(crate) use reading::read;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::{COUNTER_MAX, HoldId, OrderId};
 use crate::money::Currency;
@@ -33,12 +33,12 @@ pub type Day = u32;
 ///
 /// Nodes may know different rules about time zones. Whoever begins a turnover says what the clocks show, and all replicas
 /// go by that.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5)]
 pub struct Clock(pub Vec<(u64, i32)>);
 
 /// What a performance sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 11)]
 pub struct Turnover {
     /// The last order that is counted; all are if it is [`EVERY_ORDER`].
@@ -64,8 +64,8 @@ pub struct Turnover {
     /// What was sold in each currency: there may have been several, one after the other.
     pub sales: BTreeMap<Currency, Sales>,
     /// How often the seat map was seen. Of level 6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub views: Option<NonZeroU64>,
 }
 
@@ -73,7 +73,7 @@ pub struct Turnover {
 pub const EVERY_ORDER: OrderId = OrderId(u128::MAX);
 
 /// What was sold in one currency.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Sales {
     /// What came and went.
@@ -85,7 +85,7 @@ pub struct Sales {
 }
 
 /// What came and went.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Sums {
     /// What was captured, less what went back or is on its way.
@@ -97,7 +97,7 @@ pub struct Sums {
 }
 
 /// What happened on a day.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct DaySales {
     /// Tickets that were sold.
@@ -111,7 +111,7 @@ pub struct DaySales {
 }
 
 /// The valid tickets of a price category and concession.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct TypeSales {
     /// How many.

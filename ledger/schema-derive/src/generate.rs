@@ -10,7 +10,7 @@ pub(crate) fn all(parsed: &Type) -> TokenStream {
     let ident = &parsed.ident;
     let patterns: Vec<_> = parsed.records.iter().map(pattern).collect();
     let levels = parsed.records.iter().map(required_level);
-    let _serialize = if let Some(into) = &parsed.into {
+    let serialize = if let Some(into) = &parsed.into {
         quote!(::serde::Serialize::serialize(&Into::<#into>::into(Clone::clone(self)), serializer))
     } else {
         let arms = (0..).zip(&parsed.records).map(|(index, record)| serialize(parsed, index, record));
@@ -22,6 +22,13 @@ pub(crate) fn all(parsed: &Type) -> TokenStream {
         impl ::marquee_schema::Stored for #ident {
             fn required_level(&self) -> ::marquee_schema::Level {
                 match self { #(#patterns => { #levels })* }
+            }
+        }
+
+        #[automatically_derived]
+        impl ::serde::Serialize for #ident {
+            fn serialize<S: ::serde::Serializer>(&self, serializer: S) -> ::core::result::Result<S::Ok, S::Error> {
+                #serialize
             }
         }
 

@@ -157,7 +157,7 @@ impl Attributes {
                     (true, "rename") => found.rename = Some(text()?.value()),
                     (true, "transparent") => found.is_transparent = true,
                     (true, "into") => found.into = Some(text()?.parse()?),
-                    (true, "alias" | "try_from" | "skip_serializing_if") => drop(text()?),
+                    (true, "alias" | "try_from") => drop(text()?),
                     _ => {
                         return Err(meta.error(format!("a stored type does not support this use of `{key}`")));
                     }
@@ -196,6 +196,7 @@ mod tests {
             ("{ a: u8, #[stored(since = 3)] #[serde(default = \"one\")] b: u8 }", "use of `default`"),
             ("{ a: u8, #[stored(since = 1)] #[serde(default)] b: u8 }", "in order of feature level"),
             ("{ #[stored(since = 3)] #[serde(default)] b: u8, a: u8 }", "must follow all original fields"),
+            ("{ #[serde(skip_serializing_if = \"is_zero\")] a: u8 }", "use of `skip_serializing_if`"),
             ("{}", "has lost an original field"),
             ("(u8, u8)", "a field cannot be added"),
         ] {

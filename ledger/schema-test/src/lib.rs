@@ -7,14 +7,20 @@
 //! order::Buyer/4 4 0123456789ab
 //! ```
 //!
-//! The columns are the type with its variant and number of fields, the feature level of a sample that sets all of those
-//! fields, and a BLAKE3 digest. The digest covers positional MessagePack, named MessagePack and JSON for every
+//! The columns are the type with its variant and number of named fields, the feature level of a sample that sets all of
+//! those fields, and a BLAKE3 digest. The digest covers positional MessagePack, named MessagePack and JSON for every
 //! combination of set and unset optional fields.
 //!
 //! Adding a field or a variant only adds lines. **If an existing line changes, the change breaks stored data or a rolling
 //! upgrade.** The one exception is the path in the first column, after a Rust type or module is renamed.
 
+// The tests that the derive generates refer to this crate by name.
+#[cfg(test)]
+extern crate self as marquee_schema_test;
+
 mod sample;
+#[cfg(test)]
+mod tests;
 
 use std::fs;
 use std::path::{Path, PathBuf};

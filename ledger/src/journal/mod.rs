@@ -22,7 +22,7 @@ use chunk::{CHUNK_LEN_MAX, Row, Seal};
 use keys::{Keys, Location};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::broken::Broken;
 use crate::command::Key;
@@ -47,7 +47,7 @@ pub enum Found {
 }
 
 /// The chain at an entry: whoever keeps it can later prove that nothing before it was changed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct ChainLink {
     /// The entry's log index.

@@ -1,13 +1,13 @@
 //! Orders that a group sold, or changed, after another one had taken the venue over from it.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::OrderId;
 use crate::order::{Order, RefundStatus};
 
 /// An order of which the venue's owner knows nothing, or something older.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Conflict {
     /// Which.
@@ -25,7 +25,7 @@ pub struct Conflict {
 }
 
 /// What the owner knows of an order in conflict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Origin {
     /// Nothing: it was placed afterwards.
     #[stored(since = 0)]
@@ -36,7 +36,7 @@ pub enum Origin {
 }
 
 /// What is to become of an order in conflict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Verdict {
     /// Its tickets are cancelled, and its money goes back. Only for one that the owner does not know.
     #[stored(since = 0)]
@@ -50,7 +50,7 @@ pub enum Verdict {
 }
 
 /// How a conflict ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum End {
     /// Its tickets are cancelled, and no money is under way any more.
     #[stored(since = 0)]

@@ -5,12 +5,12 @@
 //! protection, and needs to be none: both groups are the cluster's own.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::rows::RowName;
 
 /// See the module.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Digest([u64; 4]);
 

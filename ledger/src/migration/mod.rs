@@ -64,7 +64,7 @@ pub(crate) use notes::{Notebook, NotedRows, NotedTasks, venue_in};
 pub(crate) use reading::performances_of;
 pub(crate) use rows::order_to_travel;
 pub use rows::{Blob, KeptAnswer, Piece, Row, RowName, Shelf};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::command::PaymentResult;
 use crate::ids::{COUNTER_MAX, OrderId};
@@ -72,7 +72,7 @@ use crate::journal::ChainLink;
 use crate::order::{GatewayAct, Order, RefundId};
 
 /// A step of a venue's move. See the module.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Step {
     /// The venue's number.
@@ -84,7 +84,7 @@ pub struct Step {
 }
 
 /// What a step does. See the module.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Act {
     /// Begins an attempt; answered with its number in the [`Standing`].
     #[stored(since = 0)]
@@ -166,7 +166,7 @@ pub enum Act {
 }
 
 /// What a gateway says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum News {
     /// Of a payment.
     #[stored(since = 0)]
@@ -194,7 +194,7 @@ pub enum News {
 }
 
 /// An order that was sold where the venue is sold no more. Its valid tickets become valid here.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Adoption {
     /// As it stands there.
@@ -202,13 +202,13 @@ pub struct Adoption {
     /// The version of the hall's layout that its places are of.
     pub layout_version: u32,
     /// Whether what was paid counts on the day on which it was paid, not on that on which the order comes in. Of level 6.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub keeps_day: bool,
 }
 
 /// What must be so for a venue to settle.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Settlement {
     /// The attempt's last piece: with it the venue is here whole.
@@ -220,7 +220,7 @@ pub struct Settlement {
 }
 
 /// Where a venue left its source.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Departure {
     /// The source's counter of ids: whoever takes the venue over counts on from there, so that no id is given twice.
@@ -230,7 +230,7 @@ pub struct Departure {
 }
 
 /// Where a venue stands with a group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Standing {
     /// The epoch of the last move that touched the group; 0 for a venue that never moved.
@@ -240,7 +240,7 @@ pub struct Standing {
 }
 
 /// How far a venue is with a group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Stage {
     /// It sells here.
     #[stored(since = 0)]
@@ -266,7 +266,7 @@ pub enum Stage {
 }
 
 /// What the source knows of a move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Copying {
     /// The epoch at which it owns the venue.
@@ -278,7 +278,7 @@ pub struct Copying {
 }
 
 /// What the destination knows of a move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Arrival {
     /// The attempt that is let in.

@@ -15,7 +15,7 @@ use crate::order::Order;
 use crate::record;
 
 /// Which table a row is of. The list of a performance's orders does not travel: it follows from the orders.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[repr(u8)]
 pub enum Shelf {
     /// Layouts of halls.
@@ -57,7 +57,7 @@ pub enum Shelf {
 }
 
 /// A row's name: its table and its key there.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct RowName {
     /// Its table.
@@ -82,7 +82,7 @@ impl RowName {
 }
 
 /// A row as it is from then on; one without a value is gone.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Row {
     /// Which.
@@ -92,7 +92,7 @@ pub struct Row {
 }
 
 /// An answer that a key was given at the source.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct KeptAnswer {
     /// The key.
@@ -102,7 +102,7 @@ pub struct KeptAnswer {
 }
 
 /// Some rows of a venue on their way.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Piece {
     /// Of which attempt.

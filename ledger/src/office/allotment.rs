@@ -18,7 +18,7 @@
 //! was taken over from a copy that did not have the allotment yet.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::till::{COUNTER, Sale, Till};
 use crate::command::{PaymentChoice, PricedPlace, Secret};
@@ -34,7 +34,7 @@ pub const SEATS_MAX: u32 = 2_500;
 pub const BRANCHES_MAX: usize = 100;
 
 /// A branch, as its venue knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Branch {
     /// The channel that its orders name.
@@ -46,7 +46,7 @@ pub struct Branch {
 }
 
 /// What a branch gets of every performance, once.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct StandingRule {
     /// Which seats.
@@ -58,7 +58,7 @@ pub struct StandingRule {
 }
 
 /// A part of the ordinary seats of some rows, as far as they are free.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Share {
     /// From 1 to 100.
@@ -70,7 +70,7 @@ pub struct Share {
 }
 
 /// Which seats are allotted.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Block {
     /// These, all or none.
     #[stored(since = 7)]
@@ -81,7 +81,7 @@ pub enum Block {
 }
 
 /// An allotment, as its venue knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 10)]
 pub struct Allotment {
     /// Also the id of the kill that keeps its seats out of sale.
@@ -107,7 +107,7 @@ pub struct Allotment {
 }
 
 /// How far an allotment is at its venue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum AllotmentStatus {
     /// The branch may be selling.
     #[stored(since = 7)]
@@ -132,7 +132,7 @@ impl Allotment {
 }
 
 /// A seat of an allotment: all that a branch needs to know of the hall.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Lot {
     /// Its index in the layout.
@@ -148,7 +148,7 @@ pub struct Lot {
 }
 
 /// What a branch is told of an allotment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Grant {
     /// As the venue has it.
@@ -162,7 +162,7 @@ pub struct Grant {
 }
 
 /// An allotment, as its branch knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct Consignment {
     /// The allotment.
@@ -192,7 +192,7 @@ impl Consignment {
 }
 
 /// Something that a branch did with an allotment.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Entry {
     /// It sold seats.
     #[stored(since = 7)]
@@ -203,7 +203,7 @@ pub enum Entry {
 }
 
 /// A sale that was paid at an office: all that its order is made of, beside the terms.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct CounterSale {
     /// The order's id.
@@ -279,7 +279,7 @@ impl CounterSale {
 }
 
 /// The venue's side of allotments.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum VenueAct {
     /// Names a branch in the group with this number. One that has the name there already is changed.
     #[stored(since = 7, fields = 2)]
@@ -308,7 +308,7 @@ pub enum VenueAct {
 }
 
 /// What a branch says to its venue. Each is idempotent by nature.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Claim {
     /// It wants what its standing rule gives it.
     #[stored(since = 7)]
@@ -322,7 +322,7 @@ pub enum Claim {
 }
 
 /// A branch's side of allotments. All but sales and voids are idempotent by nature.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum BranchAct {
     /// Lets the branch exist in its group, under a name.
     #[stored(since = 7)]

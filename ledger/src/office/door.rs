@@ -6,7 +6,7 @@
 //! Whom such a scanner let in is inside, rightly or not: the passage is kept, with the objection that the ledger would have had.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::{PerformanceId, TicketId};
 use crate::order::{Order, TicketStatus};
@@ -17,7 +17,7 @@ pub const PASSAGES_MAX: usize = 64;
 pub const ENDLESS: u64 = (1 << 53) - 1;
 
 /// Who is let in, when and where.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Rules {
     /// How long before the start the first one comes in; none for any time.
@@ -99,7 +99,7 @@ pub enum Fact {
 }
 
 /// Why somebody is not let in.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Denial {
     /// The ticket has admitted as often as it does.
     #[stored(since = 7)]
@@ -156,7 +156,7 @@ impl Order {
 }
 
 /// Something that is done at the doors.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum DoorAct {
     /// Sets the rules of a performance, or of all that have none of their own.
     #[stored(since = 7, fields = 2)]
@@ -167,7 +167,7 @@ pub enum DoorAct {
 }
 
 /// A code that was shown, and whose signature is good.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 7)]
 pub struct Scan {
     /// Tells it from every other scan: a scanner whose question got no answer reports the same scan later.
@@ -187,7 +187,7 @@ pub struct Scan {
 }
 
 /// What the door says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Verdict {
     /// None if they may pass.
@@ -199,7 +199,7 @@ pub struct Verdict {
 }
 
 /// How a ticket was used.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Attendance {
     /// How often it came in.
@@ -213,7 +213,7 @@ pub struct Attendance {
 }
 
 /// Somebody went through a gate.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Passage {
     /// See [`Scan::key`].
@@ -229,7 +229,7 @@ pub struct Passage {
 }
 
 /// How many came to a performance.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Visitors {
     /// Tickets that were used.

@@ -4,7 +4,7 @@
 //! ledger has the hash: nothing is signed, and dismissing a member ends its keys with the same commit.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::ids::AccountId;
 use crate::migration::Blob;
@@ -19,7 +19,7 @@ pub const SHIFT_MS: u64 = 24 * 3_600_000;
 pub const INVITATION_MS: u64 = 24 * 3_600_000;
 
 /// A clerk, a scanner or a reseller's program.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Member {
     /// Never given to another one.
@@ -35,7 +35,7 @@ pub struct Member {
 }
 
 /// What a member may do.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Duty {
     /// Sells and scans.
     #[stored(since = 7, fields = 2)]
@@ -59,7 +59,7 @@ pub enum Duty {
 }
 
 /// A key or an invitation, as the ledger knows it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Pass {
     /// The hash of the secret.
@@ -77,7 +77,7 @@ impl Pass {
 }
 
 /// Somebody begins or ends to work at an office.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum MemberAct {
     /// Adds a member.
     #[stored(since = 7, fields = 3)]

@@ -20,7 +20,7 @@ pub(crate) mod rows;
 pub mod till;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use self::allotment::{BranchAct, VenueAct};
 use self::door::{DoorAct, Verdict};
@@ -29,7 +29,7 @@ use self::till::{DeskAct, TillAct};
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId};
 
 /// Something that is done at an office. Of level 7.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum OfficeAct {
     /// Somebody begins or ends to work there.
     #[stored(since = 7)]
@@ -52,7 +52,7 @@ pub enum OfficeAct {
 }
 
 /// What came of an [`OfficeAct`] that has something to tell.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum OfficeOutcome {
     /// The number of who was enrolled.
     #[stored(since = 7)]
@@ -81,7 +81,7 @@ pub enum OfficeOutcome {
 }
 
 /// Why an office does not do something. Nothing changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum OfficeRefusal {
     /// No such branch, member, receipt or allotment.
     #[error("there is no such {0}")]

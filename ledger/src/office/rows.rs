@@ -54,27 +54,27 @@ kinds! {
 }
 
 /// A performance has or had this allotment.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Listed;
 
 /// An allotment of this performance is still to be looked after.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Open(pub(crate) PerformanceId);
 
 /// At the venue all seats of an allotment, until it is reclaimed; at the branch those that it can still sell.
-#[derive(Default, Serialize, Stored, Deserialize)]
+#[derive(Default, Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Lots(pub(crate) Vec<Lot>);
 
 /// The group has a branch of this name.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Founded(pub(crate) String);
 
 /// An order, as the branch knows it that sold it.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub(crate) struct BranchOrder {
     pub(crate) allotment: AllotmentId,
@@ -85,17 +85,17 @@ pub(crate) struct BranchOrder {
 }
 
 /// The order came with a report of this allotment, which alone can void it.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Reported(pub(crate) AllotmentId);
 
 /// The receipt's sale was taken back before its card had paid. Should the card pay after all, this is what makes up for it.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Undone(pub(crate) Unpaid);
 
 /// An entry of a consignment.
-#[derive(Serialize, Stored, Deserialize)]
+#[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub(crate) struct Logged {
     pub(crate) order: OrderId,

@@ -7,7 +7,7 @@
 //! is to be signed and printed stays a [`Job`] until that is done.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::command::{PricedPlace, Secret, Selection};
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
@@ -23,7 +23,7 @@ pub const UNPAID_MAX: usize = 20;
 pub const SELLS_MS_AFTER_START: u64 = 24 * 3_600_000;
 
 /// A till as it stands. One that was never opened has the default.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Till {
     /// The number of its last receipt.
@@ -39,7 +39,7 @@ pub struct Till {
 }
 
 /// The sums of a till from its opening on, in minor units.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 9)]
 pub struct Session {
     /// Of all its amounts.
@@ -106,7 +106,7 @@ impl Session {
 }
 
 /// A card payment that nobody has confirmed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Unpaid {
     /// The receipt that asks for it.
@@ -118,7 +118,7 @@ pub struct Unpaid {
 }
 
 /// Something that a till did.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct Receipt {
     /// From 1, without gaps, over all sessions of the till.
@@ -158,7 +158,7 @@ impl Receipt {
 }
 
 /// What a receipt is for.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Event {
     /// A session began with this float.
     #[stored(since = 7)]
@@ -196,7 +196,7 @@ pub enum Event {
 }
 
 /// Tickets of one order on a receipt.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Lines {
     /// The order.
@@ -210,7 +210,7 @@ pub struct Lines {
 }
 
 /// How money changes hands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Tender {
     /// Through the drawer.
     #[stored(since = 7, fields = 1)]
@@ -249,7 +249,7 @@ impl Tender {
 }
 
 /// What devices said of a receipt afterwards. Each is written once.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Endorsements {
     /// The terminal's approval, or the name of the clerk who saw it.
@@ -259,7 +259,7 @@ pub struct Endorsements {
 }
 
 /// What devices are still to do with a receipt.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Job {
     /// Whether the signing device is to be asked.
@@ -269,7 +269,7 @@ pub struct Job {
 }
 
 /// Something that is done at a till.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum TillAct {
     /// Writes a receipt.
     #[stored(since = 7, fields = 3)]
@@ -293,7 +293,7 @@ pub enum TillAct {
 }
 
 /// What a clerk rings up. Amounts are minor units.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Operation {
     /// Begins a session with so much in the drawer.
     #[stored(since = 7, fields = 2)]
@@ -313,7 +313,7 @@ pub enum Operation {
 }
 
 /// A sale, a return, or an exchange.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Trade {
     /// What is sold.
@@ -327,7 +327,7 @@ pub struct Trade {
 }
 
 /// What is sold over a counter.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Sale {
     /// For which performance.
@@ -343,7 +343,7 @@ pub struct Sale {
 }
 
 /// The places of a sale.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Wanted {
     /// Free ones.
     #[stored(since = 7)]
@@ -354,7 +354,7 @@ pub enum Wanted {
 }
 
 /// What is taken back, at its whole price. Whatever else the order is owed is paid out with it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Return {
     /// Of which order.
@@ -366,7 +366,7 @@ pub struct Return {
 }
 
 /// Something that is done for a customer, and moves no money.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum DeskAct {
     /// Keeps places unpaid.
     #[stored(since = 7, fields = 4)]
@@ -389,7 +389,7 @@ pub enum DeskAct {
 }
 
 /// Places that are kept by name. It ends with its hold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Reservation {
     /// Who will ask for them.
@@ -401,7 +401,7 @@ pub struct Reservation {
 }
 
 /// What the door is to know of an order.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Note {
     /// Shown with each scan.

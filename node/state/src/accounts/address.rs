@@ -5,7 +5,7 @@
 //! [`RETURN_MS`], by a link that was sent there. Until then nobody else can have that address.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::email::EmailAddress;
 use super::entity::Account;
@@ -14,7 +14,7 @@ use super::entity::Account;
 pub const RETURN_MS: u64 = 7 * 24 * 3_600_000;
 
 /// How an account stands with its address. Accounts that were made below level 6 have not proved theirs.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct AddressState {
     /// Whether whoever has the account has read a letter that went there.
@@ -26,7 +26,7 @@ pub struct AddressState {
 }
 
 /// An address that an account had.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Left {
     /// Which.
@@ -36,11 +36,6 @@ pub struct Left {
 }
 
 impl AddressState {
-    /// Whether it has never been anything else. Such a one is not written.
-    pub(super) fn is_first(&self) -> bool {
-        *self == Self::default()
-    }
-
     /// The address to which the account can go back at an instant.
     #[must_use]
     pub fn returns_to(&self, now_ms: u64) -> Option<&EmailAddress> {

@@ -3,14 +3,14 @@
 use std::fmt;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// What is kept of a program's name for itself, in bytes.
 const BYTES_MAX: usize = 256;
 
 /// A `User-Agent`, cut to what is worth keeping; empty if the program said nothing. It is what the program claims: good
 /// for people to recognise their devices by, and for nothing else.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct UserAgent(String);
 

@@ -2,7 +2,7 @@
 
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::agent::UserAgent;
 use super::email::EmailAddress;
@@ -25,7 +25,7 @@ pub const REFRESH_GRACE_MS: u64 = 30_000;
 /// What is asked. Where a `version` is named, the command is refused as [`Refusal::Stale`] when the account has another.
 /// Where a `credential` is named, it is the number of the password that was checked, and the command is refused as
 /// [`Refusal::CredentialChanged`] when the account has another.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Makes an account.
     #[stored(since = 0)]
@@ -113,8 +113,8 @@ pub enum Command {
         /// What.
         what: Followed,
         /// In which language they read news of it, as a BCP 47 tag; empty for no news. Of level 5.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
         #[stored(since = 5)]
+        #[serde(default)]
         language: String,
     },
     /// Follows something no more. Idempotent.
@@ -182,7 +182,7 @@ impl Command {
 }
 
 /// The command [`Command::Create`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Create {
     /// The number of the shard that its e-mail address belongs to; its id names it.
@@ -200,7 +200,7 @@ pub struct Create {
 }
 
 /// The command [`Command::Update`]. What is `None` stays as it is.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Update {
     /// Which account.
@@ -220,13 +220,13 @@ pub struct Update {
     /// The session in which the password is changed.
     pub keep: Option<SessionId>,
     /// Another e-mail address, which it gets once that is proved. Of level 6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub next_email: Option<EmailAddress>,
 }
 
 /// What becomes of a postal code. (An option in an option would not survive the log: `MessagePack` has one nil.)
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum ZipChange {
     /// It is this one.
     #[stored(since = 0)]
@@ -237,7 +237,7 @@ pub enum ZipChange {
 }
 
 /// The command [`Command::OpenSession`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 7)]
 pub struct OpenSession {
     /// Whose.
@@ -258,7 +258,7 @@ pub struct OpenSession {
 }
 
 /// The command [`Command::RefreshSession`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct RefreshSession {
     /// Whose.
@@ -275,7 +275,7 @@ pub struct RefreshSession {
 
 /// How long tokens are good for, in milliseconds. The settings say so; the command brings it along, since replicas must
 /// agree.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Lifetimes {
     /// An access token.
@@ -285,7 +285,7 @@ pub struct Lifetimes {
 }
 
 /// What came of a command that was not refused. There is nothing personal in it: it is kept with the command's key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// An account was made, at version 1.
     #[stored(since = 0)]
@@ -317,7 +317,7 @@ pub enum Outcome {
 }
 
 /// A session that goes on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Continued {
     /// Whose.
@@ -333,7 +333,7 @@ pub struct Continued {
 }
 
 /// Why a command was not carried out. A refusal touches nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such account. A retry is of no use.
     #[error("there is no such account")]

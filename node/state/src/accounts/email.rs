@@ -8,7 +8,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::directory::SHARDS;
@@ -22,7 +22,7 @@ const LOCAL_BYTES_MAX: usize = 64;
 const LABEL_BYTES_MAX: usize = 63;
 
 /// An e-mail address that could be one: `somebody@some.domain`. Whether mail arrives there, only mail tells.
-#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct EmailAddress(String);

@@ -2,7 +2,7 @@
 
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::address::AddressState;
 use super::agent::UserAgent;
@@ -14,7 +14,7 @@ use super::roles::Roles;
 use super::tokens::SessionId;
 
 /// A person's account.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Account {
     /// Its id.
@@ -34,13 +34,13 @@ pub struct Account {
     /// What the account may do.
     pub roles: Roles,
     /// How it stands with its address. Of level 6.
-    #[serde(default, skip_serializing_if = "AddressState::is_first")]
     #[stored(since = 6)]
+    #[serde(default)]
     pub address: AddressState,
 }
 
 /// What proves that somebody is who has the account. Apart from it, so that whoever shows accounts has no hashes at hand.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Credential {
     /// Grows with every change of the password. Who checked a password names the number that they checked, so that
@@ -51,7 +51,7 @@ pub struct Credential {
 }
 
 /// A stay: begins with a sign-in, ends with a sign-out or some time after the last visit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct Session {
     /// Its id.

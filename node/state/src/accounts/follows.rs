@@ -14,7 +14,7 @@ use marquee_ledger::{AccountId, Broken, EventId, TableVisitor, VenueId};
 use marquee_schema::Stored;
 use marquee_search::fold::fold;
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::lists::ListKey;
 
@@ -24,7 +24,7 @@ pub const FOLLOWS_MAX: usize = 500;
 pub const PERFORMER_CHARS_MAX: usize = 200;
 
 /// What can be followed.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Followed {
     /// An event.
     #[stored(since = 0)]
@@ -38,7 +38,7 @@ pub enum Followed {
 }
 
 /// The name of somebody who performs; names that differ in case and accents only are one.
-#[derive(Debug, Clone, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct Performer(String);
@@ -111,7 +111,7 @@ impl Followed {
 }
 
 /// Something that is followed, and since when.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Follow {
     /// What.
@@ -119,8 +119,8 @@ pub struct Follow {
     /// Since when, in milliseconds since 1970.
     pub since_ms: u64,
     /// In which language news of it are written, as a BCP 47 tag; nobody writes any if it is empty. Of level 5.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[stored(since = 5)]
+    #[serde(default)]
     pub language: String,
 }
 

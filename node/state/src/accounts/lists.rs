@@ -11,7 +11,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId};
 use marquee_schema::Stored;
 use redb::{ReadableTable, Table};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::command::Refusal;
 
@@ -25,7 +25,7 @@ pub const LISTED_MAX: usize = 500;
 pub const LIST_NAME_CHARS_MAX: usize = 80;
 
 /// Events that somebody has collected.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 3)]
 pub struct EventList {
     /// Unique within its account, as it is written.
@@ -37,7 +37,7 @@ pub struct EventList {
 }
 
 /// A change of a list.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum ListEdit {
     /// Adds an event, and begins the list if there is none.
     #[stored(since = 8)]

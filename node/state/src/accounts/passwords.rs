@@ -12,7 +12,7 @@ use std::thread::available_parallelism;
 use argon2::{Algorithm, Argon2, Params, Version};
 use marquee_config::PasswordCost;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use subtle::ConstantTimeEq;
 use tokio::sync::Semaphore;
 use unicode_normalization::UnicodeNormalization;
@@ -137,7 +137,7 @@ impl fmt::Debug for Password {
 }
 
 /// A hashed password, with its salt and what the hash cost.
-#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct PasswordHash {
     memory_kib: u32,

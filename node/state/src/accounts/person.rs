@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::visible::{plain, visible};
 
@@ -14,7 +14,7 @@ pub const NAME_CHARS_MAX: usize = 200;
 pub const ZIP_CHARS_MAX: usize = 20;
 
 /// A person's name, as it stands on tickets.
-#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct PersonName(String);
@@ -44,7 +44,7 @@ impl FromStr for PersonName {
 }
 
 /// A postal code, for what is on nearby.
-#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct ZipCode(String);

@@ -12,7 +12,7 @@ use std::str::FromStr;
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::tokens::SessionId;
 use crate::keys::SecretKey;
@@ -31,7 +31,7 @@ pub struct RefreshToken {
 }
 
 /// What is kept of a refresh token.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct RefreshHash([u8; 32]);
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// A role of an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -61,7 +61,7 @@ impl FromStr for Role {
 }
 
 /// The roles of an account; at least that of a customer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Roles(u8);
 

@@ -14,7 +14,7 @@ use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
 use moka::sync::Cache;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::revocations::Revocations;
 use super::roles::Roles;
@@ -29,7 +29,7 @@ const SIGNATURE_BYTES: usize = 64;
 const VERIFIED_MAX: u64 = 200_000;
 
 /// Names a session: 48 bits of milliseconds and 80 random bits, so that nobody guesses one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct SessionId(pub u128);
 

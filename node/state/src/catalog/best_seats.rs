@@ -5,7 +5,7 @@
 
 use marquee_ledger::layout::Sight;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::seat_map::SeatMap;
 
@@ -15,7 +15,7 @@ const CINEMA_DEPTH: f64 = 2.0 / 3.0;
 const FRONT_DEPTH: f64 = 0.25;
 
 /// Which seats are offered first. Under each of these, seats with a restricted view come last. Points are in the map's lengths.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum BestSeats {
     /// Those of the lowest rank.
     #[stored(since = 8)]

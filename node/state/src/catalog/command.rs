@@ -7,7 +7,7 @@ use marquee_ledger::terms::RefundPolicy;
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{Aid, Event, EventFacts, Format, Hall, Pace, Performance, Schedule, Venue, VenueFacts};
 use super::migration::Step;
@@ -18,7 +18,7 @@ use crate::quoted::Quoted;
 use crate::reviews::Summary;
 
 /// Who asks for what.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Command {
     /// Who asks.
@@ -28,7 +28,7 @@ pub struct Command {
 }
 
 /// Who asks.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct By {
     /// Their account; what they make is theirs.
@@ -39,7 +39,7 @@ pub struct By {
 
 /// What is asked. Where an action names a `version`, it is refused as [`Refusal::Stale`] when the entity has another;
 /// without one it changes whatever is there.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Action {
     /// Makes a venue.
     #[stored(since = 0, fields = 3)]
@@ -205,7 +205,7 @@ pub enum Action {
 pub const EVENTS_MAX: usize = 500;
 
 /// When and on which terms a performance is sold, by the names that people use.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct Offer {
     /// Which version of the hall's seat map; without one the latest, or the one that the performance has.
@@ -228,13 +228,13 @@ pub struct Offer {
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
     /// In which version it is shown; as before, unless it is said. Of level 8.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 8)]
+    #[serde(default)]
     pub formats: Option<BTreeSet<Format>>,
 }
 
 /// What a ticket costs, by the keys of its category and concession.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct OfferedPrice {
     /// Key of the seat map's category.
@@ -246,7 +246,7 @@ pub struct OfferedPrice {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// These were made, in the order in which they were asked for.
     #[stored(since = 0)]
@@ -266,7 +266,7 @@ pub enum Outcome {
 }
 
 /// What was made. All begin at version 1.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Created {
     /// A venue.
     #[stored(since = 0)]
@@ -283,7 +283,7 @@ pub enum Created {
 }
 
 /// Why a command was not carried out. A refusal touches nothing, neither here nor in the ledger.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such venue.
     #[error("there is no such venue")]

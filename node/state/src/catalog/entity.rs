@@ -13,14 +13,13 @@ use marquee_ledger::terms::{LENGTH_USUAL_MS, Occupancy, PerformanceStatus, Price
 use marquee_ledger::{AccountId, Currency, EventId, HallId, PerformanceId, VenueId};
 use marquee_replication::Level;
 use marquee_schema::Stored;
-use serde::ser::SerializeStruct as _;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::Deserialize;
 
 use super::showcase::{Picture, Showcase};
 use crate::levels;
 
 /// What every entity has.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Stamp {
     /// Counts the writes, from 1. An update names the version that it changes.
@@ -36,7 +35,7 @@ pub struct Stamp {
 }
 
 /// A place where events take place.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Venue {
     /// Its id; the id's owner field is the venue's number.
@@ -46,13 +45,13 @@ pub struct Venue {
     /// What is told of it.
     pub facts: VenueFacts,
     /// In the order of the gallery. Of level 8.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[stored(since = 8)]
+    #[serde(default)]
     pub pictures: Vec<Picture>,
 }
 
 /// What is told of a venue.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct VenueFacts {
     /// Its name.
@@ -76,7 +75,7 @@ pub struct VenueFacts {
 }
 
 /// A point on earth, in millionths of a degree: exact to eleven centimetres.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Point {
     /// North of the equator.
@@ -86,7 +85,7 @@ pub struct Point {
 }
 
 /// A room with seats.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Hall {
     /// Its id.
@@ -102,7 +101,7 @@ pub struct Hall {
 }
 
 /// What is known of a seat map without reading it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct MapSummary {
     /// The price categories; prices refer to them by index.
@@ -117,7 +116,7 @@ pub struct MapSummary {
 }
 
 /// A price category of a seat map.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Category {
     /// What prices refer to it by.
@@ -129,7 +128,7 @@ pub struct Category {
 }
 
 /// What is shown.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Event {
     /// Its id.
@@ -139,8 +138,8 @@ pub struct Event {
     /// What is told of it.
     pub facts: EventFacts,
     /// How it is presented. Of level 8.
-    #[serde(default, skip_serializing_if = "Showcase::is_plain")]
     #[stored(since = 8)]
+    #[serde(default)]
     pub showcase: Showcase,
 }
 
@@ -167,16 +166,16 @@ pub struct EventFacts {
     /// For whom it is fit, in the words of its country. May be empty.
     pub age_rating: String,
     /// The languages of its subtitles or surtitles, as BCP 47 tags.
-    #[serde(default)]
     #[stored(since = 2)]
+    #[serde(default)]
     pub subtitle_languages: Vec<String>,
     /// How many hours before its dates people are reminded: 0 if they are not, and on the day before unless it is said. Of level 6.
-    #[serde(default)]
     #[stored(since = 6)]
+    #[serde(default)]
     pub reminder_hours: Option<u16>,
     /// The web address of its trailer. May be empty. Of level 8.
-    #[serde(default)]
     #[stored(since = 8)]
+    #[serde(default)]
     pub trailer: String,
 }
 
@@ -200,40 +199,8 @@ impl EventFacts {
     }
 }
 
-/// Fields that came later are not written while they have their defaults, but each that stands before one that is.
-impl Serialize for EventFacts {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let later = match (self.reminder_hours, self.subtitle_languages.is_empty()) {
-            _ if !self.trailer.is_empty() => 3,
-            (Some(_hours), _) => 2,
-            (None, false) => 1,
-            (None, true) => 0,
-        };
-        let mut facts = serializer.serialize_struct("EventFacts", 9 + later)?;
-        facts.serialize_field("kind", &self.kind)?;
-        facts.serialize_field("title", &self.title)?;
-        facts.serialize_field("description", &self.description)?;
-        facts.serialize_field("host", &self.host)?;
-        facts.serialize_field("performers", &self.performers)?;
-        facts.serialize_field("genres", &self.genres)?;
-        facts.serialize_field("language", &self.language)?;
-        facts.serialize_field("duration_min", &self.duration_min)?;
-        facts.serialize_field("age_rating", &self.age_rating)?;
-        if later >= 1 {
-            facts.serialize_field("subtitle_languages", &self.subtitle_languages)?;
-        }
-        if later >= 2 {
-            facts.serialize_field("reminder_hours", &self.reminder_hours)?;
-        }
-        if later >= 3 {
-            facts.serialize_field("trailer", &self.trailer)?;
-        }
-        facts.end()
-    }
-}
-
 /// One dated showing of an event in one hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 12)]
 pub struct Performance {
     /// Its id.
@@ -263,13 +230,13 @@ pub struct Performance {
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
     /// In which version it is shown. Of level 8.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[stored(since = 8)]
+    #[serde(default)]
     pub formats: BTreeSet<Format>,
 }
 
 /// When a performance takes place and is sold.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Schedule {
     /// When it starts.
@@ -281,8 +248,8 @@ pub struct Schedule {
     /// When it ends.
     pub on_sale_until_ms: u64,
     /// How long it has its hall; the group's home says so.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 2)]
+    #[serde(default)]
     pub occupancy: Option<Occupancy>,
 }
 
@@ -319,7 +286,7 @@ impl Schedule {
 }
 
 /// The terms on which a performance is sold.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Sale {
     /// Of all prices.
@@ -337,7 +304,7 @@ pub struct Sale {
 }
 
 /// How long seats are kept while somebody decides and pays.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Pace {
     /// How long a hold lasts.
@@ -421,7 +388,7 @@ impl Performance {
 macro_rules! words {
     ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $word:literal),+ $(,)? }) => {
         $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
         pub enum $name {
             $($(#[$variant_doc])* $variant),+
         }

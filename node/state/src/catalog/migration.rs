@@ -9,10 +9,10 @@
 
 use marquee_ledger::migration::{Blob, KeptAnswer};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// A step of a venue's move.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Step {
     /// What the ledger does.
@@ -26,7 +26,7 @@ pub struct Step {
 }
 
 /// A record of the catalog on its way.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Item {
     /// Which.
@@ -36,7 +36,7 @@ pub struct Item {
 }
 
 /// Which record of the catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct ItemName {
     /// What it is.
@@ -48,7 +48,7 @@ pub struct ItemName {
 }
 
 /// Something that was written after an instant.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct ChangedItem {
     /// What.
@@ -62,7 +62,7 @@ pub struct ChangedItem {
 }
 
 /// What a record is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum ItemKind {
     /// A venue.
     #[stored(since = 0)]
@@ -79,7 +79,7 @@ pub enum ItemKind {
 }
 
 /// All that there is of a venue.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Manifest {
     /// Each with the hash of its record; that of a seat map, which never changes, is 0.
@@ -91,7 +91,7 @@ pub struct Manifest {
 }
 
 /// Where a venue stands with a group's catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Migration {
     /// The epoch of the group's placement of it.
@@ -101,7 +101,7 @@ pub(super) struct Migration {
 }
 
 /// How far a venue is with a group's catalog.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub(super) enum MigrationStage {
     /// It is written here.
     #[stored(since = 0)]

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use data_encoding::HEXLOWER;
 use marquee_ledger::{EventId, VenueId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::checks::Faults;
 use super::command::{Change, Refusal};
@@ -19,7 +19,7 @@ use crate::visible::clear;
 pub const PICTURES_MAX: usize = 100;
 
 /// What has pictures.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Pictured {
     /// An event, with the portraits of its performers.
     #[stored(since = 8)]
@@ -30,7 +30,7 @@ pub enum Pictured {
 }
 
 /// A change to a list of pictures. Every role but the gallery's is one picture's: the one that had it goes to the gallery.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PictureEdit {
     /// Appends a picture unless it is there. A majority of the group must have its file by then.
     #[stored(since = 8)]
@@ -47,7 +47,7 @@ pub enum PictureEdit {
 }
 
 /// What an organizer says of a picture; what is none stays as it is.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 3)]
 pub struct Caption {
     /// Where pages put it.

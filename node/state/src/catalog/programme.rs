@@ -12,7 +12,7 @@ use std::fmt;
 use data_encoding::HEXLOWER;
 use marquee_ledger::EventId;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use subtle::ConstantTimeEq as _;
 
 use super::command::Action;
@@ -23,7 +23,7 @@ use crate::keys::random;
 pub const PROMOTED_MAX: usize = 3;
 
 /// What an event has until it is published.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Draft {
     /// The secret of its preview link.
@@ -33,14 +33,14 @@ pub struct Draft {
 }
 
 /// 128 random bits; in links, 32 hexadecimal digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8)]
 pub struct PreviewKey([u8; 16]);
 
 /// A change of an organizer's programme. One of several events, at most [`EVENTS_MAX`](super::command::EVENTS_MAX), is carried out
 /// for all or none, and answered with the highest of their versions. Events that are public already are passed over by all that is
 /// meant for drafts, so that it can be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Act {
     /// Makes events as drafts.
     #[stored(since = 8, fields = 2)]

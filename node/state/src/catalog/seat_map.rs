@@ -5,8 +5,7 @@
 
 use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
 use marquee_schema::Stored;
-use serde::ser::SerializeStruct;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::Deserialize;
 
 use super::best_seats::{BestSeats, sight_of};
 use super::entity::{Category, MapSummary};
@@ -32,17 +31,17 @@ pub struct SeatMap {
     /// The general-admission areas.
     pub areas: Vec<MapArea>,
     /// What its author drew, as JSON, if it is short: blocks and tables, where this has single seats.
-    #[serde(default)]
     #[stored(since = 0)]
+    #[serde(default)]
     pub drawing: Option<String>,
     /// Where its best seats are. Without it the ranks of rows alone decide, whatever the view.
-    #[serde(default)]
     #[stored(since = 8)]
+    #[serde(default)]
     pub best: Option<BestSeats>,
 }
 
 /// What everyone looks at.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Stage {
     /// `stage`, `screen`, `pitch`, ....
@@ -54,7 +53,7 @@ pub struct Stage {
 }
 
 /// A part of a hall.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Section {
     /// What documents refer to it by.
@@ -64,13 +63,13 @@ pub struct Section {
     /// Lower is better.
     pub rank: u32,
     /// `#rrggbb`, the tint of the ground of its seats. Records of sections without it are shorter by this field.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 0)]
+    #[serde(default)]
     pub color: Option<String>,
 }
 
 /// A row of seats.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct MapRow {
     /// Index into [`SeatMap::sections`].
@@ -84,7 +83,7 @@ pub struct MapRow {
 }
 
 /// The seats, column by column; all columns are equally long.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct SeatColumns {
     /// From the left.
@@ -100,13 +99,13 @@ pub struct SeatColumns {
 }
 
 /// What is particular about a seat, in bits.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct SeatFlags(pub u8);
 
 /// A general-admission area.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct MapArea {
     /// What documents refer to it by.
@@ -225,31 +224,6 @@ impl SeatMap {
     }
 }
 
-/// Records are read by position and end with their last field that says something: a derived `skip_serializing_if` would put
-/// `best` into the place of a missing drawing.
-impl Serialize for SeatMap {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { width, height, stage, categories, sections, rows, seats, areas, drawing, best } = self;
-        let optional = if best.is_some() { 2 } else { usize::from(drawing.is_some()) };
-        let mut record = serializer.serialize_struct("SeatMap", 8 + optional)?;
-        record.serialize_field("width", width)?;
-        record.serialize_field("height", height)?;
-        record.serialize_field("stage", stage)?;
-        record.serialize_field("categories", categories)?;
-        record.serialize_field("sections", sections)?;
-        record.serialize_field("rows", rows)?;
-        record.serialize_field("seats", seats)?;
-        record.serialize_field("areas", areas)?;
-        if optional > 0 {
-            record.serialize_field("drawing", drawing)?;
-        }
-        if optional > 1 {
-            record.serialize_field("best", best)?;
-        }
-        record.end()
-    }
-}
-
 /// What the ledger sells from: the same seats in the same order, without where they stand.
 #[must_use]
 pub fn layout_of(map: &SeatMap) -> Layout {
@@ -319,7 +293,7 @@ mod tests {
 
     #[test]
     fn a_section_with_a_color_reads_and_records_from_before_there_were_any_do_too() {
-        #[derive(Serialize)]
+        #[derive(serde::Serialize)]
         struct Before<'a>(&'a str, &'a str, u32);
         let old = marquee_ledger::record::encode(&Before("stalls", "Stalls", 3));
         let plain = Section { key: "stalls".to_owned(), name: "Stalls".to_owned(), rank: 3, color: None };

@@ -7,7 +7,7 @@ use std::fmt;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::programme::Draft;
 
@@ -15,7 +15,7 @@ use super::programme::Draft;
 pub const WIDTHS: [u32; 7] = [160, 320, 480, 640, 960, 1280, 1920];
 
 /// How an event is presented.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 4)]
 pub struct Showcase {
     /// In the order of the gallery.
@@ -29,7 +29,7 @@ pub struct Showcase {
 }
 
 /// What the log knows of a picture. Its pixels are a file, named by the hash.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 8)]
 pub struct Picture {
     /// The name of its file.
@@ -51,12 +51,12 @@ pub struct Picture {
 }
 
 /// The BLAKE3 hash of a picture's file; in text, 64 hexadecimal digits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 8)]
 pub struct PictureHash(pub [u8; 32]);
 
 /// Where pages put a picture.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PictureRole {
     /// Upright, 2:3, in lists and beside the title.
     #[stored(since = 8)]
@@ -73,7 +73,7 @@ pub enum PictureRole {
 }
 
 /// A point of a picture, in percent from its upper left corner.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Focus {
     /// 0 to 100.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use marquee_ledger::migration::Departure;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{
     GroupKind, GroupRecord, NewcomerKey, NodeFacts, NodeRecord, NodeStatus, Office, OfficeKeys, Placement,
@@ -13,7 +13,7 @@ use super::entity::{
 };
 
 /// What is asked. Every command is idempotent by what it names.
-#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Command {
     /// Makes the directory of a cluster, with its first node.
     #[stored(since = 0)]
@@ -34,8 +34,8 @@ pub enum Command {
         /// What it says of itself.
         facts: NodeFacts,
         /// Who may take over the group that it founds.
-        #[serde(default, skip_serializing_if = "GroupKind::is_usual")]
         #[stored(since = 0)]
+        #[serde(default)]
         group: GroupKind,
     },
     /// Replaces what a node says of itself.
@@ -178,7 +178,7 @@ pub enum Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Outcome {
     /// It is so.
     #[stored(since = 0)]
@@ -198,7 +198,7 @@ pub enum Outcome {
 }
 
 /// Why a command was not carried out. A refusal touches nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// There is a directory already, of another cluster or node. A retry is of no use.
     #[error("the cluster has a first node already; join it with a token")]
@@ -319,7 +319,7 @@ impl Refusal {
 }
 
 /// A record that changed, whole.
-#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Change {
     /// A node.
     #[stored(since = 0)]

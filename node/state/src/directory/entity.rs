@@ -6,13 +6,13 @@ use std::net::SocketAddr;
 use marquee_ledger::migration::Departure;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// How many account shards there are. Never changes: an account's id names its shard.
 pub const SHARDS: u32 = 64;
 
 /// A place on earth, in degrees.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Point {
     /// From -90 to 90.
@@ -22,7 +22,7 @@ pub struct Point {
 }
 
 /// What a node says of itself.
-#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct NodeFacts {
     /// Its name, unique in the cluster.
@@ -40,7 +40,7 @@ pub struct NodeFacts {
 }
 
 /// A node.
-#[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct NodeRecord {
     /// Its number, never used again.
@@ -52,13 +52,13 @@ pub struct NodeRecord {
     /// When it joined, in milliseconds since 1970.
     pub joined_ms: u64,
     /// The group that it founds when it starts for the first time.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 3)]
+    #[serde(default)]
     pub founds: Option<GroupKind>,
 }
 
 /// Whether a node is to be given work.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum NodeStatus {
     /// Homes and replicas are placed on it.
     #[stored(since = 0)]
@@ -84,7 +84,7 @@ impl NodeStatus {
 }
 
 /// The node of a box office that is confined to its venues: it has none of the cluster's secrets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Office {
     /// The node; its solo group has the same number.
@@ -98,7 +98,7 @@ pub struct Office {
 }
 
 /// The public keys of a confined box office (Ed25519).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct OfficeKeys {
     /// The key that it joined with, and that its certificates are for.
@@ -133,7 +133,7 @@ impl Office {
 }
 
 /// A group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct GroupRecord {
     /// Its number, that of the node that founded it.
@@ -147,7 +147,7 @@ pub struct GroupRecord {
 }
 
 /// Who may take over a group.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 pub enum GroupKind {
     /// Any replica.
     #[default]
@@ -177,7 +177,7 @@ impl GroupKind {
 }
 
 /// Which group owns a venue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Placement {
     /// The venue's number.
@@ -189,13 +189,13 @@ pub struct Placement {
     /// The group that it moves to, which will own it at the next epoch.
     pub moving_to: Option<GroupId>,
     /// That it is, or was, taken over without its group. Known until nothing that was sold meanwhile is in conflict.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 0)]
+    #[serde(default)]
     pub seizure: Option<Seizure>,
 }
 
 /// That a venue is taken over without the solo group that has it, since that is lost or cut off.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Seizure {
     /// The group that loses it.
@@ -231,7 +231,7 @@ impl Placement {
 }
 
 /// Which group owns each account shard.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
 pub struct ShardMap {
     /// By shard: [`SHARDS`] of them.
@@ -259,7 +259,7 @@ pub type TokenHash = [u8; 32];
 pub type NewcomerKey = [u8; 32];
 
 /// A token that lets one node join.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Token {
     /// Until when, in milliseconds since 1970.
@@ -267,13 +267,13 @@ pub(super) struct Token {
     /// Who used it.
     pub(super) used_by: Option<NodeId>,
     /// What that node has to prove if it asks again, since the answer was lost. Forgotten when it starts.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 1)]
+    #[serde(default)]
     pub(super) newcomer: Option<Newcomer>,
 }
 
 /// A node that was let in, and has not started yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 1, fields = 2)]
 pub(super) struct Newcomer {
     /// Its key.

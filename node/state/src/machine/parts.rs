@@ -64,7 +64,7 @@ macro_rules! command {
 macro_rules! parts {
     ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$part:ident $command:tt)*) => {
         /// A command of any part.
-        #[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+        #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Command {
             /// Of the ledger.
             #[stored(since = 0)]
@@ -73,7 +73,7 @@ macro_rules! parts {
         }
 
         /// What a command is answered with.
-        #[derive(Debug, Clone, PartialEq, Serialize, Stored, Deserialize)]
+        #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Answer {
             /// By the ledger.
             #[stored(since = 0)]
@@ -91,7 +91,7 @@ macro_rules! parts {
         }
 
         /// What is kept of an answer.
-        #[derive(Serialize, Stored, Deserialize)]
+        #[derive(Stored, Deserialize)]
         enum Kept {
             $(#[stored(since = $since)] $part(Decision<$subject::$part>),)*
         }

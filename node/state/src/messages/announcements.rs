@@ -12,7 +12,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::accounts::EmailAddress;
 use crate::tables::read_table;
@@ -30,7 +30,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 pub const KEPT_MAX: usize = 200;
 
 /// What is said, and to whom.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Announced {
     /// What is shown.
@@ -44,7 +44,7 @@ pub struct Announced {
 }
 
 /// An announcement.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 5)]
 pub struct Announcement {
     /// Made by who writes it; the same when that is repeated.

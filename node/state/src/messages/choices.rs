@@ -12,14 +12,14 @@ use std::collections::BTreeSet;
 use marquee_ledger::{AccountId, Broken, TableVisitor};
 use marquee_schema::{Level, Stored};
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::MessageId;
 use crate::accounts::{EmailAddress, shard_of};
 use crate::tables::read_table;
 
 /// What is written about only to who wants it. All else is about a purchase of one's own, or was asked for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 pub enum Topic {
     /// That a performance is near for which somebody has tickets.
     #[stored(since = 5)]
@@ -69,7 +69,7 @@ impl Topic {
 }
 
 /// The topics that somebody does not want to be written about.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 5)]
 pub struct Unwanted(#[stored(level = level_of_topics)] u8);
@@ -95,7 +95,7 @@ impl Unwanted {
 }
 
 /// An address, without saying it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Mailbox {
     /// The shard that it belongs to.
@@ -115,7 +115,7 @@ impl Mailbox {
 }
 
 /// Whose choice it is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Chooser {
     /// An account, for what it is written at its address.
     #[stored(since = 5)]

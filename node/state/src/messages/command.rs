@@ -2,7 +2,7 @@
 
 use marquee_ledger::{AccountId, PerformanceId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::announcements::{Announced, PER_DAY_MAX, PER_PERFORMANCE_MAX, PERFORMANCES_MAX, TEXT_CHARS_MAX};
 use super::choices::{Chooser, Mailbox, Topic, Unwanted};
@@ -25,7 +25,7 @@ pub const QUESTIONS_PER_DAY_MAX: usize = 50;
 pub const REASON_BYTES_MAX: usize = 500;
 
 /// What is asked. All of it may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Writes messages to people of one shard. One that was written before stays as it is.
     #[stored(since = 4, fields = 2)]
@@ -204,7 +204,7 @@ pub enum Command {
 }
 
 /// The command [`Command::Profile`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum ProfileChange {
     /// Replaces the preferences.
     #[stored(since = 6)]
@@ -256,7 +256,7 @@ impl Command {
 }
 
 /// What became of an attempt to send a message.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Sending {
     /// A mail server has taken it.
     #[stored(since = 4)]
@@ -287,7 +287,7 @@ pub enum Sending {
 }
 
 /// What is known of a letter after it was sent.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Return {
     /// It came back.
     #[stored(since = 6, fields = 2)]
@@ -306,7 +306,7 @@ pub enum Return {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// So many messages were not there before.
     #[stored(since = 4, fields = 1)]
@@ -323,7 +323,7 @@ pub enum Outcome {
 }
 
 /// Why a command was not carried out.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// More messages than one command may name.
     #[error("at most {AT_ONCE_MAX} messages at once")]

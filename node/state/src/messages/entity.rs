@@ -8,13 +8,13 @@ use marquee_ledger::change::{Notice, TicketNotice};
 use marquee_ledger::order::GatewayAct;
 use marquee_ledger::{AccountId, ConversationId, OrderId, PerformanceId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::choices::Topic;
 use crate::accounts::{EmailAddress, UserAgent};
 
 /// What a message is known by: the first half is a hash of its recipient's address, the second one of its cause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 4)]
 pub struct MessageId(pub u128);
 
@@ -65,7 +65,7 @@ impl FromStr for MessageId {
 }
 
 /// What a message is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum About {
     /// Something happened to an order.
     #[stored(since = 4, fields = 2)]
@@ -107,8 +107,8 @@ pub enum About {
         /// Where answers go.
         reply_to: EmailAddress,
         /// Whether it is for who bought, also when others have the tickets. Of level 6.
-        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         #[stored(since = 6)]
+        #[serde(default)]
         to_buyer: bool,
     },
     /// Dates were announced of what an account follows.
@@ -181,7 +181,7 @@ pub enum Counted {
 pub const NEWS_MAX: usize = 10;
 
 /// Tickets that somebody has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Held {
     /// Of which order.
@@ -284,7 +284,7 @@ impl About {
 }
 
 /// A message to be written.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 4, fields = 5)]
 pub struct Draft {
     /// Its id.
@@ -298,13 +298,13 @@ pub struct Draft {
     /// What it is about.
     pub about: About,
     /// The performance that it is about, for who lists messages. Of level 5.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     #[stored(since = 5)]
+    #[serde(default)]
     pub performance: Option<PerformanceId>,
 }
 
 /// Where a message stands.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum State {
     /// It is to be sent.
     #[stored(since = 4, fields = 2)]
@@ -347,7 +347,7 @@ pub enum State {
 }
 
 /// A message with what became of it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 4, fields = 4)]
 pub struct Message {
     /// What it is.

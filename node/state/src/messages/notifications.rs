@@ -12,7 +12,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{About, Draft, MessageId};
 use crate::tables::read_table;
@@ -21,7 +21,7 @@ use crate::tables::read_table;
 pub const KEPT_MAX: usize = 200;
 
 /// Something that an account was told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Notification {
     /// The message that says the same.
@@ -35,7 +35,7 @@ pub struct Notification {
 }
 
 /// What a notification is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Noted {
     /// What.
@@ -45,7 +45,7 @@ pub struct Noted {
 }
 
 /// Something that an account is to be told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Note {
     /// Which account.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// For how long a code is good, in milliseconds.
 pub const CODE_MS: u64 = 10 * 60_000;
@@ -14,7 +14,7 @@ pub const CODES: u32 = 1_000_000;
 const GUESSES_MAX: u8 = 5;
 
 /// A number as E.164 has it: `+`, and 7 to 15 digits of which the first ones are the country's.
-#[derive(Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
 pub struct PhoneNumber(String);
@@ -55,7 +55,7 @@ impl fmt::Debug for PhoneNumber {
 }
 
 /// Where an account gets SMS.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Phone {
     /// The number that was proved last.
@@ -65,7 +65,7 @@ pub struct Phone {
 }
 
 /// A code, and where it goes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Challenge {
     /// The number that it proves.

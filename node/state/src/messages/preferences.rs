@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::change::{Notice, TicketNotice};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::About;
 
 /// All of it is off until it is chosen.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Preferences {
     /// What goes to the phone, and how.
@@ -21,7 +21,7 @@ pub struct Preferences {
 }
 
 /// How a short message reaches a phone.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Channel {
     /// To the number that the account has proved.
     #[stored(since = 6)]
@@ -46,7 +46,7 @@ impl Channel {
 }
 
 /// A kind of notification that can go to a phone.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Kind {
     /// A date was moved or called off, tickets were cancelled, or a payment came too late.
     #[stored(since = 6)]
@@ -131,7 +131,7 @@ impl Kind {
 }
 
 /// How long before a performance somebody wants a further reminder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Lead {
     /// Seven days.
     #[stored(since = 6)]

@@ -13,7 +13,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::command::Sending;
 use super::entity::State;
@@ -34,7 +34,7 @@ const ONCE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 3_600_000;
 
 /// How an account is reached beside e-mail.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Profile {
     /// What it chose.
@@ -54,7 +54,7 @@ impl Profile {
 }
 
 /// A message to a phone, with what became of it. Number and words are looked up when it is sent.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct ShortMessage {
     /// Whose phone.
@@ -74,7 +74,7 @@ pub struct ShortMessage {
 }
 
 /// What a short message is about.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Content {
     /// The code that proves a number.
     #[stored(since = 6)]

@@ -12,7 +12,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::announcements::TEXT_CHARS_MAX;
 use super::command::Refusal;
@@ -30,7 +30,7 @@ pub const PER_DAY_MAX: usize = 3;
 const DAY_MINUTES: u16 = 24 * 60;
 
 /// Who reads it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Readers {
     /// Who has tickets: the buyer, and whoever was given one.
     #[stored(since = 6)]
@@ -41,7 +41,7 @@ pub enum Readers {
 }
 
 /// What is said, to whom and when.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 8)]
 pub struct Timed {
     /// What is shown.
@@ -79,7 +79,7 @@ impl Timed {
 }
 
 /// A message with a set time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 6)]
 pub struct TimedMessage {
     /// Made by who writes it; the same when that is repeated.

@@ -15,7 +15,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::choices::Mailbox;
 use crate::accounts::EmailAddress;
@@ -26,7 +26,7 @@ use crate::tables::read_table;
 pub const LINE_MAX: u64 = 10_000;
 
 /// Who wants to hear of it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Wisher {
     /// An account, at the address that it has then.
     #[stored(since = 6)]
@@ -49,7 +49,7 @@ impl Wisher {
 }
 
 /// The wish to hear when tickets come back.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Wish {
     /// Whose it is.
@@ -61,7 +61,7 @@ pub struct Wish {
 }
 
 /// Who was written to of those who wait for tickets. A round lasts from when seats come back until none is free any more.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Calls {
     /// Counts the rounds.

@@ -2,12 +2,12 @@
 
 use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{Stars, Summary};
 
 /// What is asked. Every command may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Writes a person's review of an event, or writes it anew. An answer stays.
     #[stored(since = 0, fields = 5)]
@@ -56,7 +56,7 @@ pub enum Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// It stands there under this number.
     #[stored(since = 0, fields = 1)]
@@ -70,7 +70,7 @@ pub enum Outcome {
 }
 
 /// Why a command was not carried out. A refusal touches nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such review, or no such event.
     #[error("there is no such review")]

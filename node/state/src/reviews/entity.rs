@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// The most characters of a review or an answer.
 pub const TEXT_MAX: usize = 2_000;
@@ -16,7 +16,7 @@ const PRIOR_REVIEWS: f64 = 8.0;
 const PRIOR_MEAN: f64 = 3.7;
 
 /// One star to five.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[serde(try_from = "u8", into = "u8")]
 #[stored(since = 0)]
 pub struct Stars(u8);
@@ -41,7 +41,7 @@ impl From<Stars> for u8 {
 }
 
 /// What one person thought of an event.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 10)]
 pub struct Review {
     /// Of which event.
@@ -67,7 +67,7 @@ pub struct Review {
 }
 
 /// What the organizer says to a review.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Answered {
     /// The words.
@@ -77,7 +77,7 @@ pub struct Answered {
 }
 
 /// Why a review is hidden.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Hidden {
     /// Who of support hid it.
@@ -89,7 +89,7 @@ pub struct Hidden {
 }
 
 /// All reviews of an event that are not hidden.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
 pub struct Summary {
     /// How many reviews have one star, two, and so on.

@@ -12,7 +12,7 @@ use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
 use marquee_schema::Stored;
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::command::Change;
 use super::entity::{Review, Summary};
@@ -21,7 +21,7 @@ use crate::tables::read_table;
 type Records = &'static [u8];
 
 /// What is kept of all reviews of an event.
-#[derive(Debug, Clone, Copy, Default, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Kept {
     pub(super) summary: Summary,

@@ -3,7 +3,7 @@
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{
     ASKED_MAX, ASKED_PER_DAY_MAX, Author, LINES_MAX, OPENED_PER_DAY_MAX, Requester, SUBJECT_CHARS_MAX, State,
@@ -14,7 +14,7 @@ use super::entity::{
 pub const LETTERS_MAX: usize = 200;
 
 /// What is asked.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Begins a conversation.
     #[stored(since = 5)]
@@ -74,7 +74,7 @@ pub enum Command {
 }
 
 /// What a conversation begins with.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 7)]
 pub struct Opening {
     /// Who needs help.
@@ -110,7 +110,7 @@ impl Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// A conversation began.
     #[stored(since = 5)]
@@ -124,7 +124,7 @@ pub enum Outcome {
 }
 
 /// Why a command was not carried out. Nothing was changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// There is none with this id.
     #[error("there is no such conversation")]

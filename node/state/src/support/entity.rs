@@ -3,7 +3,7 @@
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use crate::accounts::{EmailAddress, shard_of};
 
@@ -21,7 +21,7 @@ pub const OPENED_PER_DAY_MAX: usize = 10;
 pub const ASKED_PER_DAY_MAX: u16 = 50;
 
 /// Who needs help.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Requester {
     /// Their account; none for guests.
@@ -56,7 +56,7 @@ impl Requester {
 }
 
 /// Where a conversation stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum State {
     /// The requester waits for an answer.
     #[stored(since = 5)]
@@ -94,7 +94,7 @@ impl State {
 }
 
 /// A conversation, without what is said in it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 12)]
 pub struct Conversation {
     /// Its id.
@@ -126,7 +126,7 @@ pub struct Conversation {
 }
 
 /// Who says something.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Author {
     /// Who needs help.
     #[stored(since = 5)]
@@ -140,7 +140,7 @@ pub enum Author {
 }
 
 /// What somebody says.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Line {
     /// Its number in the conversation, from 1 on.

@@ -1,7 +1,7 @@
 //! What can be asked about registrations.
 
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::RegistrationKey;
 
@@ -9,7 +9,7 @@ use super::entity::RegistrationKey;
 pub const DEVICES_MAX: usize = 10;
 
 /// Every command may be repeated. Registrations that are not there are passed over.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// A device has a pass, or has it anew.
     #[stored(since = 7, fields = 2)]
@@ -31,7 +31,7 @@ pub enum Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// The registration was not there before.
     #[stored(since = 7)]
@@ -42,7 +42,7 @@ pub enum Outcome {
 }
 
 /// Why a command was not carried out. A refusal touches nothing.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// Trying again helps once another device has let the pass go.
     #[error("a pass is updated on at most {DEVICES_MAX} devices")]

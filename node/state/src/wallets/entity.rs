@@ -4,10 +4,10 @@ use std::fmt;
 
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// A ticket in one person's hands, written `tkt_…-0-en`. The next holder's pass is another one.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct PassId {
     /// The ticket.
@@ -39,7 +39,7 @@ impl fmt::Display for PassId {
 }
 
 /// Who is told when a pass changes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Device {
     /// A phone or watch, by the identifier of its library of passes, which is not empty.
     #[stored(since = 7)]
@@ -50,7 +50,7 @@ pub enum Device {
 }
 
 /// What tells registrations apart.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct RegistrationKey {
     /// The ticket's performance, by which updates find it.
@@ -62,7 +62,7 @@ pub struct RegistrationKey {
 }
 
 /// A pass on a device.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Registration {
     /// Which pass, and where.

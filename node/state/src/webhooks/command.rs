@@ -2,7 +2,7 @@
 
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::entity::{Attempt, DeliveryId, Endpoint, EndpointId, Happening, Kinds, Secret, State};
 use super::tables::Place;
@@ -21,7 +21,7 @@ pub const ATTEMPTS_KEPT: usize = 8;
 pub const SAID_BYTES_MAX: usize = 300;
 
 /// What is asked. All of it may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
     /// Adds an endpoint. One that is known stays as it is.
     #[stored(since = 6, fields = 5)]
@@ -124,7 +124,7 @@ pub enum Command {
 }
 
 /// What came of an attempt.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Settled {
     /// Whose endpoint it was.
@@ -163,7 +163,7 @@ impl Command {
 }
 
 /// What came of a command that was not refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
     /// An endpoint as it stands.
     #[stored(since = 6)]
@@ -177,7 +177,7 @@ pub enum Outcome {
 }
 
 /// Deliveries that are sent again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Replayed {
     /// How many.
@@ -187,7 +187,7 @@ pub struct Replayed {
 }
 
 /// Why a command was not carried out. Nothing was changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// There is no endpoint with this id.
     #[error("there is no such endpoint")]

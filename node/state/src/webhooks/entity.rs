@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId};
 use marquee_schema::Stored;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// Text that is no id of this kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -15,7 +15,7 @@ pub struct NotAnId;
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident $prefix:literal) => {
         $(#[$doc])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
         #[stored(since = 6)]
         pub struct $name(pub u128);
 
@@ -67,7 +67,7 @@ impl DeliveryId {
 }
 
 /// What programs hear of.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Kind {
     /// A booking is paid, or was free: its tickets are valid.
     #[stored(since = 6)]
@@ -156,7 +156,7 @@ impl Kind {
 }
 
 /// Some kinds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
 pub struct Kinds(u32);
@@ -187,7 +187,7 @@ impl FromIterator<Kind> for Kinds {
 }
 
 /// The key that deliveries are signed with.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6)]
 pub struct Secret(pub [u8; 32]);
 
@@ -198,7 +198,7 @@ impl fmt::Debug for Secret {
 }
 
 /// A program of an organizer's.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 9)]
 pub struct Endpoint {
     /// Its id.
@@ -222,7 +222,7 @@ pub struct Endpoint {
 }
 
 /// Whether anything is sent to an endpoint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Standing {
     /// It is.
     #[stored(since = 6)]
@@ -236,7 +236,7 @@ pub enum Standing {
 }
 
 /// Something that happened, as far as a program is told of it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Happening {
     /// What.
@@ -256,7 +256,7 @@ pub struct Happening {
 }
 
 /// An attempt to deliver something.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Attempt {
     /// When, in milliseconds since 1970.
@@ -270,7 +270,7 @@ pub struct Attempt {
 }
 
 /// Where a delivery stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum State {
     /// It is to be sent, not before this instant in milliseconds since 1970.
     #[stored(since = 6)]
@@ -284,7 +284,7 @@ pub enum State {
 }
 
 /// Something that an endpoint is told.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Stored, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 9)]
 pub struct Delivery {
     /// Its id, the same for each attempt.
