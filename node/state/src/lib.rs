@@ -21,6 +21,8 @@ pub mod quoted;
 pub mod reviews;
 pub mod support;
 mod tables;
+#[cfg(test)]
+mod tests;
 pub mod visible;
 pub mod wallets;
 pub mod webhooks;

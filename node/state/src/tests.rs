@@ -1,0 +1,78 @@
+//! Checks of the source code of the ledger and of this crate.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+/// Files that produce hashed text, in addition to those that [`applies_commands`] recognizes.
+const TEXT_FILES: [&str; 5] = ["plan.rs", "terms.rs", "limits.rs", "office/till.rs", "messages/returned.rs"];
+
+/// Code that precedes a string literal that is never hashed: a storage failure, or an attribute.
+const NOT_HASHED: [&str; 5] = ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason ="];
+
+fn sources() -> Vec<(PathBuf, String)> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    ["../../ledger/src", "src"]
+        .iter()
+        .flat_map(|folder| marquee_schema_test::sources(&root.join(folder)))
+        .collect()
+}
+
+/// Deriving `Serialize` would bypass feature levels and the golden-bytes tests.
+#[test]
+fn serialized_types_derive_stored() {
+    for (path, source) in sources() {
+        let mut derives = source.split("#[derive(").skip(1).filter_map(|rest| rest.split(')').next());
+        let is_bypassed = derives.any(|derives| derives.contains("Serialize"));
+        assert!(!is_bypassed, "{}: derive `Stored` instead of `Serialize`", path.display());
+    }
+}
+
+/// Answers and records are hashed, so one changed word makes replicas of different versions diverge.
+///
+/// The test reads the literals from the source, which also covers branches that no other test reaches.
+#[test]
+fn text_produced_while_applying_commands_never_changes() {
+    let sources = sources();
+    let applying = sources.iter().filter(|(path, source)| applies_commands(path, source));
+    let actual: BTreeSet<_> = applying.flat_map(|(_path, source)| hashed_literals(source)).collect();
+    let file = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/hashed-text.txt")).unwrap();
+    let golden: BTreeSet<_> = file.lines().map(str::to_owned).collect();
+    let removed = golden.difference(&actual).map(|text| format!("- {text}\n"));
+    let added = actual.difference(&golden).map(|text| format!("+ {text}\n"));
+    let difference: String = removed.chain(added).collect();
+    assert!(
+        difference.is_empty(),
+        "The source differs from hashed-text.txt.\n\
+         `-`: restore the text and reword it where it is displayed. If its file has moved, update TEXT_FILES.\n\
+         `+`: add the line if only a new feature level produces the text.\n{difference}"
+    );
+}
+
+fn applies_commands(path: &Path, source: &str) -> bool {
+    let is_rules = path.ancestors().take_while(|path| !path.ends_with("src")).any(|path| {
+        path.ends_with("apply")
+            || path.ends_with("part")
+            || (path.ends_with("part.rs") && !path.ends_with("src/part.rs"))
+    });
+    is_rules || source.contains("Refusal::Invalid(") || TEXT_FILES.iter().any(|file| path.ends_with(file))
+}
+
+/// The string literals in `source`, with their quotes. Names in placeholders are dropped, so variables can be renamed.
+fn hashed_literals(source: &str) -> Vec<String> {
+    let lines: Vec<_> = source.lines().map(str::trim).filter(|line| !line.starts_with("//")).collect();
+    let code = lines.join("\n").replace("\\\n", "").replace('\n', " ").replace("\\\"", "\\x22");
+    let pieces: Vec<_> = code.split('"').collect();
+    let mut literals = Vec::new();
+    for [before, literal] in pieces.as_chunks().0 {
+        let before = before.trim_end().trim_end_matches("format!(").trim_end();
+        if !NOT_HASHED.iter().any(|marker| before.ends_with(marker)) {
+            let mut parts = literal.split('{');
+            let start = parts.next().into_iter();
+            let rest = parts.map(|part| {
+                part.trim_start_matches(|letter: char| letter.is_alphanumeric() || letter == '_')
+            });
+            literals.push(format!("\"{}\"", start.chain(rest).collect::<Vec<_>>().join("{")));
+        }
+    }
+    literals
+}
