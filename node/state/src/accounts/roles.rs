@@ -3,7 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
+use marquee_schema::Stored;
+use serde::Deserialize;
 
 /// A role of an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,7 +61,8 @@ impl FromStr for Role {
 }
 
 /// The roles of an account; at least that of a customer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
+#[stored(since = 0)]
 pub struct Roles(u8);
 
 impl Default for Roles {
