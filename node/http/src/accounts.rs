@@ -186,6 +186,7 @@ async fn sign_up(
 ///
 /// Your own, as `me` or by its id; support reads every one.
 #[utoipa::path(
+    operation_id = "read_account",
     get, path = routes::ACCOUNT.path, tag = "accounts",
     params(("id" = String, Path, description = "`me` or an account's id")),
     responses(
@@ -249,9 +250,10 @@ async fn update(
 /// books need it. Deleting your own account takes `current_password`; support, for customers, and operators send no body. An account
 /// with performances on sale or ahead stays: `still-selling`.
 #[utoipa::path(
+    operation_id = "delete_account",
     delete, path = routes::ACCOUNT_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "`me` or an account's id")),
-    request_body(content = Option<Deletion>),
+    request_body = Deletion,
     responses((status = 204, description = "It is gone")),
 )]
 async fn delete(

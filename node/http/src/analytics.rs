@@ -172,6 +172,7 @@ impl Whose {
 ///
 /// For organizers, of their own events. Totals by currency, by day, by event and by kind of ticket. What was sold a moment ago is in it.
 #[utoipa::path(
+    operation_id = "read_analytics",
     get, path = routes::ANALYTICS.path, tag = "organizing", params(AnalyticsQuery),
     responses((status = 200, description = "How sales went", body = AnalyticsBody)),
 )]

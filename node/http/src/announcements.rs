@@ -142,6 +142,7 @@ pub fn written(app: &App, by: &Signed, performance: PerformanceId) -> Result<Vec
 
 /// List what you wrote to ticket holders
 #[utoipa::path(
+    operation_id = "list_announcements",
     get, path = routes::PERFORMANCE_ANNOUNCEMENTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance")),
     responses((status = 200, description = "The latest first", body = List<AnnouncementBody>)),
@@ -161,6 +162,7 @@ async fn list(
 /// Everybody who has valid tickets gets it by e-mail, and finds it among their notifications. Three a day go to who has tickets of the
 /// same performance, 20 in all.
 #[utoipa::path(
+    operation_id = "send_performance_announcement",
     post, path = routes::PERFORMANCE_ANNOUNCEMENTS_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance")),
     request_body = AnnouncementForm,

@@ -135,7 +135,7 @@ impl Page {
                 self.html(format_args!("<h4>{title} <small>{}</small></h4>", Escaped(media)));
             }
             // A file has no shape.
-            if body["schema"].is_null() {
+            if body["schema"]["format"] == "binary" {
                 continue;
             }
             let shape = shape(document, &body["schema"], 0);

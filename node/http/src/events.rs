@@ -264,6 +264,7 @@ fn moment(parameter: &str, text: &Option<String>) -> Result<Option<Moment>, Prob
 ///
 /// Events by their next performance that fits; then, unless a place or a time was asked for, those without one.
 #[utoipa::path(
+    operation_id = "list_events",
     get, path = routes::EVENTS.path, tag = "catalog", params(EventQuery, Page),
     responses((status = 200, description = "A page of events", body = List<EventBody>)),
 )]
@@ -296,6 +297,7 @@ async fn list_movies(
 
 /// Read an event
 #[utoipa::path(
+    operation_id = "read_event",
     get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
@@ -402,6 +404,7 @@ async fn movie_performances(
 ///
 /// For organizers; the event is yours.
 #[utoipa::path(
+    operation_id = "create_event",
     post, path = routes::EVENTS_POST.path, tag = "organizing", request_body = EventForm,
     responses((status = 201, description = "It is made", body = EventBody)),
 )]
@@ -486,6 +489,7 @@ async fn create_batch(
 
 /// Write an event anew
 #[utoipa::path(
+    operation_id = "update_event",
     put, path = routes::EVENT_PUT.path, tag = "organizing", request_body = EventForm,
     params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
     responses((status = 200, description = "It is written", body = EventBody)),
@@ -533,6 +537,7 @@ async fn put_movie(
 ///
 /// Refused while it has performances.
 #[utoipa::path(
+    operation_id = "delete_event",
     delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is gone")),
 )]

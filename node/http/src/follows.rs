@@ -63,6 +63,7 @@ impl FollowBody {
 
 /// List what you follow
 #[utoipa::path(
+    operation_id = "list_follows",
     get, path = routes::FOLLOWS.path, tag = "accounts",
     responses((status = 200, description = "All of it", body = List<FollowBody>)),
 )]

@@ -123,6 +123,7 @@ impl HallBody {
 
 /// List the halls of a venue
 #[utoipa::path(
+    operation_id = "list_halls",
     get, path = routes::VENUE_HALLS.path, tag = "catalog", params(("id" = String, Path, description = "The venue's id")),
     responses((status = 200, description = "All its halls", body = List<HallBody>)),
 )]
@@ -139,6 +140,7 @@ async fn list(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> 
 ///
 /// The seat map is a drawing: blocks of rows, tables, bowls around a field, areas, or every seat by itself.
 #[utoipa::path(
+    operation_id = "create_hall",
     post, path = routes::VENUE_HALLS_POST.path, tag = "organizing", request_body = HallForm,
     params(("id" = String, Path, description = "The venue's id")),
     responses((status = 201, description = "It is made", body = HallBody)),
@@ -170,6 +172,7 @@ pub(crate) async fn make(
 
 /// Read a hall
 #[utoipa::path(
+    operation_id = "read_hall",
     get, path = routes::HALL.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The hall", body = HallBody)),
 )]
@@ -180,6 +183,7 @@ async fn read(State(app): State<App>, Id(id): Id<HallId>, has: IfNoneMatch) -> R
 
 /// Give a hall another name
 #[utoipa::path(
+    operation_id = "rename_hall",
     put, path = routes::HALL_PUT.path, tag = "organizing", request_body = HallName,
     params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
     responses((status = 200, description = "It has the name", body = HallBody)),
@@ -213,6 +217,7 @@ pub(crate) async fn change(
 ///
 /// Refused while it has performances.
 #[utoipa::path(
+    operation_id = "delete_hall",
     delete, path = routes::HALL_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is gone")),
 )]

@@ -131,6 +131,7 @@ async fn hold(
 ///
 /// Takes the hold's token in the `X-Hold-Token` header, or the account that made it.
 #[utoipa::path(
+    operation_id = "read_hold",
     get, path = routes::HOLD.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The hold"),

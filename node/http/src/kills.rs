@@ -61,6 +61,7 @@ pub(crate) struct KilledSeats {
 ///
 /// For the performance's organizer.
 #[utoipa::path(
+    operation_id = "list_kills",
     get, path = routes::PERFORMANCE_KILLS.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance's id")),
     responses((status = 200, description = "All of them", body = List<KilledSeats>)),

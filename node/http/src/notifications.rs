@@ -133,6 +133,7 @@ pub async fn read_up_to(app: &App, account: AccountId, id: Option<MessageId>) ->
 ///
 /// What happened to your bookings, reminders, announcements and news of what you follow, the latest first. The last 200 are kept.
 #[utoipa::path(
+    operation_id = "list_notifications",
     get, path = routes::NOTIFICATIONS.path, tag = "accounts",
     params(Page),
     responses((status = 200, description = "A page of notifications", body = NotificationsBody)),
@@ -185,6 +186,7 @@ struct ReadForm {
 
 /// Mark notifications as read
 #[utoipa::path(
+    operation_id = "mark_notifications_read",
     post, path = routes::NOTIFICATIONS_READ.path, tag = "accounts",
     request_body = ReadForm,
     responses((status = 204, description = "They are read")),

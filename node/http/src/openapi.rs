@@ -10,9 +10,10 @@ use serde::ser::Error;
 use serde_json::{Value, json};
 use utoipa::OpenApi;
 
-use super::bounds;
 use super::extract::{ETag, IfNoneMatch, KEY_BYTES_MAX};
 use super::problem::{FieldError, PROBLEM_JSON, ProblemBody};
+use super::routing::Route;
+use super::{bounds, routes};
 
 const DESCRIPTION: &str = "\
 Find what is on, pick seats, buy and give back tickets.\n\n\
@@ -23,6 +24,35 @@ That is kept for the next 65,000 changes at least, of sales for the next 900,000
 **Reads** have an `ETag`; **updates** name it in `If-Match` and fail with 412 if somebody was faster. \
 Instants are RFC 3339 in UTC, money is an integer of minor units (cents) with its ISO 4217 currency.";
 
+/// Reads that return 304 when `If-None-Match` has their current `ETag`.
+static CONDITIONAL_READS: &[&Route] = &[
+    &routes::ACCOUNT,
+    &routes::EVENT,
+    &routes::EVENTS,
+    &routes::EVENT_DETAILS,
+    &routes::EVENT_PERFORMANCES,
+    &routes::EVENT_REVIEWS,
+    &routes::HALL,
+    &routes::HALL_PLAN,
+    &routes::HALL_SEAT_MAP,
+    &routes::MOVIE,
+    &routes::MOVIES,
+    &routes::MOVIE_DETAILS,
+    &routes::MOVIE_PERFORMANCES,
+    &routes::PERFORMANCE,
+    &routes::PERFORMANCE_SEATS,
+    &routes::SEARCH,
+    &routes::SUGGEST,
+    &routes::THEATER,
+    &routes::THEATERS,
+    &routes::THEATER_MOVIES,
+    &routes::TICKET_KEYS,
+    &routes::VENUE,
+    &routes::VENUES,
+    &routes::VENUE_EVENTS,
+    &routes::VENUE_HALLS,
+];
+
 #[derive(OpenApi)]
 #[openapi(
     info(title = "Marquee", description = DESCRIPTION),
@@ -30,6 +60,8 @@ Instants are RFC 3339 in UTC, money is an integer of minor units (cents) with it
     tags(
         (name = "catalog", description = "Venues, events and performances: what there is to see."),
         (name = "selling", description = "Seats, holds, bookings and tickets."),
+        (name = "performances", description = "Waiting lists: be notified when seats become available."),
+        (name = "reviews", description = "Ratings and reviews of events, replies and moderation."),
         (name = "accounts", description = "Sign up, sign in, and what is known of you."),
         (name = "support", description = "Help: ask for it, and give it."),
         (name = "organizing", description = "For organizers: list, price, cancel and watch."),
@@ -97,16 +129,108 @@ pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, ser
     document["components"]["responses"]["Problem"] = problem;
     for (method, operation) in operations(&mut document) {
         operation["responses"]["default"] = json!({"$ref": "#/components/responses/Problem"});
+        describe_files(operation);
         if method == "post" {
-            let key = json!({"$ref": "#/components/parameters/IdempotencyKey"});
-            match operation["parameters"].as_array_mut() {
-                Some(parameters) => parameters.push(key),
-                None => operation["parameters"] = json!([key]),
-            }
+            add_parameter(operation, "IdempotencyKey");
         }
     }
+    describe_conditional_reads(&mut document);
+    // `utoipa` makes a body optional only by also allowing `null`, which the handler rejects.
+    document["paths"][routes::ACCOUNT_DELETE.path]["delete"]["requestBody"]["required"] = json!(false);
+    // Before the bounds are added: they limit what a request may contain, not what is already stored.
+    let schemas = document["components"]["schemas"].clone();
+    fix_flattened_schemas(&mut document, &schemas);
     bounds::write(&mut document).map_err(serde_json::Error::custom)?;
+    require_kind_of_new_events(&mut document);
     Ok(document)
+}
+
+/// Gives each body without a schema the one that client generators recognize as a file.
+fn describe_files(operation: &mut Value) {
+    for pointer in ["/requestBody/content", "/responses/200/content"] {
+        let content = operation.pointer_mut(pointer).and_then(Value::as_object_mut);
+        for (media_type, body) in content.into_iter().flatten().filter(|(_, body)| body["schema"].is_null()) {
+            body["schema"] = match media_type.starts_with("text/") {
+                true => json!({"type": "string"}),
+                false => json!({"type": "string", "format": "binary"}),
+            };
+        }
+    }
+}
+
+fn describe_conditional_reads(document: &mut Value) {
+    document["components"]["parameters"]["IfNoneMatch"] = json!({
+        "name": "If-None-Match", "in": "header", "required": false,
+        "description": "The `ETag` of a cached response. If it is still current, the status is 304.",
+        "schema": {"type": "string"},
+    });
+    for route in CONDITIONAL_READS {
+        let operation = &mut document["paths"][route.path]["get"];
+        add_parameter(operation, "IfNoneMatch");
+        if operation["responses"]["304"].is_null() {
+            operation["responses"]["304"] = json!({"description": "The cached response is still current"});
+        }
+    }
+}
+
+/// Corrects the `allOf` that `utoipa` writes for `#[serde(flatten)]`, of which a value must satisfy each part separately.
+fn fix_flattened_schemas(value: &mut Value, schemas: &Value) {
+    let target = |reference: &Value| {
+        let name = reference["$ref"].as_str()?.rsplit('/').next()?;
+        schemas[name].as_object().cloned()
+    };
+    for part in value.get_mut("allOf").and_then(Value::as_array_mut).into_iter().flatten() {
+        if let Some(mut schema) = target(part)
+            && schema.remove("additionalProperties") == Some(Value::Bool(false))
+        {
+            // A request form inside a response must allow the response's other fields.
+            *part = schema.into();
+        } else if let Some(mut schema) = target(&part["oneOf"][0])
+            && part["oneOf"][1]["type"] == "null"
+        {
+            // A flattened `None` omits its fields; it is never `null`.
+            schema.remove("required");
+            *part = schema.into();
+        }
+    }
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|item| fix_flattened_schemas(item, schemas)),
+        Value::Object(members) => {
+            members.values_mut().for_each(|member| fix_flattened_schemas(member, schemas))
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
+/// Adds `NewEventForm`, an `EventForm` with a required `kind`. Only movies and updates have a default for it.
+fn require_kind_of_new_events(document: &mut Value) {
+    let reference = json!({"$ref": "#/components/schemas/NewEventForm"});
+    let schemas = &mut document["components"]["schemas"];
+    let mut form = schemas["EventForm"].clone();
+    let kind = &mut form["properties"]["kind"];
+    kind["type"] = json!("string");
+    if let Some(kinds) = kind["enum"].as_array_mut() {
+        kinds.retain(Value::is_string);
+    }
+    push(&mut form["required"], json!("kind"));
+    schemas["NewEventForm"] = form;
+    schemas["EventBatch"]["properties"]["events"]["items"] = reference.clone();
+    for route in [&routes::EVENTS_POST, &routes::DRAFTS_POST] {
+        let body = &mut document["paths"][route.path]["post"]["requestBody"];
+        body["content"]["application/json"]["schema"] = reference.clone();
+    }
+}
+
+fn add_parameter(operation: &mut Value, name: &str) {
+    push(&mut operation["parameters"], json!({"$ref": format!("#/components/parameters/{name}")}));
+}
+
+/// Appends to an array that may not exist yet.
+fn push(array: &mut Value, item: Value) {
+    match array.as_array_mut() {
+        Some(items) => items.push(item),
+        None => *array = Value::Array(vec![item]),
+    }
 }
 
 fn operations(document: &mut Value) -> impl Iterator<Item = (&String, &mut Value)> {

@@ -117,6 +117,7 @@ pub struct OpenPaymentBody {
 /// Payments and refunds that the gateway has not finished. They are asked for again by themselves; one that waits for an hour is worth a
 /// look at the gateway.
 #[utoipa::path(
+    operation_id = "list_pending_payments",
     get, path = routes::PAYMENTS.path, tag = "cluster", params(ListQuery),
     responses((status = 200, description = "What waits", body = OpenPaymentsBody)),
 )]
@@ -246,6 +247,7 @@ pub struct DifferenceBody {
 /// Has the gateway tell once more what happened, and mends what the books do not have: webhooks can be lost. Then looks up there what the
 /// books call paid. Answers a part at a time; go on with `next`.
 #[utoipa::path(
+    operation_id = "reconcile_payments",
     post, path = routes::PAYMENTS_RECONCILIATION.path, tag = "cluster", params(ReconcileQuery),
     responses((status = 200, description = "What differed", body = ReconciliationBody)),
 )]

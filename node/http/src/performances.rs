@@ -346,6 +346,7 @@ fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
 
 /// Read a performance
 #[utoipa::path(
+    operation_id = "read_performance",
     get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The performance", body = PerformanceBody)),
 )]
@@ -367,6 +368,7 @@ async fn read(
 /// For organizers, with an event and a hall of their own. Times without an offset are by the clock of the venue; a time
 /// that its clock skips or shows twice is refused.
 #[utoipa::path(
+    operation_id = "create_performance",
     post, path = routes::PERFORMANCES.path, tag = "organizing", request_body = PerformanceForm,
     responses((status = 201, description = "It is made", body = PerformanceBody)),
 )]
@@ -406,6 +408,7 @@ fn named<T: std::str::FromStr<Err: std::fmt::Display>>(
 ///
 /// Orders keep what they were bought under. Refused when seats that are in use would be lost.
 #[utoipa::path(
+    operation_id = "update_performance",
     put, path = routes::PERFORMANCE_PUT.path, tag = "organizing", request_body = PerformanceForm,
     params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
     responses((status = 200, description = "It is written", body = PerformanceBody)),
@@ -442,6 +445,7 @@ async fn put(
 ///
 /// One that had is cancelled instead.
 #[utoipa::path(
+    operation_id = "delete_performance",
     delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is gone")),
 )]
@@ -461,6 +465,7 @@ async fn delete(
 ///
 /// Nothing more is sold, and everyone gets their money back without asking.
 #[utoipa::path(
+    operation_id = "cancel_performance",
     post, path = routes::PERFORMANCE_CANCELLATION.path, tag = "organizing", request_body = CancellationForm,
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "It is called off", body = PerformanceBody)),

@@ -97,6 +97,7 @@ struct LeftOut {
 /// By pretix's `seating-plan.schema.json`. Accessible seats are seats like others there, and general-admission areas are only
 /// drawn: `X-Left-Out` counts what the plan has no words for.
 #[utoipa::path(
+    operation_id = "export_seating_plan",
     get, path = routes::HALL_PLAN.path, tag = "catalog",
     params(("id" = String, Path, description = "The hall's id"), SeatMapQuery),
     responses((status = 200, description = "The plan", body = Object, headers(
@@ -125,6 +126,7 @@ async fn read(
 /// Every mistake of the plan is told with its JSON pointer and its line. Performances keep the version that they are sold
 /// by.
 #[utoipa::path(
+    operation_id = "replace_seating_plan",
     put, path = routes::HALL_PLAN_PUT.path, tag = "organizing", request_body = Object,
     params(
         ("id" = String, Path, description = "The hall's id"),
@@ -157,6 +159,7 @@ async fn put(
 ///
 /// Every mistake of the plan is told with its JSON pointer and its line.
 #[utoipa::path(
+    operation_id = "create_hall_from_seating_plan",
     post, path = routes::VENUE_HALL_PLANS.path, tag = "organizing", request_body = Object,
     params(("id" = String, Path, description = "The venue's id"), Called),
     responses(

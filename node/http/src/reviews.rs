@@ -171,6 +171,7 @@ pub(crate) fn page_of(
 ///
 /// The latest first. Support sees hidden ones as well.
 #[utoipa::path(
+    operation_id = "list_reviews",
     get, path = routes::EVENT_REVIEWS.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), Page),
     responses((status = 200, description = "A page of reviews", body = ReviewsBody)),

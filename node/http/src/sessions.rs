@@ -110,6 +110,7 @@ pub fn agent(headers: &HeaderMap) -> UserAgent {
 ///
 /// Where you are signed in.
 #[utoipa::path(
+    operation_id = "list_sessions",
     get, path = routes::SESSIONS.path, tag = "accounts",
     responses((status = 200, description = "Those that go on", body = Stays)),
 )]

@@ -327,6 +327,7 @@ async fn open(
 ///
 /// Your own, the latest first. Support lists everybody's with `all=true`, organizers those about bookings of their events.
 #[utoipa::path(
+    operation_id = "list_conversations",
     get, path = routes::SUPPORT.path, tag = "support", params(ListQuery),
     responses((status = 200, description = "A page of conversations", body = List<ConversationBody>)),
 )]
@@ -394,6 +395,7 @@ async fn waiting(
 /// For who began it (signed in, or with a guest's `X-Conversation-Token`), for support, and for the organizer of the event that it is
 /// about.
 #[utoipa::path(
+    operation_id = "read_conversation",
     get, path = routes::CONVERSATION.path, tag = "support",
     params(
         ("id" = String, Path, description = "The conversation"),
@@ -448,6 +450,7 @@ async fn say(
 
 /// Close a conversation, or see to it
 #[utoipa::path(
+    operation_id = "update_conversation",
     patch, path = routes::CONVERSATION_PATCH.path, tag = "support", request_body = ChangeForm,
     params(
         ("id" = String, Path, description = "The conversation"),

@@ -154,6 +154,7 @@ async fn keys(State(app): State<App>, has: IfNoneMatch) -> impl IntoResponse {
 /// For who has it or offers it (signed in, or with a guest's token), whom it is offered to (with the offer's token), the
 /// order's buyer, the event's organizer and support. Its code is shown to who has it only.
 #[utoipa::path(
+    operation_id = "read_ticket",
     get, path = routes::TICKET.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
@@ -210,7 +211,7 @@ async fn picture(
         ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
         PaperQuery,
     ),
-    responses((status = 200, description = "The ticket", content_type = "application/pdf", body = Vec<u8>)),
+    responses((status = 200, description = "The ticket", content_type = "application/pdf")),
 )]
 async fn ticket_pdf(
     State(app): State<App>,

@@ -266,6 +266,7 @@ fn named(Path((event, message)): Path<(String, String)>) -> Result<(EventId, Str
 ///
 /// What you have written for an event, each with its next time and to how many people it went.
 #[utoipa::path(
+    operation_id = "list_scheduled_messages",
     get, path = routes::EVENT_MESSAGES.path, tag = "organizing",
     params(("id" = String, Path, description = "The event")),
     responses((status = 200, description = "By their time", body = List<TimedMessageBody>)),
@@ -285,6 +286,7 @@ async fn list(
 /// It goes out so many days before or after each date of the event, also those that are added later, or of one date. A date that is
 /// moved has its next time; one that is cancelled has none. Nobody gets it twice for a date. Who refuses announcements does not get it.
 #[utoipa::path(
+    operation_id = "create_scheduled_message",
     post, path = routes::EVENT_MESSAGES_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The event")),
     request_body = TimedMessageForm,
@@ -311,6 +313,7 @@ async fn write(
 ///
 /// Dates for which it went out do not get it again.
 #[utoipa::path(
+    operation_id = "update_scheduled_message",
     put, path = routes::EVENT_MESSAGE_PUT.path, tag = "organizing",
     params(("id" = String, Path, description = "The event"), ("message" = String, Path, description = "The message")),
     request_body = TimedMessageForm,
@@ -332,6 +335,7 @@ async fn change(
 
 /// Delete what ticket holders are written
 #[utoipa::path(
+    operation_id = "delete_scheduled_message",
     delete, path = routes::EVENT_MESSAGE_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event"), ("message" = String, Path, description = "The message")),
     responses((status = 204, description = "It does not go out any more")),

@@ -213,6 +213,7 @@ impl VenueBody {
 ///
 /// With a zip code the nearest come first, with the movies that are shown there; else in the order in which they were made.
 #[utoipa::path(
+    operation_id = "list_venues",
     get, path = routes::VENUES.path, tag = "catalog", params(VenueQuery, Page),
     responses((status = 200, description = "A page of venues", body = List<VenueBody>)),
 )]
@@ -259,6 +260,7 @@ async fn list_theaters(
 
 /// Read a venue
 #[utoipa::path(
+    operation_id = "read_venue",
     get, path = routes::VENUE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The venue", body = VenueBody)),
 )]
@@ -322,6 +324,7 @@ async fn theater_movies(
 ///
 /// For organizers; the venue is yours.
 #[utoipa::path(
+    operation_id = "create_venue",
     post, path = routes::VENUES_POST.path, tag = "organizing", request_body = VenueForm,
     responses((status = 201, description = "It is made", body = VenueBody)),
 )]
@@ -342,6 +345,7 @@ async fn create(
 
 /// Write a venue anew
 #[utoipa::path(
+    operation_id = "update_venue",
     put, path = routes::VENUE_PUT.path, tag = "organizing", request_body = VenueForm,
     params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
     responses((status = 200, description = "It is written", body = VenueBody)),
@@ -369,6 +373,7 @@ async fn put(
 ///
 /// Refused while it has performances.
 #[utoipa::path(
+    operation_id = "delete_venue",
     delete, path = routes::VENUE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is gone")),
 )]

@@ -248,6 +248,7 @@ pub fn chosen(words: &[String]) -> Result<Kinds, Problem> {
 
 /// List webhook endpoints
 #[utoipa::path(
+    operation_id = "list_webhook_endpoints",
     get, path = routes::WEBHOOK_ENDPOINTS.path, tag = "organizing",
     responses((status = 200, description = "The first added first", body = List<EndpointBody>)),
 )]
@@ -283,6 +284,7 @@ async fn add(
 
 /// Read a webhook endpoint
 #[utoipa::path(
+    operation_id = "read_webhook_endpoint",
     get, path = routes::WEBHOOK_ENDPOINT.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
     responses((status = 200, description = "The endpoint", body = EndpointBody)),
@@ -297,6 +299,7 @@ async fn read(
 
 /// Change a webhook endpoint
 #[utoipa::path(
+    operation_id = "update_webhook_endpoint",
     patch, path = routes::WEBHOOK_ENDPOINT_PATCH.path, tag = "organizing", request_body = EndpointPatch,
     params(("id" = String, Path, description = "The endpoint")),
     responses((status = 200, description = "The endpoint as it is from then on", body = EndpointBody)),
@@ -319,6 +322,7 @@ async fn change(
 ///
 /// With all that is kept of what it was told.
 #[utoipa::path(
+    operation_id = "delete_webhook_endpoint",
     delete, path = routes::WEBHOOK_ENDPOINT_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
     responses((status = 204, description = "It hears of nothing any more")),

@@ -208,6 +208,7 @@ async fn buy(
 ///
 /// For its buyer (signed in, or with a guest's `X-Order-Token`), the event's organizer and support.
 #[utoipa::path(
+    operation_id = "read_booking",
     get, path = routes::BOOKING.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The order"),
@@ -260,6 +261,7 @@ async fn list_mine(
 /// All that are valid, or those named. A buyer gets back what was agreed when they bought, until `cancel_until`; the
 /// event's organizer and support give everything back at any time.
 #[utoipa::path(
+    operation_id = "cancel_booking",
     post, path = routes::BOOKING_CANCELLATION.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The order"),
@@ -331,7 +333,7 @@ async fn refund(
         ("x-order-token" = Option<String>, Header, description = "A guest's token"),
         PaperQuery,
     ),
-    responses((status = 200, description = "The tickets", content_type = "application/pdf", body = Vec<u8>)),
+    responses((status = 200, description = "The tickets", content_type = "application/pdf")),
 )]
 async fn tickets_pdf(
     State(app): State<App>,

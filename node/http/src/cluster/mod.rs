@@ -136,6 +136,7 @@ impl FromRequestParts<App> for Named {
 /// Its nodes, groups, venues and news, as the node that you ask sees them; the details of a group come from its home.
 /// Takes the role `operator`, as everything here.
 #[utoipa::path(
+    operation_id = "read_cluster_status",
     get, path = routes::CLUSTER.path, tag = "cluster", params(ReadQuery),
     responses((status = 200, description = "The cluster", body = ClusterBody)),
 )]
@@ -246,6 +247,7 @@ async fn rejoin(
 /// For a node that is lost, or was drained and stopped. Its replicas are made anew elsewhere, and its number is never used
 /// again.
 #[utoipa::path(
+    operation_id = "remove_node",
     post, path = routes::NODE_REMOVAL.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), RemovalQuery),
     responses((status = 200, description = "What comes of it", body = ChangeBody)),

@@ -26,6 +26,7 @@ pub(super) struct ReconciliationForm {
 /// replicas take this node's state and put their own aside. What one of them alone had sold is settled: each buyer gets the
 /// seats, or the money back.
 #[utoipa::path(
+    operation_id = "reconcile_group",
     post, path = routes::GROUP_RECONCILIATION.path, tag = "cluster", request_body = ReconciliationForm,
     params(("id" = String, Path, description = "The group's number"), PlanQuery),
     responses((status = 200, description = "What comes of it", body = ChangeBody)),

@@ -1,5 +1,7 @@
 //! Handlers behind their routes: nobody comes to one who may not, and no body that is larger than it may be.
 
+use std::collections::BTreeMap;
+
 use axum::extract::{Request, State};
 use axum::handler::Handler;
 use axum::http::request::Parts;
@@ -7,7 +9,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{MethodRouter, on};
 use axum::{Extension, Router};
-use utoipa::openapi::OpenApi;
+use utoipa::openapi::{OpenApi, RefOr, Schema};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::{Body, Route, Who};
@@ -18,13 +20,14 @@ use crate::{App, Problem, csrf};
 pub struct Routes {
     app: App,
     router: OpenApiRouter<App>,
+    schemas: BTreeMap<String, RefOr<Schema>>,
 }
 
 impl Routes {
     /// None yet.
     #[must_use]
     pub fn new(app: &App) -> Self {
-        Self { app: app.clone(), router: OpenApiRouter::new() }
+        Self { app: app.clone(), router: OpenApiRouter::new(), schemas: BTreeMap::new() }
     }
 
     /// Puts a handler behind its route.
@@ -38,6 +41,7 @@ impl Routes {
     #[must_use]
     pub(crate) fn api(mut self, route: &'static Route, handler: UtoipaMethodRouter<App>) -> Self {
         let (schemas, documentation, handler) = handler;
+        self.claim_names(schemas.clone());
         self.router = self.router.routes((schemas, documentation, guarded(&self.app, route, handler)));
         self
     }
@@ -52,6 +56,7 @@ impl Routes {
     /// Adds others.
     #[must_use]
     pub fn merge(mut self, others: Self) -> Self {
+        self.claim_names(others.schemas);
         self.router = self.router.merge(others.router);
         self
     }
@@ -59,6 +64,15 @@ impl Routes {
     /// The handlers, and the documentation of those that have some.
     pub fn split(self) -> (Router<App>, OpenApi) {
         self.router.split_for_parts()
+    }
+
+    /// Panics if two different schemas share a name: `utoipa` would silently document both types as one of them.
+    fn claim_names(&mut self, schemas: impl IntoIterator<Item = (String, RefOr<Schema>)>) {
+        for (name, schema) in schemas {
+            let is_unique = self.schemas.get(&name).is_none_or(|known| *known == schema);
+            assert!(is_unique, "two types have the schema name {name}; rename one with #[schema(as = ...)]");
+            self.schemas.insert(name, schema);
+        }
     }
 }
 

@@ -201,6 +201,7 @@ struct SummaryBody {
 /// Every seat with its place, price category and status, and every area with its free places. `seq` says how current the
 /// answer is: of a hall with 5,000 seats and more, it may be half a second old. The stream goes on from there.
 #[utoipa::path(
+    operation_id = "read_performance_seats",
     get, path = routes::PERFORMANCE_SEATS.path, tag = "selling",
     params(("id" = String, Path, description = "The performance")),
     responses((status = 200, description = "The seats", body = SeatsBody), (status = 304, description = "Nothing changed")),

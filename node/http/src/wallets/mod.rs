@@ -84,7 +84,7 @@ pub async fn google_link(
         ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
         ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
     ),
-    responses((status = 200, description = "The pass", content_type = "application/vnd.apple.pkpass", body = String)),
+    responses((status = 200, description = "The pass", content_type = "application/vnd.apple.pkpass")),
 )]
 async fn apple_pass(
     State(app): State<App>,
