@@ -48,6 +48,7 @@ use marquee_replication::transport::{Barred, Refusal};
 use marquee_replication::{
     GroupId, GroupNetwork, NodeId, StorageKey, Store, StoreError, StoreFailure, StoreOptions, WeakKey,
 };
+use marquee_retry::Backoff;
 use marquee_search::index::IndexError;
 use marquee_services::finding::{Finder, indexer};
 use marquee_services::outbox::Gateways;
@@ -71,8 +72,7 @@ use crate::secrets::Secrets;
 use crate::{control, dns};
 
 /// How long to wait before the directory is told again of this node; doubles up to the longest.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+const RETRY: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
 /// How often a node tells of its clock.
 const TELL_CLOCK: Duration = Duration::from_secs(1);
 /// Where the sandbox gateway is unless the settings say so.
@@ -449,15 +449,14 @@ async fn barred(net: Option<&Net>) -> ServeError {
 /// Writes down, as soon as the directory has a home, that nodes are gone for good which the cluster went on without.
 async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
     for node in lost {
-        let mut pause = FIRST_PAUSE;
+        let mut delays = RETRY.delays();
         loop {
             let command = Command::SetStatus { node, status: NodeStatus::Removed };
             match replica.directory(None, command).await {
                 Ok(_written_or_unknown) => break,
                 Err(failure) => tracing::debug!(%node, %failure, "a lost node is written off later"),
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LONGEST_PAUSE);
+            tokio::time::sleep(delays.advance()).await;
         }
     }
 }
@@ -558,7 +557,7 @@ pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFac
 
 /// Tells the directory of this node, until it knows: a founder makes it, and a member's addresses may have changed.
 pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
-    let mut pause = FIRST_PAUSE;
+    let mut delays = RETRY.delays();
     loop {
         let command = match node {
             NodeId(1) if replica.context().views.now().nodes().is_empty() => Command::Found(facts.clone()),
@@ -569,8 +568,7 @@ pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
             Ok(Err(refusal)) => tracing::error!(%refusal, "the directory does not take this node's facts"),
             Err(failure) => tracing::debug!(%failure, "the directory is told later"),
         }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(LONGEST_PAUSE);
+        tokio::time::sleep(delays.advance()).await;
     }
 }
 

@@ -9,7 +9,6 @@
 //! The [`Catcher`] is a mail server that delivers nothing: it shows what was sent, for demos and tests, so that both go the way that
 //! real mail goes.
 
-mod breaker;
 mod catcher;
 mod dkim;
 mod letter;

@@ -8,21 +8,20 @@ use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::{Error, PoolConfig};
 use lettre::{Address, AsyncSmtpTransport, Tokio1Executor};
+use marquee_retry::{Backoff, Breaker, BreakerPolicy, CallOutcome};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use super::letter::Letter;
-use crate::breaker::{Breaker, Patience};
 use crate::dkim::{InvalidKey, Signer};
 use crate::server::{Refusal, Server, Turn};
 
 /// Refusals in a row after which a domain rests, and for how long. Single people mistype their address, also several in a row.
-const DOMAIN_PATIENCE: Patience = Patience {
-    failures_max: 20,
-    rest: Duration::from_secs(60),
-    rest_max: Duration::from_secs(3_600),
-    attempt: Duration::from_secs(60),
+const DOMAIN_BREAKER: BreakerPolicy = BreakerPolicy {
+    failures_to_open: 20,
+    open_for: Backoff::exponential(Duration::from_secs(60), Duration::from_secs(3_600)),
+    probe_timeout: Some(Duration::from_secs(60)),
 };
 /// How many domains that refuse letters are known at a time.
 const DOMAINS_MAX: usize = 10_000;
@@ -237,9 +236,7 @@ impl Post {
     #[must_use]
     pub fn rest_of(&self, to: &str) -> Option<Duration> {
         let (now, domain) = (Instant::now(), to.rsplit_once('@')?.1.to_ascii_lowercase());
-        let mut domains = self.domains.lock();
-        let until = domains.get_mut(&domain)?.enter(&DOMAIN_PATIENCE, now).err()?;
-        Some(until.duration_since(now))
+        self.domains.lock().get_mut(&domain)?.begin(now).err()
     }
 
     /// Notes whether a domain takes letters. That a server of ours is away says nothing of it.
@@ -250,10 +247,11 @@ impl Post {
             Err(Refusal::Server(_because)) => {}
             Err(Refusal::Letter(_) | Refusal::NoMailbox(_)) => {
                 if domains.len() < DOMAINS_MAX || domains.contains_key(&domain) {
-                    domains.entry(domain).or_insert(Breaker::NEW).failed(&DOMAIN_PATIENCE, Instant::now());
+                    let breaker = domains.entry(domain).or_insert(Breaker::new(DOMAIN_BREAKER));
+                    breaker.record(CallOutcome::Failed, Instant::now());
                 } else {
                     let now = Instant::now();
-                    domains.retain(|_domain, breaker| breaker.rest(now).is_some());
+                    domains.retain(|_domain, breaker| breaker.retry_after(now).is_some());
                 }
             }
         }

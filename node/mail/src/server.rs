@@ -5,22 +5,20 @@ use std::time::Duration;
 use lettre::address::Envelope;
 use lettre::transport::smtp::Error;
 use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
+use marquee_retry::{Backoff, Breaker, BreakerPolicy, BreakerState, CallOutcome};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
-
-use crate::breaker::{Breaker, Patience};
 
 /// Replies by which a server says that there is no such mailbox (RFC 5321, 4.2.3).
 const NO_MAILBOX: [u16; 4] = [501, 550, 551, 553];
 /// Replies about the server itself, or who we are there, whatever letter it is.
 const ABOUT_SERVER: [u16; 7] = [421, 432, 454, 530, 534, 535, 538];
 /// Failures in a row after which a server rests, and for how long.
-const PATIENCE: Patience = Patience {
-    failures_max: 3,
-    rest: Duration::from_secs(15),
-    rest_max: Duration::from_secs(300),
-    attempt: Duration::from_secs(30),
+const BREAKER: BreakerPolicy = BreakerPolicy {
+    failures_to_open: 3,
+    open_for: Backoff::exponential(Duration::from_secs(15), Duration::from_secs(300)),
+    probe_timeout: Some(Duration::from_secs(30)),
 };
 
 /// A mail server.
@@ -72,7 +70,7 @@ impl Server {
         connections: u32,
         per_second: Option<u32>,
     ) -> Self {
-        let turns = Mutex::new(Turns { breaker: Breaker::NEW, next: Instant::now() });
+        let turns = Mutex::new(Turns { breaker: Breaker::new(BREAKER), next: Instant::now() });
         Self { name, transport, timeout, per_second, places: Semaphore::new(connections as usize), turns }
     }
 
@@ -81,10 +79,10 @@ impl Server {
     /// # Errors
     /// Until when it rests.
     pub(super) fn room(&self, now: Instant) -> Result<usize, Instant> {
-        let breaker = self.turns.lock().breaker;
-        match breaker.rest(now) {
-            Some(until) => Err(until),
-            None if !matches!(breaker, Breaker::Working { .. }) => Ok(1),
+        let breaker = &self.turns.lock().breaker;
+        match breaker.retry_after(now) {
+            Some(wait) => Err(now + wait),
+            None if breaker.state() != BreakerState::Closed => Ok(1),
             None => Ok(self.per_second.map_or(usize::MAX, |letters| letters as usize)),
         }
     }
@@ -92,7 +90,7 @@ impl Server {
     /// Takes a turn, if there is one now.
     pub(super) fn turn(&self, now: Instant) -> Turn {
         let mut turns = self.turns.lock();
-        if turns.breaker.rest(now).is_some() {
+        if turns.breaker.retry_after(now).is_some() {
             return Turn::Rests;
         }
         if let Some(per_second) = self.per_second {
@@ -101,9 +99,9 @@ impl Server {
             }
             turns.next = now + Duration::from_secs(1) / per_second;
         }
-        match turns.breaker.enter(&PATIENCE, now) {
-            Ok(()) => Turn::Now,
-            Err(_until) => Turn::Rests,
+        match turns.breaker.begin(now) {
+            Ok(_permit) => Turn::Now,
+            Err(_wait) => Turn::Rests,
         }
     }
 
@@ -112,7 +110,7 @@ impl Server {
         // It is never closed.
         let _place = self.places.acquire().await;
         // It may have failed for others meanwhile.
-        if matches!(self.turns.lock().breaker, Breaker::Resting { .. }) {
+        if self.turns.lock().breaker.state() == BreakerState::Open {
             return Err(Refusal::Server("it is left out for a while".to_owned()));
         }
         // The library's own limit ends with the connection.
@@ -122,12 +120,11 @@ impl Server {
             Ok(Err(error)) => Err(refusal(&error)),
             Err(_elapsed) => Err(Refusal::Server("it does not answer".to_owned())),
         };
-        let mut turns = self.turns.lock();
-        match &sent {
-            Err(Refusal::Server(_because)) => turns.breaker.failed(&PATIENCE, Instant::now()),
-            Ok(()) | Err(Refusal::Letter(_) | Refusal::NoMailbox(_)) => turns.breaker.worked(),
-        }
-        drop(turns);
+        let outcome = match &sent {
+            Err(Refusal::Server(_because)) => CallOutcome::Failed,
+            Ok(()) | Err(Refusal::Letter(_) | Refusal::NoMailbox(_)) => CallOutcome::Answered,
+        };
+        self.turns.lock().breaker.record(outcome, Instant::now());
         sent
     }
 

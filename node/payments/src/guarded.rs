@@ -5,15 +5,14 @@ use std::{sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
 use jiff::Timestamp;
+use marquee_retry::{Backoff, Breaker, BreakerPolicy, CallOutcome, Permit};
 use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
     Answer, BreakerState, ChargeRequest, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
     GatewayEvent, Intent, IntentId, Money, PaymentForm, PaymentGateway, Refund, RefundId, RefundRequest,
-    WebhookError,
-    breaker::{Breaker, CallEnd, Pass},
-    pace::Pace,
+    WebhookError, pace::Pace,
 };
 
 /// How much a node spends on one gateway.
@@ -61,7 +60,11 @@ impl Guarded {
             places: Semaphore::new(options.in_flight_max + options.waiting_max),
             turns: Semaphore::new(options.in_flight_max),
             pace: Mutex::new(Pace::new(Instant::now())),
-            breaker: Mutex::new(Breaker::new(options.failures_to_open, options.open_for)),
+            breaker: Mutex::new(Breaker::new(BreakerPolicy {
+                failures_to_open: options.failures_to_open,
+                open_for: Backoff::exponential(options.open_for, options.open_for),
+                probe_timeout: None,
+            })),
         }
     }
 
@@ -93,7 +96,7 @@ impl Guarded {
             Err(_) => {}
         }
         attempt.end(match &result {
-            Ok(_) => CallEnd::Answered,
+            Ok(_) => CallOutcome::Answered,
             Err(error) => end_of(error),
         });
         result
@@ -166,40 +169,40 @@ impl PaymentGateway for Guarded {
 /// A call that the breaker let through. Dropped without an end, because the caller went away, it counts as abandoned.
 struct Attempt<'a> {
     breaker: &'a Mutex<Breaker>,
-    pass: Option<Pass>,
+    permit: Option<Permit>,
 }
 
 impl<'a> Attempt<'a> {
     fn begin(breaker: &'a Mutex<Breaker>) -> Result<Self, GatewayError> {
         match breaker.lock().begin(Instant::now()) {
-            Ok(pass) => Ok(Self { breaker, pass: Some(pass) }),
+            Ok(permit) => Ok(Self { breaker, permit: Some(permit) }),
             Err(wait) => Err(GatewayError::Busy { retry_after: Some(wait) }),
         }
     }
 
-    fn end(mut self, end: CallEnd) {
+    fn end(mut self, end: CallOutcome) {
         self.report(end);
     }
 
-    fn report(&mut self, end: CallEnd) {
-        if let Some(pass) = self.pass.take() {
-            self.breaker.lock().end(pass, end, Instant::now());
+    fn report(&mut self, end: CallOutcome) {
+        if let Some(permit) = self.permit.take() {
+            self.breaker.lock().end(permit, end, Instant::now());
         }
     }
 }
 
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
-        self.report(CallEnd::Abandoned);
+        self.report(CallOutcome::Abandoned);
     }
 }
 
-fn end_of(error: &GatewayError) -> CallEnd {
+fn end_of(error: &GatewayError) -> CallOutcome {
     match error {
-        GatewayError::Busy { .. } | GatewayError::Refused { .. } => CallEnd::Answered,
+        GatewayError::Busy { .. } | GatewayError::Refused { .. } => CallOutcome::Answered,
         GatewayError::Unknown { .. }
         | GatewayError::Unreachable { .. }
-        | GatewayError::Unauthorized { .. } => CallEnd::Failed,
+        | GatewayError::Unauthorized { .. } => CallOutcome::Failed,
     }
 }
 

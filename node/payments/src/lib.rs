@@ -29,7 +29,6 @@
 //! **Invariants.** A call to a gateway ends by its deadline. No lock is held across a call. Card data never passes: the
 //! `method` is a token of the gateway's own. Secrets live in [`Secret`], which cannot be printed.
 
-mod breaker;
 mod currency;
 mod gateway;
 mod guarded;
@@ -43,7 +42,6 @@ pub mod stripe;
 #[cfg(test)]
 mod contract;
 
-pub use breaker::BreakerState;
 pub use gateway::{
     Answer, ChargeRequest, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage,
     Fate, FormSources, GatewayError, GatewayEvent, HOSTED, Intent, IntentId, IntentStatus, Money,
@@ -51,5 +49,6 @@ pub use gateway::{
 };
 pub use guarded::{GuardOptions, Guarded};
 pub use http::InvalidOptions;
+pub use marquee_retry::BreakerState;
 pub use secret::Secret;
 pub use signature::{InvalidWebhookSecret, StandardWebhook};

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use marquee_cluster::books::finding::{FROM_FIRST, OrderWish, Words};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::{AccountId, Order, PerformanceId};
+use marquee_retry::Backoff;
 use marquee_state::messages::{
     About, Announced, Announcement, Command, Draft, MessageId, Recipient, Refusal, recipients_of,
 };
@@ -24,17 +25,15 @@ const READ: usize = 1_000;
 const ORDERS_READ: usize = 500;
 /// The longest sleep: a home that was lost in between left something behind.
 const LONGEST: Duration = Duration::from_secs(60);
-/// When a home that gave no answer is asked again; twice as long after that each time.
-const AGAIN: Duration = Duration::from_secs(5);
-/// The longest time until then.
-const AGAIN_MAX: Duration = Duration::from_secs(600);
+/// Delays between attempts to deliver an announcement.
+const RETRY: Backoff = Backoff::exponential(Duration::from_secs(5), Duration::from_secs(600));
 
 /// An announcement that not everybody has yet.
 #[derive(Default)]
 struct Bringing {
     telling: Telling,
-    /// When it is tried again, and how long that was put off.
-    again: Option<(Instant, Duration)>,
+    retry_at: Option<Instant>,
+    failures: u32,
 }
 
 /// Has something written to all who have tickets. With the same id, it is written once.
@@ -86,19 +85,19 @@ pub async fn bring_all(replica: Replica, slot: Arc<Slot>) {
         under_way.retain(|id, _bringing| ids.contains(id));
         for announcement in waiting {
             let bringing = under_way.entry(announcement.id).or_default();
-            if bringing.again.is_some_and(|(at, _pause)| at > Instant::now()) {
+            if bringing.retry_at.is_some_and(|at| at > Instant::now()) {
                 continue;
             }
             match bring(&replica, &announcement, &mut bringing.telling).await {
                 Ok(()) => _ = under_way.remove(&announcement.id),
                 Err(failure) => {
                     tracing::warn!(by = %announcement.by, %failure, "an announcement is written later");
-                    let pause = bringing.again.map_or(AGAIN, |(_at, pause)| (pause * 2).min(AGAIN_MAX));
-                    bringing.again = Some((Instant::now() + pause, pause));
+                    bringing.retry_at = Some(Instant::now() + RETRY.delay(bringing.failures));
+                    bringing.failures += 1;
                 }
             }
         }
-        let again = under_way.values().filter_map(|bringing| bringing.again).map(|(at, _pause)| at).min();
+        let again = under_way.values().filter_map(|bringing| bringing.retry_at).min();
         let pause = again.map_or(LONGEST, |at| at.saturating_duration_since(Instant::now()).min(LONGEST));
         tokio::select! {
             () = slot.written() => {}

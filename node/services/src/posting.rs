@@ -14,6 +14,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::change::Notice;
 use marquee_ledger::{Order, OrderId};
 use marquee_mail::{Letter, Post, Unsent};
+use marquee_retry::Backoff;
 use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::levels;
 use marquee_state::machine::Listener;
@@ -31,10 +32,8 @@ const AT_ONCE: usize = 16;
 const READ: usize = 128;
 /// The longest sleep: a clock that was set forward is noticed by then.
 const LONGEST: Duration = Duration::from_secs(30);
-/// The pause after the first failure; it doubles with each further one.
-const FIRST_PAUSE_MS: u64 = 30_000;
-/// The longest pause between attempts.
-const LONGEST_PAUSE_MS: u64 = 6 * 3_600_000;
+/// Delays between attempts to send a message.
+const RETRY: Backoff = Backoff::exponential(Duration::from_secs(30), Duration::from_hours(6));
 /// How long another group is asked what a reader chose.
 const CHOICE_MAX: Duration = Duration::from_secs(2);
 /// How long a message is tried.
@@ -256,8 +255,7 @@ fn later(message: &Message, now_ms: u64, because: String) -> Sending {
     if now_ms.saturating_sub(message.written_ms) > TRIED_MS {
         return Sending::GivenUp { because };
     }
-    let pause_ms = FIRST_PAUSE_MS << message.failures.min(10);
-    Sending::Later { next_ms: now_ms + pause_ms.min(LONGEST_PAUSE_MS), because }
+    Sending::Later { next_ms: now_ms + RETRY.delay_ms(message.failures.into()), because }
 }
 
 #[cfg(test)]
@@ -369,7 +367,7 @@ mod tests {
         let gone = post_all(replica.clone(), post("smtp://127.0.0.1:1".to_owned()), Arc::new(Plain), slot);
         let gone = tokio::spawn(gone);
         let eve = tried(&replica, &draft("eve@example.org")).await;
-        assert!(matches!(eve.state, State::Waiting { next_ms, .. } if next_ms >= FIRST_PAUSE_MS), "{eve:?}");
+        assert!(matches!(eve.state, State::Waiting { next_ms, .. } if next_ms >= 30_000), "{eve:?}");
         gone.abort();
         let message = Message { written_ms: 0, ..eve };
         assert!(matches!(later(&message, TRIED_MS + 1, String::new()), Sending::GivenUp { .. }));

@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use http::StatusCode;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_retry::Backoff;
 use marquee_state::messages::Command;
 use marquee_state::messages::command::Sending;
 use marquee_state::messages::short::{Profile, ShortMessage};
@@ -21,9 +22,10 @@ use crate::webhooks::delivering::instant;
 const AT_ONCE: usize = 16;
 /// The longest sleep: a clock that was set forward is noticed by then.
 const LONGEST: Duration = Duration::from_secs(30);
-/// The pause after the first failure; it doubles with each further one, up to some eight minutes.
-const FIRST_PAUSE_MS: u64 = 2_000;
-const DOUBLINGS_MAX: u16 = 8;
+/// Delays between attempts to send a message.
+const RETRY: Backoff = Backoff::exponential(Duration::from_secs(2), Duration::from_secs(512));
+/// The delay before a failed read or commit is retried.
+const PAUSE: Duration = Duration::from_secs(2);
 /// How long a message is tried. What is older would wake somebody with what their e-mail has told them.
 const TRIED_MS: u64 = 2 * 3_600_000;
 
@@ -50,7 +52,7 @@ pub async fn relay_all(
             Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
             Err(failure) => {
                 tracing::warn!(%failure, "short messages are sent later");
-                tokio::time::sleep(Duration::from_millis(FIRST_PAUSE_MS)).await;
+                tokio::time::sleep(PAUSE).await;
             }
         }
     }
@@ -78,9 +80,7 @@ async fn relay_some(
         // What is not noted would be sent again.
         loop {
             match ask(replica, Command::SettleShort { account, serial, result: result.clone() }).await {
-                Err(_later) if replica.is_home() => {
-                    tokio::time::sleep(Duration::from_millis(FIRST_PAUSE_MS)).await
-                }
+                Err(_later) if replica.is_home() => tokio::time::sleep(PAUSE).await,
                 noted => return noted,
             }
         }
@@ -101,7 +101,7 @@ async fn send(
         if message.failures == 0 {
             tracing::warn!(account = %message.account, because, "a short message is tried again");
         }
-        let pause_ms = FIRST_PAUSE_MS << message.failures.min(DOUBLINGS_MAX);
+        let pause_ms = RETRY.delay_ms(message.failures.into());
         Sending::Later { next_ms: replica.now_ms() + pause_ms, because }
     };
     let profile = replica.snapshot()?.messages().short().profile(message.account)?;

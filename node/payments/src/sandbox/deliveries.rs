@@ -6,6 +6,7 @@ use axum::http::{HeaderValue, Request, Uri, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use jiff::Timestamp;
+use marquee_retry::Backoff;
 use tokio::task::JoinSet;
 
 use super::{
@@ -40,11 +41,11 @@ impl Sender {
 
     /// Sends until the receiver answers 2xx; says whether it did.
     async fn deliver(&self, id: &str, body: &Bytes) -> bool {
-        let mut pause = self.limits.backoff;
+        let first = self.limits.backoff;
+        let mut delays = Backoff::exponential(first, BACKOFF_MAX.max(first)).delays();
         for attempt in 1..=self.limits.attempts {
             if attempt > 1 {
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(BACKOFF_MAX);
+                tokio::time::sleep(delays.advance()).await;
             }
             match self.client.send(self.request(id, body)).await {
                 Ok(answer) if answer.status.is_success() => return true,

@@ -49,7 +49,7 @@ impl Outbox {
     pub(super) async fn go_on_with_calls(&self, order: OrderId, calls: &Calls, pause: &Pause) {
         if calls.tries >= TRIES_MIN && calls.tries.is_power_of_two() {
             // At most half a minute.
-            let next_ms = self.0.replica.now_ms() + pause.0.as_millis() as u64;
+            let next_ms = self.0.replica.now_ms() + pause.0.peek().as_millis() as u64;
             self.keep_calls(order, calls, next_ms).await;
         }
     }

@@ -59,6 +59,7 @@ use marquee_ledger::change::Task;
 use marquee_ledger::migration::{Act, News, Step};
 use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, Request};
 use marquee_payments::{DomainStatus, GatewayError, PaymentForm, PaymentGateway};
+use marquee_retry::{Backoff, Delays, jitter};
 use moka::sync::Cache;
 use notices::Noticed;
 pub use reconciling::{Compared, Difference, Told};
@@ -384,20 +385,17 @@ impl Outbox {
 
 /// Pauses that double from a tenth of a second to half a minute, each shortened at random so that what failed together
 /// is not repeated together.
-struct Pause(Duration);
+struct Pause(Delays);
 
 impl Pause {
     const FIRST: Duration = Duration::from_millis(100);
     const LONGEST: Duration = Duration::from_secs(30);
 
     const fn new() -> Self {
-        Self(Self::FIRST)
+        Self(Backoff::exponential(Self::FIRST, Self::LONGEST).delays())
     }
 
     fn next(&mut self) -> Duration {
-        let pause = self.0;
-        self.0 = (self.0 * 2).min(Self::LONGEST);
-        let [random] = marquee_state::keys::random::<1>();
-        pause.mul_f64(0.75 + f64::from(random) / 1_024.0)
+        jitter(self.0.advance(), 0.25, marquee_state::keys::random())
     }
 }

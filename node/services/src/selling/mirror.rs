@@ -19,6 +19,7 @@ use marquee_ledger::change::{SeatChange, SeatStatus};
 use marquee_ledger::read::Availability;
 use marquee_replication::transport::FrameReceiver;
 use marquee_replication::{GroupId, NodeId};
+use marquee_retry::Backoff;
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -30,8 +31,7 @@ use super::live::{Base, Live, SeatWatch};
 /// How long a subscription may take to begin.
 const BEGIN_MAX: Duration = Duration::from_secs(5);
 /// How long to wait before the home is asked again; doubles up to the longest.
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+const RETRY: Backoff = Backoff::exponential(Duration::from_millis(20), Duration::from_secs(1));
 /// How often it is looked whether anybody watches.
 const LOOK: Duration = Duration::from_secs(15);
 
@@ -128,7 +128,7 @@ impl Mirror {
     /// Subscribes again and again, for as long as somebody watches.
     async fn follow(self: Arc<Self>, relay: Arc<Relay>) {
         let performance = relay.performance;
-        let mut pause = FIRST_PAUSE;
+        let mut delays = RETRY.delays();
         loop {
             if !self.is_wanted(&relay) {
                 return;
@@ -139,7 +139,7 @@ impl Mirror {
             match self.context.home_client.send(group, &request, deadline, true).await {
                 Ok(RpcResponse { reply: Reply::Seats, rest: Some(news) }) => {
                     if self.read(&relay, group, news).await {
-                        pause = FIRST_PAUSE;
+                        delays.reset();
                     }
                 }
                 Ok(RpcResponse { reply: Reply::Nothing, .. }) => {
@@ -153,8 +153,7 @@ impl Mirror {
                 }
                 Err(lost) => tracing::debug!(%performance, %lost, "a home is asked for its seats later"),
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LONGEST_PAUSE);
+            tokio::time::sleep(delays.advance()).await;
         }
     }
 

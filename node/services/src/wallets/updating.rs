@@ -12,6 +12,7 @@ use std::time::Duration;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::PerformanceId;
+use marquee_retry::Backoff;
 use marquee_state::wallets::{Command, Device, Registration, RegistrationKey, Wallets};
 use marquee_wallets::{Pass, Providers, Pushed, WalletError};
 use tokio::time::Instant;
@@ -92,8 +93,8 @@ struct Round<'r> {
     replica: &'r Replica,
     providers: &'r Providers,
     composer: &'r dyn Composer,
-    apple: Breaker,
-    google: Breaker,
+    apple: Outage,
+    google: Outage,
 }
 
 impl Round<'_> {
@@ -114,7 +115,7 @@ impl Round<'_> {
             let before = visits.get(&listing.id).map_or(0, |last| last.failures);
             let (failures, pause) = match is_done {
                 true => (0, self.providers.recheck),
-                false => (before + 1, self.providers.recheck.min(LOOK * 2_u32.saturating_pow(before))),
+                false => (before + 1, Backoff::exponential(LOOK, self.providers.recheck).delay(before)),
             };
             visits.insert(listing.id, Visit { listing, next_at: Instant::now() + pause, failures });
         }
@@ -243,9 +244,9 @@ impl Round<'_> {
 
 /// Leaves a provider alone for the rest of a round once it is out, so that it does not hold up the other.
 #[derive(Default)]
-struct Breaker(AtomicBool);
+struct Outage(AtomicBool);
 
-impl Breaker {
+impl Outage {
     async fn calls<T>(
         &self,
         provider: &str,

@@ -12,6 +12,7 @@ use http::StatusCode;
 use jiff::Timestamp;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::BookingNumber;
+use marquee_retry::{Backoff, jitter};
 use marquee_state::keys::random;
 use marquee_state::machine::Listener;
 use marquee_state::visible::visible;
@@ -213,9 +214,10 @@ async fn attempt(
 
 /// Where a delivery stands that was not taken. Those that failed together are not all tried again at once.
 fn later(delivery: &Delivery, now_ms: u64) -> State {
-    let Some(pause) = PAUSES.get(usize::from(delivery.failures)) else { return State::GivenUp };
-    let [chance] = random::<1>();
-    let pause = pause.mul_f64(1.0 - f64::from(chance) / 2_560.0);
+    if usize::from(delivery.failures) >= PAUSES.len() {
+        return State::GivenUp;
+    }
+    let pause = jitter(Backoff::Steps(&PAUSES).delay(delivery.failures.into()), 0.1, random());
     State::Waiting(now_ms + u64::try_from(pause.as_millis()).unwrap_or(u64::MAX))
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use marquee_retry::Backoff;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -76,7 +77,7 @@ impl Peer {
     }
 
     fn fail(&mut self, reason: String, (first, last): (Duration, Duration)) {
-        let wait = first.saturating_mul(1 << self.failures.min(10)).min(last);
+        let wait = Backoff::exponential(first, last).delay(self.failures.min(10));
         self.failures = self.failures.saturating_add(1);
         self.not_before = Some(Instant::now() + wait);
         self.failure = reason;

@@ -1,0 +1,224 @@
+//! A circuit breaker: it opens after consecutive failures, and after a while one probe decides whether it closes.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::Backoff;
+
+/// When a breaker opens, and for how long.
+#[derive(Debug, Clone, Copy)]
+pub struct BreakerPolicy {
+    /// The number of consecutive failures that opens the breaker.
+    pub failures_to_open: u32,
+    /// How long it stays open. Each failed probe advances the schedule.
+    pub open_for: Backoff,
+    /// How long a probe blocks other calls. With `None`, it blocks them until its outcome is reported.
+    pub probe_timeout: Option<Duration>,
+}
+
+/// The state of a breaker, for metrics and operators.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BreakerState {
+    /// Calls pass.
+    Closed,
+    /// Calls are rejected until the delay is over.
+    Open,
+    /// One call tests whether the service has recovered; the others are rejected.
+    Probing,
+}
+
+/// How a permitted call ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CallOutcome {
+    /// The service responded, even if with a rejection.
+    Answered,
+    /// The service failed or did not respond.
+    Failed,
+    /// The caller went away before the outcome was known.
+    Abandoned,
+}
+
+/// Permission for one call. Return it with [`Breaker::end`].
+#[derive(Clone, Copy, Debug)]
+pub struct Permit {
+    generation: u64,
+}
+
+/// Stops calls to a service that keeps failing.
+#[derive(Debug)]
+pub struct Breaker {
+    policy: BreakerPolicy,
+    phase: Phase,
+    /// Counts changes of phase, so that calls permitted in an earlier phase can be ignored.
+    generation: u64,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Phase {
+    Closed { failures: u32 },
+    Open { until: Instant, failed_probes: u32 },
+    Probing { until: Option<Instant>, failed_probes: u32 },
+}
+
+impl Breaker {
+    /// A closed breaker.
+    #[must_use]
+    pub const fn new(policy: BreakerPolicy) -> Self {
+        Self { policy, phase: Phase::Closed { failures: 0 }, generation: 0 }
+    }
+
+    /// The state stays `Open` after the delay, until the next call becomes the probe.
+    #[must_use]
+    pub const fn state(&self) -> BreakerState {
+        match self.phase {
+            Phase::Closed { .. } => BreakerState::Closed,
+            Phase::Open { .. } => BreakerState::Open,
+            Phase::Probing { .. } => BreakerState::Probing,
+        }
+    }
+
+    /// How long a caller should wait, or `None` if a call would be permitted now.
+    #[must_use]
+    pub fn retry_after(&self, now: Instant) -> Option<Duration> {
+        match self.phase {
+            Phase::Closed { .. } => None,
+            Phase::Open { until, .. } | Phase::Probing { until: Some(until), .. } => {
+                (now < until).then(|| until - now)
+            }
+            Phase::Probing { until: None, failed_probes } => Some(self.policy.open_for.delay(failed_probes)),
+        }
+    }
+
+    /// Permits a call. Unless the breaker is closed, that call is the probe.
+    ///
+    /// # Errors
+    /// How long the caller should wait.
+    pub fn begin(&mut self, now: Instant) -> Result<Permit, Duration> {
+        if let Some(wait) = self.retry_after(now) {
+            return Err(wait);
+        }
+        if let Phase::Open { failed_probes, .. } | Phase::Probing { failed_probes, .. } = self.phase {
+            let until = self.policy.probe_timeout.map(|timeout| now + timeout);
+            self.enter(Phase::Probing { until, failed_probes });
+        }
+        Ok(Permit { generation: self.generation })
+    }
+
+    /// Records the outcome of a call, unless the state has changed since the call was permitted.
+    pub fn end(&mut self, permit: Permit, outcome: CallOutcome, now: Instant) {
+        if permit.generation == self.generation {
+            self.record(outcome, now);
+        }
+    }
+
+    /// Records an outcome for a caller that does not keep its permit. An open breaker ignores it.
+    pub fn record(&mut self, outcome: CallOutcome, now: Instant) {
+        let BreakerPolicy { failures_to_open, open_for, .. } = self.policy;
+        let open = |failed_probes| Phase::Open { until: now + open_for.delay(failed_probes), failed_probes };
+        match (self.phase, outcome) {
+            (Phase::Closed { .. }, CallOutcome::Answered) => self.phase = Phase::Closed { failures: 0 },
+            (Phase::Closed { failures }, CallOutcome::Failed) if failures + 1 < failures_to_open => {
+                self.phase = Phase::Closed { failures: failures + 1 };
+            }
+            (Phase::Closed { .. }, CallOutcome::Failed) => self.enter(open(0)),
+            (Phase::Probing { .. }, CallOutcome::Answered) => self.enter(Phase::Closed { failures: 0 }),
+            (Phase::Probing { failed_probes, .. }, CallOutcome::Failed) => {
+                self.enter(open(failed_probes.saturating_add(1)));
+            }
+            // The next caller probes.
+            (Phase::Probing { failed_probes, .. }, CallOutcome::Abandoned) => {
+                self.enter(Phase::Open { until: now, failed_probes });
+            }
+            (Phase::Closed { .. }, CallOutcome::Abandoned) | (Phase::Open { .. }, _) => {}
+        }
+    }
+
+    const fn enter(&mut self, phase: Phase) {
+        self.phase = phase;
+        self.generation += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CallOutcome::{Abandoned, Answered, Failed};
+    use super::*;
+
+    const DELAY: Duration = Duration::from_secs(2);
+    const POLICY: BreakerPolicy = BreakerPolicy {
+        failures_to_open: 3,
+        open_for: Backoff::exponential(DELAY, DELAY),
+        probe_timeout: None,
+    };
+
+    fn opened(policy: BreakerPolicy, now: Instant) -> Breaker {
+        let mut breaker = Breaker::new(policy);
+        (0..policy.failures_to_open).for_each(|_failure| breaker.record(Failed, now));
+        breaker
+    }
+
+    #[test]
+    fn only_consecutive_failures_open_it() {
+        let (now, mut breaker) = (Instant::now(), Breaker::new(POLICY));
+        for outcome in [Failed, Failed, Answered, Failed, Abandoned, Failed, Failed] {
+            assert_eq!(breaker.state(), BreakerState::Closed);
+            let permit = breaker.begin(now).unwrap();
+            breaker.end(permit, outcome, now);
+        }
+        assert_eq!(breaker.state(), BreakerState::Open);
+        assert_eq!(breaker.begin(now + DELAY / 2).unwrap_err(), DELAY / 2);
+    }
+
+    #[test]
+    fn one_probe_decides() {
+        let now = Instant::now();
+        for (outcome, state) in
+            [(Answered, BreakerState::Closed), (Failed, BreakerState::Open), (Abandoned, BreakerState::Open)]
+        {
+            let (mut breaker, later) = (opened(POLICY, now), now + DELAY);
+            let probe = breaker.begin(later).unwrap();
+            assert_eq!(breaker.begin(later + 9 * DELAY).unwrap_err(), DELAY, "a call during the probe");
+            breaker.end(probe, outcome, later);
+            assert_eq!(breaker.state(), state);
+            assert_eq!(breaker.begin(later).is_ok(), outcome != Failed, "{outcome:?}");
+        }
+    }
+
+    #[test]
+    fn calls_permitted_before_it_opened_are_ignored() {
+        let now = Instant::now();
+        let mut breaker = Breaker::new(BreakerPolicy { failures_to_open: 1, ..POLICY });
+        let (first, second) = (breaker.begin(now).unwrap(), breaker.begin(now).unwrap());
+        breaker.end(first, Failed, now);
+        breaker.end(second, Answered, now);
+        assert_eq!(breaker.state(), BreakerState::Open);
+        let probe = breaker.begin(now + DELAY).unwrap();
+        breaker.end(second, Failed, now + DELAY);
+        assert_eq!(breaker.state(), BreakerState::Probing);
+        breaker.end(probe, Answered, now + DELAY);
+        assert_eq!(breaker.state(), BreakerState::Closed);
+    }
+
+    #[test]
+    fn failed_probes_lengthen_the_delay_and_lost_probes_time_out() {
+        let (start, seconds) = (Instant::now(), Duration::from_secs);
+        let at = |after| start + seconds(after);
+        let open_for = Backoff::exponential(seconds(30), seconds(100));
+        let mut breaker =
+            opened(BreakerPolicy { open_for, probe_timeout: Some(seconds(10)), ..POLICY }, start);
+        breaker.record(Failed, at(1));
+        breaker.record(Answered, at(1));
+        assert_eq!(breaker.retry_after(at(29)), Some(seconds(1)), "an open breaker ignores outcomes");
+        breaker.begin(at(30)).unwrap();
+        assert_eq!(breaker.retry_after(at(31)), Some(seconds(9)), "the probe blocks other calls");
+        for (failed_at, delay) in [(32, 60), (92, 100)] {
+            breaker.record(Failed, at(failed_at));
+            assert_eq!(breaker.retry_after(at(failed_at)), Some(seconds(delay)));
+            breaker.begin(at(failed_at + delay)).unwrap();
+        }
+        breaker.begin(at(202)).expect("the probe has timed out");
+        breaker.record(Answered, at(203));
+        assert_eq!(breaker.state(), BreakerState::Closed);
+    }
+}
