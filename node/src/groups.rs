@@ -3,14 +3,16 @@
 //! A replica with everything that sells on top of it is a [`GroupServer`]. Its outbox works while this node is the group's
 //! home, and rests while it is not.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::net::Net;
 use marquee_cluster::replica::{Failure, Replica, ReplicaOptions};
 use marquee_cluster::timekeeper::Timekeeper;
+use marquee_cluster::workers::Worker;
 use marquee_cluster::{migration, pace, parted, steward};
 use marquee_http::group_servers::{GroupServer, GroupServers};
 use marquee_http::office::devices;
@@ -80,7 +82,8 @@ pub struct Resources {
 pub struct GroupManager {
     resources: Resources,
     servers: Arc<GroupServers>,
-    lives: Mutex<BTreeMap<GroupId, TaskTracker>>,
+    /// The workers of all groups.
+    tasks: TaskTracker,
     stopping: CancellationToken,
 }
 
@@ -133,7 +136,7 @@ impl GroupManager {
         Arc::new(Self {
             resources,
             servers: Arc::default(),
-            lives: Mutex::default(),
+            tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),
         })
     }
@@ -158,7 +161,7 @@ impl GroupManager {
         let shared = &resources.shared;
         let settings = &shared.settings;
         let door = Arc::<Door>::default();
-        let live = Arc::<Live>::default();
+        let live = Arc::new(Live::new(&resources.context.workers, Some(group)));
         let unpaid = Arc::new(Unpaid::new(settings.cluster.selling.places_per_address));
         let bells = Bells::default();
         let mut options = GroupOptions::new(group, resources.node, resources.keeper.clock());
@@ -229,8 +232,7 @@ impl GroupManager {
         let composer = Arc::new(Letters(app.clone()));
         let server = GroupServer { router: marquee_pages::router(app.clone())?, app };
         self.servers.add(server.clone());
-        let life = self.start(&replica, outbox, composer, bells, net);
-        self.lives.lock().insert(group, life);
+        self.start(&replica, outbox, composer, bells, net);
         Ok(server)
     }
 
@@ -243,69 +245,62 @@ impl GroupManager {
         composer: Arc<Letters>,
         bells: Bells,
         net: Option<&Arc<Net>>,
-    ) -> TaskTracker {
-        let resources = &self.resources;
-        let life = TaskTracker::new();
-        let stopping = self.stopping.child_token();
-        life.spawn(stopping.clone().run_until_cancelled_owned(tell_free(replica.clone(), bells.sold)));
-        let patrolling = patrolling::patrol_all(replica.clone(), Arc::clone(&resources.shared.violations));
-        life.spawn(stopping.clone().run_until_cancelled_owned(patrolling));
+    ) {
+        let (resources, app) = (&self.resources, composer.0.clone());
+        self.spawn(tell_free(replica.clone(), bells.sold));
+        self.spawn(patrolling::patrol_all(replica.clone(), Arc::clone(&resources.shared.violations)));
         if let Some(net) = net {
-            let settling = parted::look_after(replica.clone(), net.gossip.clone());
-            life.spawn(stopping.clone().run_until_cancelled_owned(settling));
-            let taking_over = migration::takeover::look_after(replica.clone(), resources.node);
-            life.spawn(stopping.clone().run_until_cancelled_owned(taking_over));
-            let publishing = keep_published(replica.clone(), net.feed.clone(), publish_aside);
-            life.spawn(stopping.clone().run_until_cancelled_owned(publishing));
+            self.spawn(parted::look_after(replica.clone(), net.gossip.clone()));
+            self.spawn(migration::takeover::look_after(replica.clone(), resources.node));
+            self.spawn(keep_published(replica.clone(), net.feed.clone(), publish_aside));
         }
         // The rest is the work of a home. A confined box office could make its copy home, and have it pay and write as its log says.
-        if composer.0.is_office_elsewhere(replica.id()) {
-            return life;
+        if app.is_office_elsewhere(replica.id()) {
+            return;
         }
         let gossip = net.map(|net| net.gossip.clone());
-        life.spawn(live_on(replica.clone(), outbox, gossip, stopping.clone()));
-        let counting = counting::count_all(replica.clone(), bells.arrived);
-        life.spawn(stopping.clone().run_until_cancelled_owned(counting));
+        // Not cancelled from outside: it stops the outbox before it returns.
+        self.tasks.spawn(live_on(replica.clone(), outbox, gossip, self.stopping.clone()));
+        self.spawn(counting::count_all(replica.clone(), bells.arrived));
         if let Some(sender) = resources.sender.clone() {
-            let delivering = delivering::deliver_all(replica.clone(), sender, bells.reported);
-            life.spawn(stopping.clone().run_until_cancelled_owned(delivering));
+            self.spawn(delivering::deliver_all(replica.clone(), sender, bells.reported));
         }
-        life.spawn(stopping.clone().run_until_cancelled_owned(Box::pin(branches::tend_all(replica.clone()))));
-        life.spawn(
-            stopping.clone().run_until_cancelled_owned(Box::pin(devices::serve_all(composer.0.clone()))),
-        );
-        let viewing = viewing::count_all(replica.clone(), Arc::clone(&composer.0.views));
-        life.spawn(stopping.clone().run_until_cancelled_owned(viewing));
-        let wallets = Arc::clone(&resources.shared.wallets);
-        let updating = updating::update_all(replica.clone(), wallets, Arc::new(composer.0.clone()));
-        life.spawn(stopping.clone().run_until_cancelled_owned(updating));
-        let publishing = marquee_services::publishing::publish_all(replica.clone());
-        life.spawn(stopping.clone().run_until_cancelled_owned(publishing));
+        self.spawn(branches::tend_all(replica.clone()));
+        self.spawn(devices::serve_all(app.clone()));
+        self.spawn(viewing::count_all(replica.clone(), Arc::clone(&app.views)));
+        self.spawn(updating::update_all(
+            replica.clone(),
+            Arc::clone(&resources.shared.wallets),
+            Arc::new(app),
+        ));
+        self.spawn(marquee_services::publishing::publish_all(replica.clone()));
         if let Some(relay) = resources.relay.clone() {
-            let relaying =
-                relaying::relay_all(replica.clone(), relay, Arc::clone(&composer) as _, bells.relayed);
-            life.spawn(stopping.clone().run_until_cancelled_owned(relaying));
+            self.spawn(relaying::relay_all(
+                replica.clone(),
+                relay,
+                Arc::clone(&composer) as _,
+                bells.relayed,
+            ));
         }
         if let Some(post) = resources.post.clone() {
-            let posting = posting::post_all(replica.clone(), post, composer, bells.written);
-            life.spawn(stopping.clone().run_until_cancelled_owned(posting));
-            let answering = letters::write_all(replica.clone(), bells.answered);
-            life.spawn(stopping.clone().run_until_cancelled_owned(answering));
-            let reminding = reminding::remind_all(replica.clone());
-            life.spawn(stopping.clone().run_until_cancelled_owned(reminding));
-            let announcing = announcing::bring_all(replica.clone(), bells.announced);
-            life.spawn(stopping.clone().run_until_cancelled_owned(announcing));
-            life.spawn(stopping.clone().run_until_cancelled_owned(news::tell_all(replica.clone())));
-            life.spawn(stopping.clone().run_until_cancelled_owned(timing::write_all(replica.clone())));
-            life.spawn(stopping.clone().run_until_cancelled_owned(waiting::call_all(replica.clone())));
+            self.spawn(posting::post_all(replica.clone(), post, composer, bells.written));
+            self.spawn(letters::write_all(replica.clone(), bells.answered));
+            self.spawn(reminding::remind_all(replica.clone()));
+            self.spawn(announcing::bring_all(replica.clone(), bells.announced));
+            self.spawn(news::tell_all(replica.clone()));
+            self.spawn(timing::write_all(replica.clone()));
+            self.spawn(waiting::call_all(replica.clone()));
         }
         if let Some(net) = net {
             let wanted = resources.shared.settings.cluster.replication.replicas.into();
-            let looking = steward::look_after(Arc::clone(net) as _, replica.clone(), wanted);
-            life.spawn(stopping.clone().run_until_cancelled_owned(looking));
-            life.spawn(stopping.run_until_cancelled_owned(migration::look_after(replica.clone())));
+            self.spawn(steward::look_after(Arc::clone(net) as _, replica.clone(), wanted));
+            self.spawn(migration::look_after(replica.clone()));
         }
-        life
+    }
+
+    /// Runs a service until the groups close. The service runs its loop in a [`Worker`], which restarts it and reports its health.
+    fn spawn(&self, service: impl Future<Output = ()> + Send + 'static) {
+        self.tasks.spawn(self.stopping.clone().run_until_cancelled_owned(Box::pin(service)));
     }
 
     /// Opens the groups that the directory names this node for, and for those that peers speak of.
@@ -317,7 +312,9 @@ impl GroupManager {
         });
         let servers = Arc::clone(&self.servers);
         let homes = move || servers.all().into_iter().map(|server| server.app.replica.clone()).collect();
-        net.spawn(pace::keep(Arc::clone(net), homes));
+        let (worker, paced) =
+            (self.resources.context.workers.register(None, "raft-timeouts"), Arc::clone(net));
+        net.spawn(async move { worker.run(|| pace::keep(Arc::clone(&paced), &homes)).await });
         let (groups, building) = (Arc::clone(self), Arc::clone(net));
         net.spawn(async move {
             let context = Arc::clone(&groups.resources.context);
@@ -363,12 +360,10 @@ impl GroupManager {
 
     /// Stops what works on the groups, then the groups.
     pub async fn close(&self) {
+        self.resources.context.workers.drain_groups().await;
         self.stopping.cancel();
-        let lives = std::mem::take(&mut *self.lives.lock());
-        for life in lives.into_values() {
-            life.close();
-            life.wait().await;
-        }
+        self.tasks.close();
+        self.tasks.wait().await;
         for server in self.servers.all() {
             let replica = server.app.replica.clone();
             self.servers.remove(replica.id());
@@ -429,40 +424,53 @@ pub async fn live_on(
     gossip: Option<marquee_replication::gossip::Gossip>,
     stopping: CancellationToken,
 ) {
+    let worker = replica.worker("leadership").until(stopping.clone());
+    // Survives a restart of the loop, because the outbox keeps running meanwhile.
+    let works = AtomicBool::new(false);
+    worker.run(|| follow_leadership(&worker, &replica, (&outbox, &works), gossip.as_ref(), &stopping)).await;
+    if works.into_inner() {
+        outbox.rest().await;
+    }
+}
+
+async fn follow_leadership(
+    worker: &Worker,
+    replica: &Replica,
+    (outbox, works): (&Outbox, &AtomicBool),
+    gossip: Option<&marquee_replication::gossip::Gossip>,
+    stopping: &CancellationToken,
+) {
     let (id, context) = (replica.id(), Arc::clone(replica.context()));
     let key = marquee_replication::gossip::home_key(id);
     let mut views = replica.watch();
-    let mut works = false;
     loop {
         let view = *views.borrow_and_update();
         if let Some(known) = view.home {
             context.home_client.hint(id, known, view.term);
         }
         context.spread.set_home(id, view.is_home);
-        if let Some(gossip) = &gossip {
+        if let Some(gossip) = gossip {
             match view.is_home {
                 true => gossip.set(&key, marquee_replication::gossip::home_value(view.term, 0)),
                 false => gossip.remove(&key),
             }
         }
-        if view.is_home != works {
-            works = view.is_home;
+        if view.is_home != works.load(Ordering::Relaxed) {
             context.home_client.look_again();
-            if works {
+            if view.is_home {
                 tracing::info!(group = %id, term = view.term, "this node is home");
                 outbox.begin();
             } else {
                 tracing::info!(group = %id, "this node is not home any more");
                 outbox.rest().await;
             }
+            works.store(view.is_home, Ordering::Relaxed);
         }
+        worker.succeeded();
         tokio::select! {
             changed = views.changed() => if changed.is_err() { break },
             () = stopping.cancelled() => break,
         }
-    }
-    if works {
-        outbox.rest().await;
     }
 }
 
@@ -487,6 +495,11 @@ impl Listener for Dirty {
 /// Tells all nodes once a second what is free of what changed, while this node is home. For a confined box office, from which
 /// the feed takes nothing, its copies tell.
 pub async fn tell_free(replica: Replica, dirty: Arc<Dirty>) {
+    let worker = replica.worker("availability-feed");
+    worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
+}
+
+async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Dirty) {
     let spread = Arc::clone(&replica.context().spread);
     loop {
         tokio::time::sleep(TELL_FREE).await;
@@ -508,6 +521,7 @@ pub async fn tell_free(replica: Replica, dirty: Arc<Dirty>) {
                 spread.tell_free(replica.id(), performance, term, sold.seq, free);
             }
         }
+        worker.succeeded();
     }
 }
 
@@ -519,6 +533,14 @@ async fn publish_aside(replica: Replica) -> Result<(), Failure> {
 /// Tells the feed all that the replica's state has, whenever that was opened or replaced, and when the feed lost it;
 /// `publish` does so.
 pub async fn keep_published<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
+where
+    P: Future<Output = Result<(), Failure>>,
+{
+    let worker = replica.worker("state-feed");
+    worker.run(|| publish_state(&worker, &replica, &feed, &publish)).await;
+}
+
+async fn publish_state<P>(worker: &Worker, replica: &Replica, feed: &Feed, publish: &impl Fn(Replica) -> P)
 where
     P: Future<Output = Result<(), Failure>>,
 {
@@ -535,10 +557,10 @@ where
             if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
                 return;
             }
-            match publish(replica.clone()).await {
+            match worker.try_round(publish(replica.clone())).await {
                 Ok(()) => published = Some(wanted),
                 Err(failure) => {
-                    tracing::error!(%failure, "a state cannot be read; it is not published");
+                    tracing::error!(%failure, "failed to read the state for the feed; will retry");
                     return;
                 }
             }

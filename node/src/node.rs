@@ -329,12 +329,22 @@ impl Node {
             serving::serve_admitted(&net.switch, servers, transport, Arc::clone(&views));
             let lifetime = shared.settings.cluster.trust.certificate_lifetime;
             joining::welcome_newcomers(net, front.app.replica.clone(), keys, lifetime);
-            net.spawn(follow_hints(net.gossip.clone(), home_client));
+            let (context, gossip) = (Arc::clone(front.app.replica.context()), net.gossip.clone());
+            net.spawn(async move { context.workers.gossip_failing(&gossip).await });
+            let gossip = net.gossip.clone();
+            net.spawn(supervised(&front.app, "leader-hints", move || {
+                follow_hints(gossip.clone(), Arc::clone(&home_client))
+            }));
             timekeeper::tell_time(&net.switch, system_clock());
-            let others = Arc::clone(net);
-            let others = move || others.others();
-            net.spawn(timekeeper::keep(Arc::clone(&keeper), Arc::clone(&net.transport), others));
-            net.spawn(tell_clock(Arc::clone(&keeper), net.gossip.clone()));
+            let (synced, peers) = (Arc::clone(&keeper), Arc::clone(net));
+            net.spawn(supervised(&front.app, "clock-sync", move || {
+                let peers = Arc::clone(&peers);
+                timekeeper::keep(Arc::clone(&synced), Arc::clone(&peers.transport), move || peers.others())
+            }));
+            let (reported, gossip) = (Arc::clone(&keeper), net.gossip.clone());
+            net.spawn(supervised(&front.app, "clock-report", move || {
+                tell_clock(Arc::clone(&reported), gossip.clone())
+            }));
             groups.follow(net);
             let facts = facts(&shared.settings, address, net.address);
             net.spawn(introduce(front.app.replica.clone(), node, facts));
@@ -343,8 +353,12 @@ impl Node {
                 None => net.spawn(write_off(front.app.replica.clone(), net.belonging.lost())),
             }
         }
-        let indexing = tokio::spawn(indexer::follow(finder, clock, shared.stopping.clone()));
-        let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(pictures.keep_up()));
+        let (context, stopping) = (Arc::clone(front.app.replica.context()), shared.stopping.clone());
+        let indexing = tokio::spawn(async move {
+            indexer::follow_supervised(&context.workers, finder, clock, stopping).await
+        });
+        let upkeep = supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).keep_up());
+        let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
         Ok(Self { front, groups, net, keeper, indexing, upkeep })
     }
 
@@ -426,6 +440,16 @@ impl Node {
         }
         self.groups.store().clone().close().await
     }
+}
+
+/// Runs the loop that `start` creates as a node-wide worker.
+fn supervised<S, F>(app: &App, name: &'static str, start: S) -> impl Future<Output = ()> + use<S, F>
+where
+    S: FnMut() -> F,
+    F: Future<Output = ()>,
+{
+    let worker = app.replica.context().workers.register(None, name);
+    async move { worker.run(start).await }
 }
 
 /// Resolves when the other nodes do not take this one any more.

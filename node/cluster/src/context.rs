@@ -30,6 +30,7 @@ use super::spread::Spread;
 use crate::admission;
 use crate::following::{self, Asked, follow};
 use crate::replica::{Clock, Failure, Replica};
+use crate::workers::Workers;
 
 /// How long a command or a query may be on its way to another group's home.
 const REQUEST_MAX: Duration = Duration::from_secs(8);
@@ -53,6 +54,8 @@ pub struct NodeContext {
     pub home_client: Arc<HomeClient>,
     /// How far the moves are that this node's homes carry out.
     pub moves: Moves,
+    /// The background workers of this node and its groups.
+    pub workers: Workers,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
     price_rule: OnceLock<PriceRule>,
 }
@@ -77,6 +80,7 @@ impl NodeContext {
             spread,
             home_client,
             moves: Moves::default(),
+            workers: Workers::default(),
             homes: RwLock::default(),
             price_rule: OnceLock::new(),
         })

@@ -14,6 +14,7 @@
 //! | [`spread`] | what every node knows: catalog, directory, what is free |
 //! | [`pictures`] | brings the files of pictures to the nodes that need them |
 //! | [`context`] | what the homes of a node share |
+//! | [`workers`] | supervises background work: restarts, health and draining |
 //! | [`identity`], [`newcomer`], [`joining`] | who a node is, and how it becomes one of the cluster |
 //! | [`confinement`], [`admission`] | what a confined box office is given, and what is taken from it |
 //! | [`peers`] | the nodes that a customer can be sent to |
@@ -60,3 +61,4 @@ pub mod spread;
 pub mod steward;
 pub mod timekeeper;
 pub mod wan;
+pub mod workers;

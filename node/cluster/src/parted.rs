@@ -18,6 +18,7 @@ use marquee_replication::{GroupId, Leftover, Standing};
 use marquee_state::levels;
 
 use crate::replica::{Failure, Replica};
+use crate::workers::Worker;
 
 /// How often is looked for states that were put aside, and told how this node's replica stands.
 const ROUND: Duration = Duration::from_millis(500);
@@ -39,6 +40,11 @@ pub fn split_key(group: GroupId) -> String {
 /// Tells the others how this node's replica of a group stands, and settles what it alone had answered. Runs until it is
 /// dropped.
 pub async fn look_after(replica: Replica, gossip: Gossip) {
+    let worker = replica.worker("divergence-repair");
+    worker.run(|| report_and_settle(&worker, &replica, &gossip)).await;
+}
+
+async fn report_and_settle(worker: &Worker, replica: &Replica, gossip: &Gossip) {
     let (parted, split) = (parted_key(replica.id()), split_key(replica.id()));
     let mut seen = BTreeSet::new();
     loop {
@@ -48,7 +54,7 @@ pub async fn look_after(replica: Replica, gossip: Gossip) {
             Standing::Agrees { .. } => {
                 gossip.remove(&parted);
                 gossip.remove(&split);
-                settle_all(&replica, &mut seen).await;
+                worker.round(settle_all(replica, &mut seen)).await;
             }
         }
         tokio::time::sleep(ROUND).await;

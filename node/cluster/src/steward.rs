@@ -21,6 +21,7 @@ use tokio::time::Instant;
 
 use super::net::Presence;
 use crate::replica::{Failure, Replica};
+use crate::workers::Worker;
 
 /// How often everything is looked at, whatever happens in between.
 const ROUND: Duration = Duration::from_millis(500);
@@ -35,8 +36,12 @@ const LAG_MAX: u64 = 64;
 pub async fn look_after(peers: Arc<dyn Presence>, replica: Replica, replicas_wanted: usize) {
     // Each at its own pace: the directory's own members may wait for a node in whose place another one is to be named.
     let naming = name_replicas(&*peers, &replica, replicas_wanted);
-    let mut steward = Steward { peers: Arc::clone(&peers), replica: replica.clone(), back_since: None };
-    tokio::join!(naming, steward.look_after_own());
+    let worker = replica.worker("membership");
+    let own = worker.run(|| {
+        Steward { peers: Arc::clone(&peers), replica: replica.clone(), back_since: None }
+            .look_after_own(&worker)
+    });
+    tokio::join!(naming, own);
 }
 
 /// Waits until it is time to look at everything again; `false` when nobody tells of changes any more.
@@ -52,25 +57,32 @@ async fn name_replicas(peers: &dyn Presence, replica: &Replica, wanted: usize) {
     if replica.id() != DIRECTORY {
         return;
     }
-    let views = &replica.context().views;
-    let mut changes = views.changes();
-    loop {
-        let view = views.now();
-        for group in view.groups().values().filter(|_group| replica.is_home()) {
-            let Some(replicas) =
-                better_replicas(group, &view, wanted, &|node| keeps_up(peers, replica, node))
-            else {
-                continue;
-            };
-            let command = Command::SetReplicas { group: group.id, replicas: replicas.clone() };
-            match replica.directory(None, command).await {
-                Ok(Ok(_done)) => tracing::info!(group = %group.id, ?replicas, "a group gets other replicas"),
-                Ok(Err(refusal)) => tracing::warn!(group = %group.id, %refusal, "replicas are not named"),
-                Err(failure) => tracing::debug!(group = %group.id, %failure, "replicas are named later"),
+    let worker = replica.worker("replica-placement");
+    let place = || async {
+        let mut changes = replica.context().views.changes();
+        loop {
+            worker.leader_round(place_replicas(peers, replica, wanted)).await;
+            if !next_look(&mut changes).await {
+                return;
             }
         }
-        if !next_look(&mut changes).await {
-            return;
+    };
+    worker.run(place).await;
+}
+
+async fn place_replicas(peers: &dyn Presence, replica: &Replica, wanted: usize) {
+    let view = replica.context().views.now();
+    // A former leader's commands would be forwarded, and its view of the nodes may be outdated.
+    for group in view.groups().values().filter(|_group| replica.is_home()) {
+        let Some(replicas) = better_replicas(group, &view, wanted, &|node| keeps_up(peers, replica, node))
+        else {
+            continue;
+        };
+        let command = Command::SetReplicas { group: group.id, replicas: replicas.clone() };
+        match replica.directory(None, command).await {
+            Ok(Ok(_done)) => tracing::info!(group = %group.id, ?replicas, "a group gets other replicas"),
+            Ok(Err(refusal)) => tracing::warn!(group = %group.id, %refusal, "replicas are not named"),
+            Err(failure) => tracing::debug!(group = %group.id, %failure, "replicas are named later"),
         }
     }
 }
@@ -88,27 +100,28 @@ struct Steward {
 }
 
 impl Steward {
-    async fn look_after_own(&mut self) {
-        let context = Arc::clone(self.replica.context());
-        let mut changes = context.views.changes();
+    async fn look_after_own(mut self, worker: &Worker) {
+        let mut changes = self.replica.context().views.changes();
         loop {
-            let view = context.views.now();
-            if self.replica.is_home() {
-                match self.raise(&view).await {
-                    Ok(()) => {
-                        if let Some(group) = view.groups().get(&self.replica.id()) {
-                            self.set_members(group).await;
-                            self.hand_over(group, &view).await;
-                        }
-                    }
-                    // Others join when the group goes by the rules that it will have.
-                    Err(failure) => {
-                        tracing::debug!(group = %self.replica.id(), %failure, "a group is raised later");
-                    }
-                }
-            }
+            worker.leader_round(self.round()).await;
             if !next_look(&mut changes).await {
                 return;
+            }
+        }
+    }
+
+    async fn round(&mut self) {
+        let view = self.replica.context().views.now();
+        match self.raise(&view).await {
+            Ok(()) => {
+                if let Some(group) = view.groups().get(&self.replica.id()) {
+                    self.set_members(group).await;
+                    self.hand_over(group, &view).await;
+                }
+            }
+            // Others join when the group goes by the rules that it will have.
+            Err(failure) => {
+                tracing::debug!(group = %self.replica.id(), %failure, "a group is raised later");
             }
         }
     }

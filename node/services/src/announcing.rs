@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use marquee_cluster::books::finding::{FROM_FIRST, OrderWish, Words};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::{AccountId, Order, PerformanceId};
 use marquee_retry::Backoff;
 use marquee_state::messages::{
@@ -66,19 +67,16 @@ pub async fn reach(replica: &Replica, performances: &[PerformanceId]) -> Result<
 
 /// Brings what was announced to people, as long as this node is the group's home. Never ends.
 pub async fn bring_all(replica: Replica, slot: Arc<Slot>) {
-    let mut views = replica.watch();
+    let worker = replica.worker("announcements");
+    worker.run_on_leader(|| deliver_announcements(&worker, &replica, &slot)).await;
+}
+
+async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Slot) {
     let mut under_way: BTreeMap<u128, Bringing> = BTreeMap::new();
     loop {
-        if !views.borrow_and_update().is_home {
-            under_way.clear();
-            if views.changed().await.is_err() {
-                return;
-            }
-            continue;
-        }
         let waiting = replica.snapshot().and_then(|state| Ok(state.messages().announcing(READ)?));
-        let waiting = waiting.unwrap_or_else(|error| {
-            tracing::error!(%error, "it cannot be read what was announced");
+        let waiting = worker.record(waiting).unwrap_or_else(|error| {
+            tracing::error!(%error, "failed to read announcements; will retry");
             Vec::new()
         });
         let ids: BTreeSet<u128> = waiting.iter().map(|announcement| announcement.id).collect();
@@ -88,7 +86,7 @@ pub async fn bring_all(replica: Replica, slot: Arc<Slot>) {
             if bringing.retry_at.is_some_and(|at| at > Instant::now()) {
                 continue;
             }
-            match bring(&replica, &announcement, &mut bringing.telling).await {
+            match worker.round(bring(replica, &announcement, &mut bringing.telling)).await {
                 Ok(()) => _ = under_way.remove(&announcement.id),
                 Err(failure) => {
                     tracing::warn!(by = %announcement.by, %failure, "an announcement is written later");
@@ -99,11 +97,7 @@ pub async fn bring_all(replica: Replica, slot: Arc<Slot>) {
         }
         let again = under_way.values().filter_map(|bringing| bringing.retry_at).min();
         let pause = again.map_or(LONGEST, |at| at.saturating_duration_since(Instant::now()).min(LONGEST));
-        tokio::select! {
-            () = slot.written() => {}
-            () = tokio::time::sleep(pause) => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
+        _ = tokio::time::timeout(pause, slot.written()).await;
     }
 }
 

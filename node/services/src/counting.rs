@@ -12,6 +12,7 @@ use futures_util::{StreamExt, stream};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::turnover::{CLOCK_CHANGES_MAX, Clock};
 use marquee_ledger::{Change, Command, Outcome, PerformanceId, Refusal, Request, VenueId};
 use marquee_state::levels;
@@ -68,20 +69,18 @@ impl Listener for Arrivals {
 
 /// Has everything counted that a group sells, as long as this node is its home. Never ends.
 pub async fn count_all(replica: Replica, arrivals: Arc<Arrivals>) {
-    let mut views = replica.watch();
+    let worker = replica.worker("sales-counts");
+    worker.run_on_leader(|| count_sales(&worker, &replica, &arrivals)).await;
+}
+
+async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &Arrivals) {
     loop {
-        if !views.borrow_and_update().is_home {
-            if views.changed().await.is_err() {
-                return;
-            }
-            continue;
-        }
         if replica.group().level() < levels::COUNTS {
             tokio::time::sleep(LEVEL_AGAIN).await;
             continue;
         }
         let mut again = std::pin::pin!(tokio::time::sleep(AGAIN));
-        let mut counted = count_every(&replica).await;
+        let mut counted = worker.try_round(count_every(replica)).await;
         loop {
             if let Err(failure) = &counted {
                 tracing::debug!(%failure, "what was sold is counted later");
@@ -91,16 +90,12 @@ pub async fn count_all(replica: Replica, arrivals: Arc<Arrivals>) {
             tokio::select! {
                 () = arrivals.notify.notified() => {}
                 () = &mut again => break,
-                changed = views.changed() => match changed {
-                    Ok(()) => break,
-                    Err(_closed) => return,
-                },
             }
             let named = std::mem::take(&mut *arrivals.named.lock());
             if named.len() > NAMED_MAX {
                 break;
             }
-            counted = count_some(&replica, named.into_iter().collect()).await;
+            counted = worker.try_round(count_some(replica, named.into_iter().collect())).await;
         }
     }
 }

@@ -44,22 +44,16 @@ const NEAR_KM: f64 = 100.0;
 
 /// Tells the news as long as this node is the group's home. Never ends.
 pub async fn tell_all(replica: Replica) {
-    let mut views = replica.watch();
-    loop {
-        if !views.borrow_and_update().is_home {
-            if views.changed().await.is_err() {
-                return;
+    let worker = replica.worker("follower-notifications");
+    let start = || async {
+        loop {
+            if let Err(failure) = worker.try_round(tell_news(&replica)).await {
+                tracing::warn!(%failure, "failed to send follower notifications; will retry");
             }
-            continue;
+            tokio::time::sleep(LOOK).await;
         }
-        if let Err(failure) = tell_news(&replica).await {
-            tracing::warn!(%failure, "people hear later of what they follow");
-        }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Tells everybody of this group's accounts what is new for them.

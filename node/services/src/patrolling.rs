@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::audit::Patrol;
 use marquee_state::partition::Partition;
@@ -20,9 +21,14 @@ const REST: Duration = Duration::from_mins(10);
 
 /// Walks round after round, and counts what is wrong. Never ends.
 pub async fn patrol_all(replica: Replica, violations: Arc<AtomicU64>) {
+    let worker = replica.worker("consistency-check");
+    worker.run(|| check_ledger(&worker, &replica, &violations)).await;
+}
+
+async fn check_ledger(worker: &Worker, replica: &Replica, violations: &AtomicU64) {
     loop {
         tokio::time::sleep(REST).await;
-        for performance in coming(&replica) {
+        for performance in coming(replica) {
             let mut patrol = Patrol::of(performance);
             let report = |violation: &str| {
                 violations.fetch_add(1, Ordering::Relaxed);
@@ -32,7 +38,7 @@ pub async fn patrol_all(replica: Replica, violations: Arc<AtomicU64>) {
                 );
             };
             loop {
-                match step(&replica, &mut patrol) {
+                match worker.round(async { step(replica, &mut patrol) }).await {
                     Ok(Some(wrong)) => wrong.iter().for_each(|violation| report(violation)),
                     Err(Failure::Broken(damage)) => break report(&damage.to_string()),
                     Ok(None) | Err(_) => break,

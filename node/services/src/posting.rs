@@ -11,6 +11,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, stream};
 use marquee_cluster::queries::messages::MessagesAbout;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::change::Notice;
 use marquee_ledger::{Order, OrderId};
 use marquee_mail::{Letter, Post, Unsent};
@@ -146,67 +147,69 @@ fn name_of_tickets(to: &EmailAddress, order: OrderId, now_ms: u64, written: &[Me
 
 /// Sends what waits in a group, as long as this node is its home. Never ends.
 pub async fn post_all(replica: Replica, post: Arc<Post>, composer: Arc<dyn Composer>, slot: Arc<Slot>) {
-    let mut views = replica.watch();
-    loop {
-        if !views.borrow_and_update().is_home {
-            if views.changed().await.is_err() {
-                return;
+    let worker = replica.worker("email");
+    let start = || async {
+        loop {
+            // What no server takes yet waits where more urgent letters overtake it.
+            let room = post.room().await.min(READ);
+            let sent = worker.try_round(send_due(&worker, &replica, &post, &*composer, room)).await;
+            let wait = sent.unwrap_or_else(|error| {
+                tracing::error!(%error, "failed to read the e-mail queue; will retry");
+                LONGEST
+            });
+            if !wait.is_zero() {
+                _ = tokio::time::timeout(wait.min(LONGEST), slot.written()).await;
             }
-            continue;
         }
-        // What no server takes yet waits where more urgent letters overtake it.
-        let room = tokio::select! {
-            room = post.room() => room.min(READ),
-            changed = views.changed() => match changed {
-                Ok(()) => continue,
-                Err(_closed) => return,
-            },
-        };
-        let now_ms = replica.now_ms();
-        let due = replica.snapshot().and_then(|state| Ok(state.messages().due(now_ms, room)?));
-        let (due, next_ms) = due.unwrap_or_else(|error| {
-            tracing::error!(%error, "it cannot be read who is to be written to");
-            (Vec::new(), None)
-        });
-        if due.is_empty() {
-            let wait =
-                next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms)));
-            tokio::select! {
-                () = slot.written() => {}
-                () = tokio::time::sleep(wait.min(LONGEST)) => {}
-                changed = views.changed() => if changed.is_err() { return },
-            }
-            continue;
-        }
-        let sent = stream::iter(due).map(|message| async {
-            let (shard, id) = (shard_of(&message.draft.to), message.draft.id);
-            match is_unwanted(&replica, &message).await {
-                Ok(true) => (shard, (id, Sending::Unwanted)),
+    };
+    worker.run_on_leader(start).await;
+}
+
+/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message is due.
+async fn send_due(
+    worker: &Worker,
+    replica: &Replica,
+    post: &Post,
+    composer: &dyn Composer,
+    limit: usize,
+) -> Result<Duration, Failure> {
+    let now_ms = replica.now_ms();
+    let (due, next_ms) = replica.snapshot()?.messages().due(now_ms, limit)?;
+    if due.is_empty() {
+        return Ok(
+            next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms).max(1)))
+        );
+    }
+    let sent = stream::iter(due).map(|message| async move {
+        let attempt = async {
+            match is_unwanted(replica, &message).await {
+                Ok(true) => Sending::Unwanted,
                 Ok(false) => {
                     let has_returns = replica.group().level() >= levels::RETURNS;
-                    send(&post, composer.as_ref(), message, now_ms, has_returns).await
+                    send(post, composer, &message, now_ms, has_returns).await
                 }
-                Err(failure) => (shard, (id, later(&message, now_ms, failure.to_string()))),
+                Err(failure) => later(&message, now_ms, failure.to_string()),
             }
-        });
-        let sent: Vec<(u32, (MessageId, Sending))> = sent.buffer_unordered(AT_ONCE).collect().await;
-        let mut by_shard: BTreeMap<u32, Vec<(MessageId, Sending)>> = BTreeMap::new();
-        for (shard, result) in sent {
-            by_shard.entry(shard).or_default().push(result);
-        }
-        for (shard, results) in by_shard {
-            // Nothing else is sent before: what is not noted would be sent again.
-            while let Err(failure) =
-                replica.messages(Command::Settle { shard, results: results.clone() }).await
-            {
-                tracing::warn!(%failure, "it is not noted yet what became of messages");
-                tokio::time::sleep(Duration::from_secs(1)).await;
-                if !views.borrow_and_update().is_home {
-                    break;
-                }
-            }
+        };
+        let result = worker.isolate(attempt).await;
+        let result = result.unwrap_or_else(|panicked| later(&message, now_ms, panicked.to_string()));
+        (shard_of(&message.draft.to), (message.draft.id, result))
+    });
+    let sent: Vec<(u32, (MessageId, Sending))> = sent.buffer_unordered(AT_ONCE).collect().await;
+    let mut by_shard: BTreeMap<u32, Vec<(MessageId, Sending)>> = BTreeMap::new();
+    for (shard, result) in sent {
+        by_shard.entry(shard).or_default().push(result);
+    }
+    for (shard, results) in by_shard {
+        // Nothing else is sent before: what is not noted would be sent again.
+        while let Err(failure) =
+            worker.record(replica.messages(Command::Settle { shard, results: results.clone() }).await)
+        {
+            tracing::warn!(%failure, "failed to commit e-mail delivery results; will retry");
+            tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
+    Ok(Duration::ZERO)
 }
 
 /// Whether its reader has chosen not to be written about this: there while it waited, or at the address that their account has now.
@@ -225,16 +228,15 @@ async fn is_unwanted(replica: &Replica, message: &Message) -> Result<bool, Failu
 async fn send(
     post: &Post,
     composer: &dyn Composer,
-    message: Message,
+    message: &Message,
     now_ms: u64,
     has_returns: bool,
-) -> (u32, (MessageId, Sending)) {
-    let (shard, id) = (shard_of(&message.draft.to), message.draft.id);
+) -> Sending {
     if let Some(rest) = post.rest_of(message.draft.to.as_str()) {
         let from_ms = now_ms + u64::try_from(rest.as_millis()).unwrap_or_default();
-        return (shard, (id, later(&message, from_ms, "this domain refuses all letters".to_owned())));
+        return later(message, from_ms, "this domain refuses all letters".to_owned());
     }
-    let composed = match composer.compose(&message).await {
+    let composed = match composer.compose(message).await {
         Ok(Some(letter)) => post.send(&letter).await,
         Ok(None) => Err(Unsent::Never { because: "there is nothing to say any more".to_owned() }),
         Err(Uncomposed(because)) => Err(Unsent::Now { because }),
@@ -243,12 +245,12 @@ async fn send(
         Ok(()) => Sending::Sent,
         Err(Unsent::NoMailbox { because }) if has_returns => Sending::NoMailbox { because },
         Err(Unsent::Never { because } | Unsent::NoMailbox { because }) => Sending::GivenUp { because },
-        Err(Unsent::Now { because }) => later(&message, now_ms, because),
+        Err(Unsent::Now { because }) => later(message, now_ms, because),
     };
     if let Sending::GivenUp { because } = &result {
-        tracing::warn!(message = %id, because, "a message is given up");
+        tracing::warn!(message = %message.draft.id, because, "a message is given up");
     }
-    (shard, (id, result))
+    result
 }
 
 fn later(message: &Message, now_ms: u64, because: String) -> Sending {
@@ -371,6 +373,36 @@ mod tests {
         gone.abort();
         let message = Message { written_ms: 0, ..eve };
         assert!(matches!(later(&message, TRIED_MS + 1, String::new()), Sending::GivenUp { .. }));
+    }
+
+    /// Panics on messages to Eve.
+    struct Panicking;
+
+    impl Composer for Panicking {
+        fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Letter>, Uncomposed>> {
+            assert_ne!(message.draft.to.as_str(), "eve@example.org");
+            Plain.compose(message)
+        }
+    }
+
+    #[tokio::test]
+    async fn a_message_that_causes_a_panic_is_rescheduled_and_the_others_are_sent_once() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise(replica.first_limits()).await.unwrap();
+        let catcher = Catcher::start().await.unwrap();
+        let [ann, eve] = ["ann@example.org", "eve@example.org"].map(draft);
+        tell(&replica, vec![ann.clone(), eve.clone()]).await.unwrap();
+        let post = post(catcher.smtp_url());
+        let sends = tokio::spawn(post_all(replica.clone(), post, Arc::new(Panicking), Arc::default()));
+        assert!(matches!(tried(&replica, &ann).await.state, State::Sent { .. }));
+        let eve = tried(&replica, &eve).await;
+        assert!(
+            matches!(&eve.state, State::Waiting { because, .. } if because == "internal error"),
+            "{eve:?}"
+        );
+        let status = replica.context().workers.statuses().remove(0);
+        assert_eq!((status.panics, status.restarts, catcher.messages().len()), (1, 0, 1));
+        sends.abort();
     }
 
     #[tokio::test]

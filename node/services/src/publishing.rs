@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use marquee_cluster::replica::Replica;
+use marquee_cluster::workers::Worker;
 use marquee_ledger::AccountId;
 use marquee_state::catalog::command::{Action, EVENTS_MAX};
 use marquee_state::catalog::programme::Act;
@@ -21,11 +22,14 @@ pub async fn publish_all(replica: Replica) {
     if replica.context().group(Partition::Venue(0), replica.id()) != replica.id() {
         return;
     }
+    let worker = replica.worker("scheduled-publishing");
+    worker.run_on_leader(|| publish_on_time(&worker, &replica)).await;
+}
+
+async fn publish_on_time(worker: &Worker, replica: &Replica) {
     loop {
         let looked_ms = replica.now_ms();
-        if replica.is_home()
-            && let Err(error) = publish_due(&replica).await
-        {
+        if let Err(error) = worker.try_round(publish_due(replica)).await {
             tracing::warn!(%error, "drafts are published later");
         }
         let next = replica.catalog_copy().read().publications().find(|(at_ms, _event)| *at_ms > looked_ms);

@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use http::StatusCode;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_retry::Backoff;
 use marquee_state::messages::Command;
 use marquee_state::messages::command::Sending;
@@ -46,20 +47,24 @@ pub async fn relay_all(
     composer: Arc<dyn ShortComposer>,
     slot: Arc<Slot>,
 ) {
-    let mut views = replica.watch();
-    while views.wait_for(|view| view.is_home).await.is_ok() {
-        match relay_some(&replica, &relay, composer.as_ref()).await {
-            Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
-            Err(failure) => {
-                tracing::warn!(%failure, "short messages are sent later");
-                tokio::time::sleep(PAUSE).await;
+    let worker = replica.worker("sms-push");
+    let start = || async {
+        loop {
+            match worker.try_round(relay_some(&worker, &replica, &relay, composer.as_ref())).await {
+                Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
+                Err(failure) => {
+                    tracing::warn!(%failure, "failed to send SMS and push messages; will retry");
+                    tokio::time::sleep(PAUSE).await;
+                }
             }
         }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Sends the first that are due; tells how long it is until the next ones are.
 async fn relay_some(
+    worker: &Worker,
     replica: &Replica,
     relay: &Relay,
     composer: &dyn ShortComposer,
@@ -73,17 +78,17 @@ async fn relay_some(
     replica.read_barrier().await?;
     let sent = due.iter().map(|message| async {
         let (account, serial) = (message.account, message.serial);
-        let result = send(replica, relay, composer, message).await?;
+        let result = worker.isolate(send(replica, relay, composer, message)).await;
+        let result = result.unwrap_or_else(|panicked| Ok(later(replica, message, panicked.to_string())))?;
         if let Sending::GivenUp { because } = &result {
             tracing::warn!(%account, serial, because, "a short message is given up");
         }
         // What is not noted would be sent again.
-        loop {
-            match ask(replica, Command::SettleShort { account, serial, result: result.clone() }).await {
-                Err(_later) if replica.is_home() => tokio::time::sleep(PAUSE).await,
-                noted => return noted,
-            }
+        let settle = || Command::SettleShort { account, serial, result: result.clone() };
+        while worker.record(ask(replica, settle()).await).is_err() {
+            tokio::time::sleep(PAUSE).await;
         }
+        Ok(())
     });
     join_all(sent).await.into_iter().collect::<Result<(), _>>().map(|()| Duration::ZERO)
 }
@@ -97,13 +102,7 @@ async fn send(
     if replica.now_ms().saturating_sub(message.written_ms) > TRIED_MS {
         return Ok(Sending::GivenUp { because: "it was not taken within two hours".to_owned() });
     }
-    let later = |because: String| {
-        if message.failures == 0 {
-            tracing::warn!(account = %message.account, because, "a short message is tried again");
-        }
-        let pause_ms = RETRY.delay_ms(message.failures.into());
-        Sending::Later { next_ms: replica.now_ms() + pause_ms, because }
-    };
+    let later = |because| later(replica, message, because);
     let profile = replica.snapshot()?.messages().short().profile(message.account)?;
     let dispatch = match composer.compose_short(message, &profile) {
         Ok(Some(dispatch)) => dispatch,
@@ -120,4 +119,11 @@ async fn send(
         Ok(answer) => later(format!("the relay answered {}", answer.status)),
         Err(unanswered) => later(unanswered.to_string()),
     })
+}
+
+fn later(replica: &Replica, message: &ShortMessage, because: String) -> Sending {
+    if message.failures == 0 {
+        tracing::warn!(account = %message.account, because, "a short message is tried again");
+    }
+    Sending::Later { next_ms: replica.now_ms() + RETRY.delay_ms(message.failures.into()), because }
 }

@@ -84,22 +84,15 @@ pub struct Reminded {
 
 /// Reminds people as long as this node is the group's home. Never ends.
 pub async fn remind_all(replica: Replica) {
-    let mut views = replica.watch();
-    let mut reminded = Reminded::default();
-    loop {
-        if !views.borrow_and_update().is_home {
-            reminded = Reminded::default();
-            if views.changed().await.is_err() {
-                return;
-            }
-            continue;
+    let worker = replica.worker("reminders");
+    let start = || async {
+        let mut reminded = Reminded::default();
+        loop {
+            worker.round(remind_now(&replica, &mut reminded)).await;
+            tokio::time::sleep(LOOK).await;
         }
-        remind_now(&replica, &mut reminded).await;
-        tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Reminds everybody whom it is time to remind. What fails is left for the next time.

@@ -60,24 +60,17 @@ pub async fn remove(replica: &Replica, by: AccountId, id: u128) -> Result<(), Fa
 
 /// Writes what is due, as long as this node is the group's home. Never ends.
 pub async fn write_all(replica: Replica) {
-    let mut views = replica.watch();
-    let mut writing = Writing::default();
-    loop {
-        if !views.borrow_and_update().is_home {
-            writing = Writing::default();
-            if views.changed().await.is_err() {
-                return;
+    let worker = replica.worker("scheduled-messages");
+    let start = || async {
+        let mut writing = Writing::default();
+        loop {
+            if let Err(failure) = worker.try_round(write_due(&replica, &mut writing)).await {
+                tracing::warn!(%failure, "failed to read scheduled messages; will retry");
             }
-            continue;
+            tokio::time::sleep(LOOK).await;
         }
-        if let Err(failure) = write_due(&replica, &mut writing).await {
-            tracing::warn!(%failure, "it cannot be read what organizers write at set times");
-        }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Writes what is due. What fails is left for the next time.

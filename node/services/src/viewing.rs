@@ -44,8 +44,12 @@ impl Views {
 
 /// Has views counted as they gather. Never ends.
 pub async fn count_all(replica: Replica, views: Arc<Views>) {
-    loop {
-        tokio::time::sleep(GATHERED).await;
-        views.count(&replica).await;
-    }
+    let worker = replica.worker("view-counts");
+    let start = || async {
+        loop {
+            tokio::time::sleep(GATHERED).await;
+            worker.round(views.count(&replica)).await;
+        }
+    };
+    worker.run(start).await;
 }

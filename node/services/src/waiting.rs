@@ -69,24 +69,17 @@ pub async fn unwish(replica: &Replica, performance: PerformanceId, who: Wisher) 
 
 /// Writes to who waits, as long as this node is the group's home. Never ends.
 pub async fn call_all(replica: Replica) {
-    let mut views = replica.watch();
-    let mut free = BTreeSet::new();
-    loop {
-        if !views.borrow_and_update().is_home {
-            free.clear();
-            if views.changed().await.is_err() {
-                return;
+    let worker = replica.worker("waitlist");
+    let start = || async {
+        let mut free = BTreeSet::new();
+        loop {
+            if let Err(failure) = worker.try_round(call_now(&replica, &mut free)).await {
+                tracing::warn!(%failure, "failed to read waitlists; will retry");
             }
-            continue;
+            tokio::time::sleep(LOOK).await;
         }
-        if let Err(failure) = call_now(&replica, &mut free).await {
-            tracing::warn!(%failure, "it cannot be read who waits for tickets");
-        }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK) => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Writes to whom it is time to write. `free` has the performances that had free seats at the last look: a seat that is free for a

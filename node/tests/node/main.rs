@@ -57,4 +57,5 @@ mod town;
 mod trio;
 mod wallets;
 mod webhooks;
+mod workers;
 mod writing;

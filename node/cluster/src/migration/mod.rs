@@ -39,6 +39,7 @@ use marquee_state::directory::Placement;
 use next_step::{NextStep, next_step};
 
 use crate::replica::{Failure, Replica};
+use crate::workers::Worker;
 
 /// How often everything is looked at, whatever happens in between.
 const ROUND: Duration = Duration::from_millis(500);
@@ -85,12 +86,17 @@ impl From<marquee_ledger::Broken> for Halt {
 
 /// Moves a group's venues whenever this node is its home. Runs until it is dropped.
 pub async fn look_after(replica: Replica) {
+    let worker = replica.worker("venue-moves");
+    worker.run(|| move_venues(&worker, &replica)).await;
+}
+
+async fn move_venues(worker: &Worker, replica: &Replica) {
     let context = replica.context().clone();
     let mut changes = context.views.changes();
     let mut homes = replica.watch();
     loop {
         let mut pause = ROUND;
-        if replica.is_home() && tend(&replica).await {
+        if worker.leader_round(tend(replica)).await == Some(true) {
             pause = FROZEN_ROUND;
         }
         tokio::select! {

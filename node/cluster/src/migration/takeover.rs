@@ -20,6 +20,7 @@ use super::progress::Phase;
 use super::{Halt, ROUND};
 use crate::queries::venues::VenueStanding;
 use crate::replica::Replica;
+use crate::workers::Worker;
 
 /// The source goes on giving out ids that nobody else knows of: whoever takes over leaves room for so many of them, of an id's
 /// 2^40.
@@ -29,6 +30,11 @@ const STAMP_GAP: u64 = 1 << 32;
 
 /// Takes venues of a replica's group over whenever the directory says that this node is to. Runs until it is dropped.
 pub async fn look_after(replica: Replica, own: NodeId) {
+    let worker = replica.worker("venue-takeovers");
+    worker.run(|| take_over_venues(&worker, &replica, own)).await;
+}
+
+async fn take_over_venues(worker: &Worker, replica: &Replica, own: NodeId) {
     let context = replica.context().clone();
     let mut changes = context.views.changes();
     loop {
@@ -37,7 +43,7 @@ pub async fn look_after(replica: Replica, own: NodeId) {
             let seizure = placement.under_seizure();
             let ours = seizure.filter(|seizure| seizure.by == own && seizure.from == replica.id());
             let Some((seizure, to)) = ours.zip(placement.moving_to) else { continue };
-            if let Err(halt) = (Taking { replica: &replica, placement, seizure, to }).run().await {
+            if let Err(halt) = worker.round(Taking { replica, placement, seizure, to }.run()).await {
                 let venue = placement.venue;
                 context.moves.halted(venue, &halt.to_string());
                 tracing::info!(group = %replica.id(), venue, %halt, "a venue is taken over later");

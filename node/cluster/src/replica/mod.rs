@@ -40,6 +40,7 @@ use crate::context::NodeContext;
 use crate::following::{self, Asked, follow};
 use crate::rpc::GroupStatus;
 use crate::spread::Told;
+use crate::workers::Worker;
 
 /// How long a home may take to tell how its group does.
 const HOME_MAX: Duration = Duration::from_millis(800);
@@ -145,6 +146,12 @@ impl Replica {
     #[must_use]
     pub fn is_home(&self) -> bool {
         self.0.group.home().borrow().is_home
+    }
+
+    /// Registers a background worker of this group.
+    #[must_use]
+    pub fn worker(&self, name: &'static str) -> Worker {
+        self.0.context.workers.register(Some(self.0.id), name).following(self.watch())
     }
 
     /// Asks the ledger.

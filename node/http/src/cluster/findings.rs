@@ -1,5 +1,6 @@
 //! What of a cluster somebody should look at.
 
+use marquee_cluster::workers::WorkerId;
 use marquee_texts::{Language, Texts};
 
 use super::document::{ClusterBody, Finding, GroupBody, NodeBody, Sentence, TakeoverBody};
@@ -23,6 +24,13 @@ pub(crate) fn look(cluster: &ClusterBody, now_ms: u64) -> Vec<Finding> {
     findings.extend(cluster.groups.iter().filter_map(|group| of_limits(cluster, group)));
     findings.extend(cluster.takeovers.iter().map(of_takeover));
     findings
+}
+
+/// A background worker that keeps failing.
+pub(super) fn of_worker(node: &NodeBody, worker: &WorkerId) -> Finding {
+    let named = [("id", node.id.as_str()), ("name", &node.name), ("worker", &worker.to_string())];
+    let finding = finding("worker-failing", "finding-worker-failing", &named).of_node(&node.id);
+    Finding { group: worker.group.map(|group| group.to_string()), ..finding }
 }
 
 /// A group that allows something else than the first.

@@ -7,6 +7,7 @@ use futures_util::{StreamExt, stream};
 use marquee_cluster::net::Net;
 use marquee_cluster::parted;
 use marquee_cluster::rpc::GroupStatus;
+use marquee_cluster::workers::{self, WorkerId};
 use marquee_replication::membership::Liveness;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{
@@ -62,8 +63,23 @@ pub async fn gather(app: &App, venues_max: usize) -> ClusterBody {
         node.replicas = cluster.groups.iter().filter(has).count();
     }
     cluster.findings = findings::look(&cluster, app.now_ms());
+    for (id, failing) in failing_workers(app) {
+        let Some(node) = cluster.nodes.iter().find(|node| node.id == id.to_string()) else { continue };
+        cluster.findings.extend(failing.iter().map(|worker| findings::of_worker(node, worker)));
+    }
     cluster.healthy = cluster.findings.is_empty();
     cluster
+}
+
+/// The failing workers of each node: this node's own, and those that the others gossip.
+fn failing_workers(app: &App) -> BTreeMap<NodeId, Vec<WorkerId>> {
+    let mut failing = BTreeMap::new();
+    if let Some(net) = &app.net {
+        let gossip = net.gossip.nodes().borrow().clone();
+        failing.extend(gossip.iter().map(|(node, values)| (*node, workers::failing_in_gossip(values))));
+    }
+    failing.insert(app.geo.own(), app.replica.context().workers.failing());
+    failing
 }
 
 /// Notes which replicas have another state than the others, as their nodes tell.

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::SystemTime;
 
 use marquee_cluster::replica::Replica;
+use marquee_cluster::workers::WorkerStatus;
 use marquee_replication::Standing;
 use marquee_replication::membership::Liveness;
 
@@ -39,6 +40,7 @@ impl Text {
 pub(super) fn text(app: &App) -> String {
     let mut text = Text::default();
     groups(app, &mut text);
+    workers(app, &mut text);
     answers(app, &mut text);
     machine(app, &mut text);
     peers(app, &mut text);
@@ -124,6 +126,37 @@ fn groups(app: &App, text: &mut Text) {
                 Standing::NoMajority { .. } => 2,
             })
         },
+    );
+}
+
+/// Background workers. The `group` label is empty for node-wide ones.
+fn workers(app: &App, text: &mut Text) {
+    let statuses = app.replica.context().workers.statuses();
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let mut put = |name, kind, help, number: &dyn Fn(&WorkerStatus) -> u64| {
+        let numbers = statuses.iter().map(|status| {
+            let group = status.id.group.map(|group| group.to_string()).unwrap_or_default();
+            (format!("{{group=\"{group}\",worker=\"{}\"}}", status.id.name), number(status))
+        });
+        text.put(name, kind, help, numbers);
+    };
+    put("worker_failing", "gauge", "Whether the background worker keeps failing.", &|status| {
+        status.is_failing.into()
+    });
+    put(
+        "worker_last_success_timestamp_seconds",
+        "gauge",
+        "Unix time of the worker's last success. The current time while a healthy worker is idle.",
+        &|status| now.saturating_sub(status.since_success).as_secs(),
+    );
+    put("worker_restarts_total", "counter", "Restarts after a panic or an unexpected exit.", &|status| {
+        status.restarts
+    });
+    put(
+        "worker_panics_total",
+        "counter",
+        "Panics in the worker or in an item that it processed.",
+        &|status| status.panics,
     );
 }
 

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use futures_util::future::join_all;
+use marquee_cluster::workers::Worker;
 use marquee_config::{Drawer, TillDevices};
 use marquee_ledger::TillId;
 use marquee_ledger::office::OfficeAct;
@@ -84,10 +86,22 @@ pub(super) fn devices_of(app: &App, till: TillId) -> Option<&TillDevices> {
 /// Serves the tills that have devices, each by itself, while this node is their home.
 pub async fn serve_all(app: App) {
     let app = &app;
-    let tills = app.settings.tills.iter().filter_map(|devices| {
-        Some(Station { app, till: devices.id.parse().ok()?, devices, troubles: Troubles::default() })
-    });
-    join_all(tills.map(Station::serve)).await;
+    let tills: Vec<(TillId, &TillDevices)> =
+        app.settings.tills.iter().filter_map(|devices| Some((devices.id.parse().ok()?, devices))).collect();
+    if tills.is_empty() {
+        return;
+    }
+    let worker = app.replica.worker("till-devices");
+    let start = || {
+        let stations = tills.iter().map(|&(till, devices)| Station {
+            app,
+            till,
+            devices,
+            troubles: Troubles::default(),
+        });
+        join_all(stations.map(|station| station.serve(&worker))).map(drop)
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// A till with its devices.
@@ -106,12 +120,11 @@ fn awaits_card(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
 }
 
 impl Station<'_> {
-    async fn serve(mut self) {
+    async fn serve(mut self, worker: &Worker) {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
         loop {
-            if replica.is_home()
-                && replica.sells(self.till.partition()).unwrap_or(false)
-                && let Err(problem) = self.round().await
+            if replica.sells(self.till.partition()).unwrap_or(false)
+                && let Ok(Err(problem)) = worker.round(worker.isolate(self.round())).await
             {
                 tracing::warn!(till = %self.till, problem = problem.words(), "a receipt is not printed");
             }

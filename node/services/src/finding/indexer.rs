@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_cluster::workers::{self, Workers};
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{Class, Document, Key};
 use marquee_search::fold::fold;
 use marquee_search::index::IndexError;
 use marquee_search::writer::{Rebuild, Writer};
 use marquee_state::catalog::copy::{CatalogIndex, Dirty};
+use tokio::task::JoinError;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -31,18 +33,45 @@ pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// Follows the catalog until it is stopped.
 pub async fn follow(finder: Arc<Finder>, clock: Clock, stopping: CancellationToken) {
+    follow_supervised(&Workers::default(), finder, clock, stopping).await;
+}
+
+/// Like [`follow`], and reports the indexer's health to a node's `workers`.
+pub async fn follow_supervised(
+    workers: &Workers,
+    finder: Arc<Finder>,
+    clock: Clock,
+    stopping: CancellationToken,
+) {
+    let supervisor = workers.register(None, "search-index").until(stopping.clone());
+    supervisor.run(|| keep_indexed(&supervisor, &finder, Arc::clone(&clock), &stopping)).await;
+}
+
+async fn keep_indexed(
+    supervisor: &workers::Worker,
+    finder: &Arc<Finder>,
+    clock: Clock,
+    stopping: &CancellationToken,
+) {
     let mut changes = finder.spread.changes();
-    let mut worker = Worker::new(Arc::clone(&finder), clock);
+    let mut worker = Worker::new(Arc::clone(finder), clock);
     let mut wanted = Wanted::Compare;
     let mut swept = Instant::now();
     loop {
+        let busy = supervisor.busy();
         let done = tokio::task::spawn_blocking(move || {
             let outcome = worker.work(wanted);
             (worker, outcome)
         });
-        // A worker that panicked has told why; what it held is compared anew.
-        let Ok((back, outcome)) = done.await else { return };
+        let (back, outcome) = match done.await.map_err(JoinError::try_into_panic) {
+            Ok(done) => done,
+            // The restart compares the whole index, which recovers the changes that were lost.
+            Err(Ok(panic)) => std::panic::resume_unwind(panic),
+            Err(Err(_runtime_is_stopping)) => return,
+        };
         worker = back;
+        let outcome = supervisor.record(outcome);
+        drop(busy);
         if let Err(error) = outcome {
             tracing::error!(%error, "the search index failed, and is compared again");
             wanted = Wanted::Heal;

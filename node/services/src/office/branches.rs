@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use marquee_cluster::queries::branches::{AllottedTo, BranchNews, due_back_ms, fingerprint};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::office::allotment::{BranchAct, Claim, Consignment, StandingRule, VenueAct};
 use marquee_ledger::office::{OfficeAct, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, PerformanceId};
@@ -30,14 +31,18 @@ const ROUNDS_PER_LOOK: u32 = 10;
 
 /// Looks after the branches of a group while this node is its home. Never ends.
 pub async fn tend_all(replica: Replica) {
+    let worker = replica.worker("branch-sync");
+    worker.run(|| sync_branches(&worker, &replica)).await;
+}
+
+async fn sync_branches(worker: &Worker, replica: &Replica) {
     let (mut known, mut tending) = (BTreeSet::new(), FuturesUnordered::new());
     loop {
         let branches =
-            read(&replica, |ledger| ledger.branches_here(replica.id().0 as u32)).unwrap_or_default();
+            read(replica, |ledger| ledger.branches_here(replica.id().0 as u32)).unwrap_or_default();
         for (branch, _name) in branches.into_iter().filter(|(branch, _name)| known.insert(*branch)) {
-            tending.push(
-                Keeper { replica: &replica, branch, rounds: 0, rule: None, asked: BTreeSet::new() }.run(),
-            );
+            tending
+                .push(Keeper { replica, branch, rounds: 0, rule: None, asked: BTreeSet::new() }.run(worker));
         }
         tokio::select! {
             biased;
@@ -68,11 +73,11 @@ struct Keeper<'r> {
 }
 
 impl Keeper<'_> {
-    async fn run(mut self) {
+    async fn run(mut self, worker: &Worker) {
         let mut was_in_step = true;
         loop {
-            if self.replica.is_home() {
-                let round = self.round().await;
+            // Branches are expected to go offline, so an error here is not a failure of the worker.
+            if let Some(round) = worker.leader_round(self.round()).await {
                 match (&round, was_in_step) {
                     (Err(why), true) => {
                         tracing::warn!(branch = %self.branch, %why, "a branch is not in step with its venue; it sells on")

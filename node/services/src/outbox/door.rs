@@ -101,6 +101,11 @@ impl Incoming {
 }
 
 impl Tasks {
+    /// Makes [`next`](Self::next) point to the table first.
+    pub(super) fn rescan(&self) {
+        self.overflow.happened.store(true, Ordering::Release);
+    }
+
     /// The next task; first those of the table, since they are older than what comes through the door after them.
     pub(super) async fn next(&mut self) -> Next {
         loop {

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use marquee_cluster::workers::Worker;
 use marquee_ledger::{Command, Outcome};
 use tokio::sync::watch;
 
@@ -18,7 +19,7 @@ const SHORTEST: Duration = Duration::from_millis(20);
 
 impl Outbox {
     /// Sleeps until the first hold lapses and frees what has lapsed.
-    pub(super) async fn expire(&self, mut next: watch::Receiver<u64>) {
+    pub(super) async fn expire(&self, worker: &Worker, mut next: watch::Receiver<u64>) {
         let stopping = self.stopping();
         let read = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.next_expiry()?));
         // Until a change says otherwise. "At once" is always right: it costs a command that frees nothing.
@@ -28,7 +29,7 @@ impl Outbox {
             let next_ms = if told_ms == UNTOLD { at_start_ms } else { told_ms };
             let now_ms = self.0.replica.now_ms();
             if next_ms <= now_ms {
-                self.free_lapsed().await;
+                worker.round(self.free_lapsed()).await;
                 at_start_ms = u64::MAX;
             }
             // After freeing, what comes next was told before the answer came; if it was not, the log's time is behind.

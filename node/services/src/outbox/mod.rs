@@ -55,6 +55,7 @@ use asking::Asking;
 pub use door::Door;
 use marquee_cluster::migration::reconciling::{Books, books_of};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::change::Task;
 use marquee_ledger::migration::{Act, News, Step};
 use marquee_ledger::{Command, Money, OrderId, Outcome, PerformanceId, Refusal, Request};
@@ -77,6 +78,7 @@ const TASKS_READ: usize = 1_000;
 const CANCELLED_AT_ONCE: u32 = 200;
 /// How many settled payments are remembered, so that a webhook that tells nothing new costs no command.
 const SETTLED_REMEMBERED: u64 = 200_000;
+const TASKS_WORKER: &str = "outbox-tasks";
 
 /// The gateways by name.
 pub type Gateways = BTreeMap<String, Arc<dyn PaymentGateway>>;
@@ -87,6 +89,8 @@ pub struct Outbox(Arc<Inner>);
 
 struct Inner {
     replica: Replica,
+    /// Reports the health of the dispatcher and of the tasks that it starts.
+    worker: Worker,
     gateways: Gateways,
     /// Orders whose payment was captured or declined, as far as this process remembers.
     settled: Cache<OrderId, End>,
@@ -110,6 +114,14 @@ struct Inner {
 struct Work {
     tracker: TaskTracker,
     stopping: CancellationToken,
+}
+
+/// The dispatcher's progress. It survives a restart of the dispatcher, so that no task runs twice at the same time.
+struct Dispatch {
+    tasks: door::Tasks,
+    places: Arc<Semaphore>,
+    /// The number of the last task that was started.
+    last: u64,
 }
 
 /// How a payment ended.
@@ -137,6 +149,7 @@ impl Outbox {
     pub fn new(replica: Replica, gateways: Gateways, door: Arc<Door>) -> Self {
         let (notices, noticed) = mpsc::channel(notices::WAITING_MAX);
         Self(Arc::new(Inner {
+            worker: replica.worker(TASKS_WORKER),
             replica,
             gateways,
             settled: Cache::new(SETTLED_REMEMBERED),
@@ -157,18 +170,30 @@ impl Outbox {
         let work = Arc::new(Work::default());
         self.0.work.store(Arc::clone(&work));
         let (tasks, expiries) = self.0.door.attach().split();
+        let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+        let dispatch = Arc::new(tokio::sync::Mutex::new(Dispatch { tasks, places, last: 0 }));
+        self.supervise(TASKS_WORKER, move |outbox, _worker| {
+            let dispatch = Arc::clone(&dispatch);
+            async move { outbox.dispatch(&mut *dispatch.lock().await).await }
+        });
+        self.supervise("hold-expiry", move |outbox, worker| {
+            let expiries = expiries.clone();
+            async move { outbox.expire(&worker, expiries).await }
+        });
+        self.supervise("anonymization", |outbox, worker| async move { outbox.anonymise(&worker).await });
+        self.supervise("order-notices", |outbox, worker| async move { outbox.bring_notices(&worker).await });
+    }
+
+    /// Runs a loop as a supervised worker until the outbox rests.
+    fn supervise<F: Future<Output = ()> + Send>(
+        &self,
+        name: &'static str,
+        start: impl Fn(Self, Worker) -> F + Send + Sync + 'static,
+    ) {
+        let (outbox, worker) = (self.clone(), self.0.replica.worker(name).until(self.stopping()));
+        let supervised = async move { worker.run(|| start(outbox.clone(), worker.clone())).await };
         // Each may be in the middle of telling the ledger something, which nobody hears any more: none waits for that.
-        let (dispatching, expiring, anonymising) = (self.clone(), self.clone(), self.clone());
-        let bringing = self.clone();
-        let until_rest = || work.stopping.clone();
-        work.tracker
-            .spawn(until_rest().run_until_cancelled_owned(async move { dispatching.dispatch(tasks).await }));
-        work.tracker
-            .spawn(until_rest().run_until_cancelled_owned(async move { expiring.expire(expiries).await }));
-        work.tracker
-            .spawn(until_rest().run_until_cancelled_owned(async move { anonymising.anonymise().await }));
-        work.tracker
-            .spawn(until_rest().run_until_cancelled_owned(async move { bringing.bring_notices().await }));
+        self.0.work.load().tracker.spawn(self.stopping().run_until_cancelled_owned(supervised));
     }
 
     /// Makes a domain known to a gateway, so that wallets are offered there.
@@ -211,10 +236,10 @@ impl Outbox {
     }
 
     /// Begins every task once, in order.
-    async fn dispatch(&self, mut tasks: door::Tasks) {
+    async fn dispatch(&self, Dispatch { tasks, places, last }: &mut Dispatch) {
         let stopping = self.stopping();
-        let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
-        let mut last = 0;
+        // A task that was received just before a crash is still in the table.
+        tasks.rescan();
         loop {
             let next = tokio::select! {
                 next = tasks.next() => next,
@@ -222,29 +247,30 @@ impl Outbox {
             };
             match next {
                 door::Next::Task(number, task, asked) => {
-                    if number > last {
-                        last = number;
-                        if self.start(&places, number, (task, asked)).await.is_none() {
+                    if number > *last {
+                        *last = number;
+                        if self.start(places, number, (task, asked)).await.is_none() {
                             return;
                         }
                     }
                 }
-                door::Next::InTable => match self.begin_from_table(&places, last).await {
-                    Some(reached) => last = reached,
-                    None => return,
-                },
+                door::Next::InTable => {
+                    if self.begin_from_table(places, last).await.is_none() {
+                        return;
+                    }
+                }
                 door::Next::Closed => return,
             }
         }
     }
 
-    /// Begins the tasks of the table after a number; tells the last one, or none when the node stops.
-    async fn begin_from_table(&self, places: &Arc<Semaphore>, mut last: u64) -> Option<u64> {
+    /// Starts the stored tasks after `last` and advances `last`. Returns `None` when the outbox stops.
+    async fn begin_from_table(&self, places: &Arc<Semaphore>, last: &mut u64) -> Option<()> {
         let mut pause = Pause::new();
         loop {
             let read =
-                self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.tasks(last, TASKS_READ)?));
-            let tasks = match read {
+                self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.tasks(*last, TASKS_READ)?));
+            let tasks = match self.0.worker.record(read) {
                 Ok(tasks) => tasks,
                 Err(error) => {
                     tracing::error!(%error, "the outbox cannot be read");
@@ -254,11 +280,11 @@ impl Outbox {
             };
             let is_end = tasks.len() < TASKS_READ;
             for (number, task) in tasks {
-                last = number;
+                *last = number;
                 self.start(places, number, (task, Asked::Perhaps)).await?;
             }
             if is_end {
-                return Some(last);
+                return Some(());
             }
         }
     }
@@ -273,13 +299,23 @@ impl Outbox {
         self.0.work.load().tracker.spawn(async move {
             outbox.0.under_way.fetch_add(1, Ordering::Relaxed);
             tokio::select! {
-                () = outbox.carry_out(number, task) => {}
+                () = outbox.carry_out_isolated(number, task) => {}
                 () = stopping.cancelled() => {}
             }
             outbox.0.under_way.fetch_sub(1, Ordering::Relaxed);
             drop(place);
         });
         Some(())
+    }
+
+    /// Retries a task after a panic. The interrupted attempt may have reached the gateway, so the retry resumes the task as a new
+    /// leader would.
+    async fn carry_out_isolated(&self, number: u64, (task, mut asked): (Task, Asked)) {
+        let mut pause = Pause::new();
+        while self.0.worker.isolate(self.carry_out(number, (task.clone(), asked))).await.is_err() {
+            asked = Asked::Perhaps;
+            self.pause_in_task(&mut pause).await;
+        }
     }
 
     async fn carry_out(&self, number: u64, (task, asked): (Task, Asked)) {

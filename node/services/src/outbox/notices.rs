@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use marquee_cluster::workers::Worker;
 use marquee_ledger::change::{Notice, Report, Task, TicketNotice};
 use marquee_ledger::order::RefundId;
 use marquee_ledger::{Command, Order, OrderId, PerformanceId};
@@ -102,7 +103,7 @@ impl Outbox {
     }
 
     /// Brings notices as long as there are any, all that wait at a time; and now and then those that were left.
-    pub(super) async fn bring_notices(&self) {
+    pub(super) async fn bring_notices(&self, worker: &Worker) {
         let mut waiting = self.0.noticed.lock().await;
         let silence = Silence::default();
         // Up to where the table was looked through.
@@ -111,14 +112,23 @@ impl Outbox {
         loop {
             let mut some: Vec<Noticed> = Vec::new();
             let are_left = self.0.notices_left.load(Ordering::Acquire);
+            let mut reads_table = false;
             tokio::select! {
                 count = waiting.recv_many(&mut some, AT_ONCE_MAX) => if count == 0 { return },
                 () = tokio::time::sleep_until(look_at), if are_left => {
                     look_at = Instant::now() + LEFT_PAUSE;
-                    some = self.left(&mut looked);
+                    reads_table = true;
                 }
             }
-            self.bring(&some, &silence).await;
+            let batch = async {
+                if reads_table {
+                    some = self.left(&mut looked);
+                }
+                self.bring(&some, &silence).await;
+            };
+            if worker.round(worker.isolate(batch)).await.is_err() {
+                self.0.notices_left.store(true, Ordering::Release);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 //! What orders and accounts must know of each other: an account's orders, and that a deleted account's have no name.
 
+use marquee_cluster::workers::Worker;
 use marquee_ledger::{AccountId, Command, OrderId};
 use marquee_state::accounts;
 use marquee_state::partition::Partition;
@@ -38,11 +39,11 @@ impl Outbox {
         self.0.deletions.notify_one();
     }
 
-    pub(super) async fn anonymise(&self) {
+    pub(super) async fn anonymise(&self, worker: &Worker) {
         let stopping = self.stopping();
         let mut pause = Pause::new();
         loop {
-            let done = finish_deletions(&self.0.replica).await;
+            let done = worker.try_round(finish_deletions(&self.0.replica)).await;
             if let Err(failure) = done {
                 tracing::warn!(%failure, "orders of deleted accounts are made anonymous later");
                 if self.pause(&mut pause).await.is_none() {

@@ -56,6 +56,8 @@ struct Book {
     is_busy: bool,
     /// Whether refunds go through.
     is_solvent: bool,
+    /// Panics after making a charge, and on every search.
+    panics: bool,
 }
 
 impl Forgetful {
@@ -85,6 +87,7 @@ impl PaymentGateway for Forgetful {
             let intent =
                 Intent { id, order: request.order, amount: request.amount, status: IntentStatus::Succeeded };
             book.charges.push(intent.clone());
+            assert!(!book.panics);
             Ok(intent)
         })
     }
@@ -97,7 +100,10 @@ impl PaymentGateway for Forgetful {
     }
 
     fn find(&self, order: String) -> Answer<'_, Option<Intent>> {
-        self.answer(|book| Ok(book.charges.iter().find(|known| known.order == order).cloned()))
+        self.answer(|book| {
+            assert!(!book.panics);
+            Ok(book.charges.iter().find(|known| known.order == order).cloned())
+        })
     }
 
     fn search_lag(&self) -> Duration {
@@ -296,6 +302,24 @@ async fn a_refund_that_waited_for_a_day_is_not_paid_again() {
     let order = stage.await_order(order, |order| order.refunds[0].status == Returned::Settled).await;
     assert_eq!(order.refunds.len(), 1);
     assert_eq!(stage.gateway.0.lock().refunds.len(), 1, "the money went back once");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_payment_that_panics_is_reported_and_resumed() {
+    let stage = Stage::<Forgetful>::new().await;
+    stage.gateway.0.lock().panics = true;
+    let order = stage.buy_both_seats().await;
+    stage.outbox.begin();
+    let failing = || stage.replica.context().workers.failing();
+    stage.await_order(order, |_order| failing().iter().any(|id| id.name == TASKS_WORKER)).await;
+    assert_eq!(stage.outbox.under_way(), 1);
+
+    stage.gateway.0.lock().panics = false;
+    stage
+        .await_order(order, |order| order.status == OrderStatus::Booked && stage.outbox.under_way() == 0)
+        .await;
+    assert_eq!(failing(), []);
+    stage.close().await;
 }
 
 #[tokio::test(start_paused = true)]

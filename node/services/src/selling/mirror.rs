@@ -66,7 +66,8 @@ impl Mirror {
     /// Mirrors nothing yet.
     #[must_use]
     pub fn new(context: Arc<NodeContext>, here: GroupId, stopping: CancellationToken) -> Arc<Self> {
-        Arc::new(Self { context, here, live: Live::default(), relays: Mutex::default(), stopping })
+        let live = Live::new(&context.workers, None);
+        Arc::new(Self { context, here, live, relays: Mutex::default(), stopping })
     }
 
     /// How many homes tell this node of a performance's seats.

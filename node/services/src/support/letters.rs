@@ -38,27 +38,20 @@ impl Listener for Answers {
 
 /// Brings the letters of a group's conversations, as long as this node is its home. Never ends.
 pub async fn write_all(replica: Replica, answers: Arc<Answers>) {
-    let mut views = replica.watch();
-    loop {
-        if !views.borrow_and_update().is_home {
-            if views.changed().await.is_err() {
-                return;
+    let worker = replica.worker("support-email");
+    let start = || async {
+        loop {
+            match worker.try_round(bring(&replica)).await {
+                Ok(READ) => {}
+                Ok(_fewer) => answers.0.notified().await,
+                Err(failure) => {
+                    tracing::warn!(%failure, "failed to queue support e-mails; will retry");
+                    _ = tokio::time::timeout(AGAIN, answers.0.notified()).await;
+                }
             }
-            continue;
         }
-        let brought = bring(&replica).await;
-        if let Ok(READ) = brought {
-            continue;
-        }
-        if let Err(failure) = &brought {
-            tracing::warn!(%failure, "letters of conversations are brought later");
-        }
-        tokio::select! {
-            () = answers.0.notified() => {}
-            () = tokio::time::sleep(AGAIN), if brought.is_err() => {}
-            changed = views.changed() => if changed.is_err() { return },
-        }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Brings some letters; tells how many.

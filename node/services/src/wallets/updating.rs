@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::PerformanceId;
 use marquee_retry::Backoff;
 use marquee_state::wallets::{Command, Device, Registration, RegistrationKey, Wallets};
@@ -36,10 +37,15 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
     if providers.apple.is_none() && providers.google.is_none() {
         return;
     }
+    let worker = replica.worker("wallet-passes");
+    worker.run_on_leader(|| update_passes(&worker, &replica, &providers, &*composer)).await;
+}
+
+async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers, composer: &dyn Composer) {
     let (mut visits, mut warned_ms) = (BTreeMap::new(), 0);
     loop {
         tokio::time::sleep(LOOK).await;
-        if !replica.is_home() || replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
+        if replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
             visits.clear();
             continue;
         }
@@ -52,8 +58,8 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
             tracing::warn!(end = %apple.expires_at(), "renew the certificate: Apple Wallet is not offered after its end");
         }
         let (apple, google) = Default::default();
-        let round = Round { replica: &replica, providers: &providers, composer: &*composer, apple, google };
-        if let Err(failure) = round.run(&mut visits).await {
+        let round = Round { replica, providers, composer, apple, google };
+        if let Err(failure) = worker.try_round(round.run(&mut visits)).await {
             tracing::warn!(%failure, "it cannot be read which passes are in wallets");
         }
     }

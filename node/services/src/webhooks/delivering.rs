@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use http::StatusCode;
 use jiff::Timestamp;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::{Panicked, Worker};
 use marquee_ledger::BookingNumber;
 use marquee_retry::{Backoff, jitter};
 use marquee_state::keys::random;
@@ -73,39 +74,37 @@ impl Line {
 
 /// Sends what waits in a group, as long as this node is its home. Never ends.
 pub async fn deliver_all(replica: Replica, sender: Arc<Sender>, slot: Arc<Slot>) {
-    let mut views = replica.watch();
-    let mut round = Round::new(replica, sender);
+    let worker = replica.worker("webhooks");
+    let start = || deliver(&worker, Round::new(replica.clone(), Arc::clone(&sender)), &slot);
+    worker.run_on_leader(start).await;
+}
+
+async fn deliver(worker: &Worker, mut round: Round, slot: &Slot) {
+    let mut busy = None;
     loop {
-        if !views.borrow_and_update().is_home {
-            // Whoever is home sends all of it again.
-            round = Round::new(round.replica, round.sender);
-            if views.changed().await.is_err() {
-                return;
-            }
-            continue;
-        }
-        let next_ms = round.begin().unwrap_or_else(|failure| {
-            tracing::error!(%failure, "it cannot be read which programs are to be told something");
+        busy.get_or_insert_with(|| worker.busy());
+        let begun = if worker.is_draining() { Ok(None) } else { worker.record(round.begin(worker)) };
+        let next_ms = begun.unwrap_or_else(|failure| {
+            tracing::error!(%failure, "failed to read the webhook queue; will retry");
             None
         });
+        if round.attempts.is_empty() {
+            busy = None;
+        }
         let now_ms = round.replica.now_ms();
         let wait = next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms)));
         tokio::select! {
             () = slot.0.notified() => {}
             () = tokio::time::sleep(wait.min(LONGEST)) => {}
-            changed = views.changed() => if changed.is_err() { return },
-            Some(Ok(first)) = round.attempts.join_next() => {
-                let mut results = vec![first];
-                while results.len() < AT_ONCE_MAX && let Some(more) = round.attempts.try_join_next() {
-                    results.extend(more);
-                }
+            Some(first) = round.attempts.join_next() => {
+                let more = std::iter::from_fn(|| round.attempts.try_join_next());
+                let results = std::iter::once(first).chain(more).take(AT_ONCE_MAX);
+                // A lost attempt would stay marked as in flight. Exiting restarts the worker, which sends it again.
+                let Ok(results) = results.collect::<Result<Vec<_>, _>>() else { return };
                 // Nothing else is sent before: what is not noted would be sent again.
-                while let Err(failure) = round.settle(&results).await {
-                    tracing::warn!(%failure, "it is not noted yet what programs answered");
+                while let Err(failure) = worker.record(round.settle(&results).await) {
+                    tracing::warn!(%failure, "failed to commit webhook delivery results; will retry");
                     tokio::time::sleep(Duration::from_secs(1)).await;
-                    if !views.borrow().is_home {
-                        break;
-                    }
                 }
             }
         }
@@ -125,7 +124,7 @@ impl Round {
     }
 
     /// Begins to send what is due and has a place; gives when the next thing is due.
-    fn begin(&mut self) -> Result<Option<u64>, Failure> {
+    fn begin(&mut self, worker: &Worker) -> Result<Option<u64>, Failure> {
         let (state, now_ms) = (self.replica.snapshot()?, self.replica.now_ms());
         let waiting = state.webhooks().waiting()?;
         let has_more: BTreeSet<EndpointId> =
@@ -150,7 +149,12 @@ impl Round {
                 line.under_way.insert(delivery.id);
                 let (sender, endpoint) = (Arc::clone(&self.sender), endpoint.clone());
                 let clock_ms = self.replica.clock_ms();
-                self.attempts.spawn(attempt(sender, endpoint, delivery, now_ms, clock_ms));
+                let worker = worker.clone();
+                self.attempts.spawn(async move {
+                    let attempted =
+                        worker.isolate(attempt(sender, endpoint, &delivery, now_ms, clock_ms)).await;
+                    attempted.unwrap_or_else(|panicked| after_panic(&delivery, now_ms, &panicked))
+                });
             }
         }
         Ok(next_ms)
@@ -180,7 +184,7 @@ impl Round {
 async fn attempt(
     sender: Arc<Sender>,
     endpoint: Endpoint,
-    delivery: Delivery,
+    delivery: &Delivery,
     now_ms: u64,
     clock_ms: u64,
 ) -> Settled {
@@ -195,7 +199,7 @@ async fn attempt(
         Ok(answer) if answer.status.is_success() => State::Delivered,
         // It goes on when the endpoint is switched on again.
         Ok(_gone) if is_gone => State::Waiting(now_ms),
-        Ok(_) | Err(_) => later(&delivery, now_ms + u64::from(took_ms)),
+        Ok(_) | Err(_) => later(delivery, now_ms + u64::from(took_ms)),
     };
     if state == State::GivenUp {
         tracing::warn!(endpoint = %endpoint.id, delivery = %delivery.id, "an organizer's program is not told any more");
@@ -209,6 +213,19 @@ async fn attempt(
         attempt: Attempt { at_ms: now_ms, took_ms, status, said },
         state,
         is_gone,
+    }
+}
+
+/// Counts a panic as a failed attempt, so that the delivery follows the usual retry schedule.
+fn after_panic(delivery: &Delivery, now_ms: u64, panicked: &Panicked) -> Settled {
+    Settled {
+        account: delivery.account,
+        endpoint: delivery.endpoint,
+        delivery: delivery.id,
+        tried_ms: delivery.tried_ms,
+        attempt: Attempt { at_ms: now_ms, took_ms: 0, status: None, said: panicked.to_string() },
+        state: later(delivery, now_ms),
+        is_gone: false,
     }
 }
 

@@ -89,6 +89,7 @@ finding-time-ahead = Die Zeit von { $group } geht der Uhr { $minutes } Minuten v
 finding-limits-differ = { $group } erlaubt andere Reservierungen als { $first }: Sagen Sie mit marquee cluster set noch einmal, was für alle gilt.
 finding-replica-parted = { $node } hat einen anderen Stand von { $group } als die Mehrheit, gesehen bei Eintrag { $since }: Er bedient niemanden und holt den Stand neu.
 finding-replicas-differ = Die Replikate von { $group } unterscheiden sich, sagt { $node } bei Eintrag { $since }, und keines hat eine Mehrheit: Niemand verkauft, bis ein weiteres Replikat zurück ist oder ein Betreiber sagt, welches stimmt (marquee cluster reconcile).
+finding-worker-failing = Der Hintergrundprozess { $worker } schlägt auf { $id } ({ $name }) wiederholt fehl und wird erneut ausgeführt. Die Ursache steht im Log dieses Knotens.
 finding-news-old = Das Neueste von { $group } ist auf { $node } { $seconds } s alt.
 finding-news-unheard = { $node } hat seit dem Start nichts Neues von { $group } gehört.
 cluster-more-venues = { $count ->

@@ -89,6 +89,7 @@ finding-time-ahead = The time of { $group } is { $minutes } minutes ahead of the
 finding-limits-differ = { $group } allows other holds than { $first }: say again what all should allow, with marquee cluster set.
 finding-replica-parted = { $node } has another state of { $group } than the majority, seen at entry { $since }: it serves nobody and takes the state anew.
 finding-replicas-differ = The replicas of { $group } differ, says { $node } at entry { $since }, and none has a majority: nobody sells until another replica is back, or an operator says which is right (marquee cluster reconcile).
+finding-worker-failing = Background worker { $worker } keeps failing on { $id } ({ $name }) and is being retried. See the log of that node for the cause.
 finding-news-old = The news of { $group } are { $seconds } s old on { $node }.
 finding-news-unheard = { $node } has heard no news of { $group } since it started.
 cluster-more-venues = { $count ->

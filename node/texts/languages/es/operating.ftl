@@ -89,6 +89,7 @@ finding-time-ahead = La hora de { $group } va { $minutes } minutos por delante d
 finding-limits-differ = { $group } permite otras reservas que { $first }: indique otra vez, con marquee cluster set, qué vale para todos.
 finding-replica-parted = { $node } tiene otro estado de { $group } que la mayoría, visto en la entrada { $since }: no atiende a nadie y vuelve a tomar el estado.
 finding-replicas-differ = Las réplicas de { $group } difieren, dice { $node } en la entrada { $since }, y ninguna tiene mayoría: nadie vende hasta que vuelva otra réplica o un operador diga cuál es la correcta (marquee cluster reconcile).
+finding-worker-failing = El proceso en segundo plano { $worker } falla repetidamente en { $id } ({ $name }) y se está reintentando. La causa figura en el registro de ese nodo.
 finding-news-old = Las noticias de { $group } en { $node } son de hace { $seconds } s.
 finding-news-unheard = { $node } no ha oído noticias de { $group } desde que arrancó.
 cluster-more-venues = { $count ->

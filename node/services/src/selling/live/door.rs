@@ -54,6 +54,11 @@ impl<T> Door<T> {
         }
     }
 
+    /// Reports a loss to the next [`take`](Self::take). Call it only while no `take` is waiting.
+    pub(super) fn mark_lost(&self) {
+        self.pile.lock().lost = true;
+    }
+
     /// Waits until there is something, and takes all of it. Nothing is lost when the future is dropped early.
     pub(super) async fn take(&self) -> Taken<T> {
         loop {

@@ -15,8 +15,10 @@ mod tests;
 
 use std::sync::{Arc, Once};
 
+use marquee_cluster::workers::{Worker, Workers};
 use marquee_ledger::change::SeatChange;
 use marquee_ledger::{Change, OrderId, PerformanceId};
+use marquee_replication::GroupId;
 use marquee_state::machine::Listener;
 pub use orders::OrderWatch;
 use orders::Orders;
@@ -28,22 +30,31 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 pub struct Live {
     orders: Arc<Orders>,
     seats: Arc<Seats>,
+    /// The dispatchers of orders and of seats.
+    workers: [Worker; 2],
     tasks: Once,
     end: DropGuard,
 }
 
 impl Default for Live {
     fn default() -> Self {
-        Self {
-            orders: Arc::new(Orders::new()),
-            seats: Arc::new(Seats::new()),
-            tasks: Once::new(),
-            end: CancellationToken::new().drop_guard(),
-        }
+        Self::new(&Workers::default(), None)
     }
 }
 
 impl Live {
+    /// Registers the two dispatchers as workers of `group`, or of the node.
+    #[must_use]
+    pub fn new(workers: &Workers, group: Option<GroupId>) -> Self {
+        Self {
+            orders: Arc::new(Orders::new()),
+            seats: Arc::new(Seats::new()),
+            workers: ["live-orders", "live-seats"].map(|name| workers.register(group, name)),
+            tasks: Once::new(),
+            end: CancellationToken::new().drop_guard(),
+        }
+    }
+
     /// Tells what was committed, in order. Never waits.
     pub fn publish(&self, changes: &[Change]) {
         self.orders.publish(changes);
@@ -80,11 +91,17 @@ impl Live {
 
     fn begin(&self) {
         self.tasks.call_once(|| {
-            let end = self.end.token().clone();
-            let orders = Arc::clone(&self.orders);
-            tokio::spawn(end.clone().run_until_cancelled_owned(async move { orders.dispatch().await }));
-            let seats = Arc::clone(&self.seats);
-            tokio::spawn(end.run_until_cancelled_owned(async move { seats.dispatch().await }));
+            let [for_orders, for_seats] = self.workers.clone();
+            let (orders, seats) = (Arc::clone(&self.orders), Arc::clone(&self.seats));
+            let end = || self.end.token().clone();
+            tokio::spawn(end().run_until_cancelled_owned(async move {
+                let mut has_run = false;
+                for_orders.run(|| orders.dispatch(std::mem::replace(&mut has_run, true))).await;
+            }));
+            tokio::spawn(end().run_until_cancelled_owned(async move {
+                let mut has_run = false;
+                for_seats.run(|| seats.dispatch(std::mem::replace(&mut has_run, true))).await;
+            }));
         });
     }
 }

@@ -63,7 +63,11 @@ impl Orders {
     }
 
     /// Tells those who wait, for ever.
-    pub(super) async fn dispatch(&self) {
+    pub(super) async fn dispatch(&self, is_restart: bool) {
+        if is_restart {
+            // The crashed dispatcher may have dropped changes.
+            self.door.mark_lost();
+        }
         loop {
             let taken = self.door.take().await;
             let mut watches = self.watches.lock();

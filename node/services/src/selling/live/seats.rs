@@ -237,7 +237,11 @@ impl Seats {
     }
 
     /// Tells the watches, for ever.
-    pub(super) async fn dispatch(&self) {
+    pub(super) async fn dispatch(&self, is_restart: bool) {
+        if is_restart {
+            // The crashed dispatcher may have dropped changes.
+            self.door.mark_lost();
+        }
         let mut pending: BTreeMap<PerformanceId, Pending> = BTreeMap::new();
         let mut sweep = tokio::time::interval(LINGER / 4);
         sweep.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);

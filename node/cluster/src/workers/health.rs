@@ -1,0 +1,116 @@
+//! Decides whether a worker counts as failing, and when it last succeeded.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::{WorkerId, WorkerStatus};
+
+/// The number of consecutive failures from which a worker can count as failing.
+const FAILURES_MIN: u32 = 3;
+/// Errors are normal during an election, so they count only after this long without a success.
+const ERRORS_TOLERATED: Duration = Duration::from_secs(60);
+/// Panics expire after this long without another one. Otherwise a worker with nothing left to do would never recover.
+const PANICS_EXPIRE: Duration = Duration::from_mins(5);
+
+pub(super) struct Health {
+    /// Rounds in progress.
+    pub(super) rounds: u32,
+    /// The node is shutting down.
+    pub(super) is_closed: bool,
+    /// The term in which the loop was started has ended.
+    pub(super) is_deposed: bool,
+    last_success: Instant,
+    /// Consecutive errors.
+    errors: u32,
+    streak: Option<PanicStreak>,
+    restarts: u64,
+    panics: u64,
+}
+
+/// Consecutive panics and unexpected exits.
+#[derive(Clone, Copy)]
+struct PanicStreak {
+    length: u32,
+    last: Instant,
+    /// Only a successful item ends a streak of item panics: the rounds around those items succeed all along.
+    is_of_items: bool,
+}
+
+impl Default for Health {
+    fn default() -> Self {
+        Self {
+            rounds: 0,
+            is_closed: false,
+            is_deposed: false,
+            last_success: Instant::now(),
+            errors: 0,
+            streak: None,
+            restarts: 0,
+            panics: 0,
+        }
+    }
+}
+
+impl Health {
+    pub(super) fn status(&mut self, id: WorkerId) -> WorkerStatus {
+        self.refresh();
+        let since_success = self.last_success.elapsed();
+        let is_failing = self.streak.is_some_and(|streak| streak.length >= FAILURES_MIN)
+            || (self.errors >= FAILURES_MIN && since_success >= ERRORS_TOLERATED);
+        WorkerStatus { id, is_failing, since_success, restarts: self.restarts, panics: self.panics }
+    }
+
+    pub(super) fn begin_round(&mut self) {
+        self.refresh();
+        self.rounds += 1;
+    }
+
+    pub(super) fn succeeded(&mut self) {
+        self.refresh();
+        self.errors = 0;
+        self.streak = self.streak.filter(|streak| streak.is_of_items);
+        if self.streak.is_none() {
+            self.last_success = Instant::now();
+        }
+    }
+
+    pub(super) fn failed(&mut self) {
+        self.refresh();
+        self.errors = self.errors.saturating_add(1);
+    }
+
+    /// `crashes` counts recent crashes even if rounds succeeded in between, which also makes a crash loop visible.
+    pub(super) fn crashed(&mut self, crashes: u32, is_panic: bool) {
+        self.restarts += 1;
+        self.panics += u64::from(is_panic);
+        self.extend_streak(crashes, false);
+    }
+
+    pub(super) fn item_ended(&mut self, is_panic: bool) {
+        if is_panic {
+            self.panics += 1;
+            self.extend_streak(1, true);
+        } else {
+            self.streak = None;
+        }
+    }
+
+    pub(super) const fn clear(&mut self) {
+        (self.errors, self.streak) = (0, None);
+    }
+
+    fn extend_streak(&mut self, length_min: u32, is_of_items: bool) {
+        self.refresh();
+        let length = self.streak.map_or(0, |streak| streak.length).saturating_add(1).max(length_min);
+        self.streak = Some(PanicStreak { length, last: Instant::now(), is_of_items });
+    }
+
+    /// Accounts for elapsed time: old panics expire, and idling without a failure counts as success.
+    fn refresh(&mut self) {
+        self.streak = self.streak.filter(|streak| streak.last.elapsed() < PANICS_EXPIRE);
+        if self.rounds == 0 && self.errors == 0 && self.streak.is_none() {
+            self.last_success = Instant::now();
+        }
+    }
+}

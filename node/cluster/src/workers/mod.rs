@@ -1,0 +1,344 @@
+//! Supervises background work.
+//!
+//! A [`Worker`] has a name and runs a loop, [on every replica](Worker::run) or [on the leader only](Worker::run_on_leader). If the
+//! loop panics or returns unexpectedly, it is restarted with backoff. The loop marks each unit of work as a [round](Worker::round)
+//! and is idle in between. Rounds determine the worker's [status](WorkerStatus), and a shutdown waits for them.
+//!
+//! A loop must be safe to cancel and to restart at any `await`: its pending work belongs in the replicated state.
+//!
+//! **Architecture invariant**: supervision uses no randomness and only tokio's clock, so simulations stay deterministic.
+
+mod health;
+#[cfg(test)]
+mod tests;
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::{OptionFuture, join_all};
+use health::Health;
+use marquee_replication::gossip::Gossip;
+use marquee_replication::{GroupId, HomeView};
+use marquee_retry::Backoff;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+/// Delays between restarts.
+const RESTART: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(30));
+/// A loop that ran this long starts again from the shortest restart delay.
+const STABLE_AFTER: Duration = Duration::from_secs(60);
+/// How long rounds in progress may continue after a shutdown begins or leadership is lost.
+const DRAIN_MAX: Duration = Duration::from_secs(2);
+const DRAIN_POLL: Duration = Duration::from_millis(5);
+/// The gossip key that lists a node's failing workers, separated by commas. It is absent if there are none.
+const FAILING_KEY: &str = "failing-workers";
+const GOSSIP_INTERVAL: Duration = Duration::from_secs(1);
+/// Limits the gossip value, and with it the findings that one node can cause.
+const FAILING_MAX: usize = 64;
+
+/// The workers of a node.
+#[derive(Default)]
+pub struct Workers(Mutex<BTreeMap<WorkerId, Arc<Mutex<Health>>>>);
+
+impl Workers {
+    /// Returns the handle of a group's worker, or of a node-wide one. Handles with the same group and name share their status.
+    /// The name consists of lowercase ASCII letters and hyphens.
+    #[must_use]
+    pub fn register(&self, group: Option<GroupId>, name: &'static str) -> Worker {
+        let id = WorkerId { group, name: name.to_owned() };
+        let health = Arc::clone(self.0.lock().entry(id.clone()).or_default());
+        Worker { id, health, leadership: None, stopping: CancellationToken::new() }
+    }
+
+    /// The status of every worker, ordered by group and name.
+    #[must_use]
+    pub fn statuses(&self) -> Vec<WorkerStatus> {
+        self.0.lock().iter().map(|(id, health)| health.lock().status(id.clone())).collect()
+    }
+
+    /// The workers that keep failing.
+    #[must_use]
+    pub fn failing(&self) -> Vec<WorkerId> {
+        self.statuses().into_iter().filter(|status| status.is_failing).map(|status| status.id).collect()
+    }
+
+    /// Stops the workers of all groups from starting rounds, and waits up to two seconds for the rounds in progress. The caller
+    /// then cancels their tasks.
+    pub async fn drain_groups(&self) {
+        let all = self.0.lock().clone();
+        let drains = all.iter().filter(|(id, _health)| id.group.is_some()).map(|(id, health)| {
+            health.lock().is_closed = true;
+            drain(id, health)
+        });
+        join_all(drains).await;
+    }
+
+    /// Publishes the failing workers to the other nodes. Never returns.
+    pub async fn gossip_failing(&self, gossip: &Gossip) {
+        loop {
+            let failing: Vec<_> = self.failing().iter().take(FAILING_MAX).map(ToString::to_string).collect();
+            match failing.is_empty() {
+                true => gossip.remove(FAILING_KEY),
+                false => gossip.set(FAILING_KEY, failing.join(",")),
+            }
+            sleep(GOSSIP_INTERVAL).await;
+        }
+    }
+}
+
+/// Reads the failing workers from another node's gossip. Malformed entries are skipped.
+#[must_use]
+pub fn failing_in_gossip(values: &BTreeMap<String, String>) -> Vec<WorkerId> {
+    let entries = values.get(FAILING_KEY).into_iter().flat_map(|list| list.split(','));
+    entries.filter_map(WorkerId::parse).take(FAILING_MAX).collect()
+}
+
+/// Identifies a worker within a node. Displayed as `g1/email`, or as `search-index` for a node-wide worker.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WorkerId {
+    /// `None` for a node-wide worker.
+    pub group: Option<GroupId>,
+    /// Appears in metrics, so it must stay stable across versions.
+    pub name: String,
+}
+
+impl WorkerId {
+    fn parse(text: &str) -> Option<Self> {
+        let (group, name) = match text.split_once('/') {
+            Some((group, name)) => (Some(GroupId(group.strip_prefix('g')?.parse().ok()?)), name),
+            None => (None, text),
+        };
+        // The name is printed on an operator's terminal.
+        let is_valid =
+            (1..=40).contains(&name.len()) && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'-'));
+        is_valid.then(|| Self { group, name: name.to_owned() })
+    }
+}
+
+impl std::fmt::Display for WorkerId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.group {
+            Some(group) => write!(f, "{group}/{}", self.name),
+            None => f.write_str(&self.name),
+        }
+    }
+}
+
+/// The health of a worker. Counters start at zero when the process starts.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct WorkerStatus {
+    /// The worker's group and name.
+    pub id: WorkerId,
+    /// True after three consecutive panics or unexpected exits, or after at least three errors and a minute without a success.
+    pub is_failing: bool,
+    /// Time since the last success. Zero while a healthy worker is idle, or waits to become the leader.
+    pub since_success: Duration,
+    /// How often the loop was restarted after a panic or an unexpected exit.
+    pub restarts: u64,
+    /// Panics of the loop and of [isolated](Worker::isolate) items.
+    pub panics: u64,
+}
+
+/// An item's work panicked. The panic has been logged and counted.
+#[derive(Debug, thiserror::Error)]
+#[error("internal error")]
+pub struct Panicked;
+
+/// Supervises one loop and records its health.
+#[derive(Clone)]
+pub struct Worker {
+    id: WorkerId,
+    health: Arc<Mutex<Health>>,
+    /// `None` if the worker has no replica.
+    leadership: Option<watch::Receiver<HomeView>>,
+    stopping: CancellationToken,
+}
+
+impl Worker {
+    pub(crate) fn following(self, leadership: watch::Receiver<HomeView>) -> Self {
+        Self { leadership: Some(leadership), ..self }
+    }
+
+    /// For a loop that returns by itself when `stopping` is cancelled: it is not restarted then.
+    #[must_use]
+    pub fn until(self, stopping: CancellationToken) -> Self {
+        Self { stopping, ..self }
+    }
+
+    /// Runs the loop that `start` creates, and creates another after a panic or an unexpected exit. Returns only if the loop ends
+    /// after its replica was closed or its [stop token](Self::until) was cancelled.
+    pub async fn run<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
+        let _running = Running(self);
+        let mut crashes = 0_u32;
+        loop {
+            let started = Instant::now();
+            // Boxed, because some loops are too large to nest on the stack.
+            let end = AssertUnwindSafe(Box::pin(async { start().await })).catch_unwind().await;
+            if self.is_stopping() {
+                return;
+            }
+            if started.elapsed() >= STABLE_AFTER {
+                crashes = 0;
+            }
+            let delay = RESTART.delay(crashes);
+            crashes = crashes.saturating_add(1);
+            self.health().crashed(crashes, end.is_err());
+            let cause = end.as_ref().err().map_or("unexpected exit", |panic| message(panic.as_ref()));
+            tracing::error!(worker = %self.id, cause, ?delay, "background worker crashed; will restart");
+            if self.stopping.run_until_cancelled(sleep(delay)).await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Like [`run`](Self::run), but only while this node leads the group. Each term gets a fresh loop. When the term ends, rounds in
+    /// progress get up to two seconds to finish before the loop is dropped. Returns when the replica is closed.
+    pub async fn run_on_leader<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
+        let Some(mut views) = self.leadership.clone() else { return self.run(start).await };
+        while let Ok(term) = views.wait_for(|view| view.is_home).await.map(|view| view.term) {
+            self.health().is_deposed = false;
+            let deposed = async {
+                _ = views.wait_for(|view| !view.is_home || view.term != term).await;
+                self.health().is_deposed = true;
+                drain(&self.id, &self.health).await;
+            };
+            tokio::select! {
+                biased;
+                () = deposed => if self.is_stopping() { return },
+                () = self.run(&mut start) => return,
+            }
+        }
+    }
+
+    /// Does one unit of work and records its result. While the worker drains, the work is not started and this never returns.
+    ///
+    /// # Errors
+    /// The error of `work`. The caller logs it and retries.
+    pub fn try_round<T, E>(
+        &self,
+        work: impl Future<Output = Result<T, E>>,
+    ) -> impl Future<Output = Result<T, E>> {
+        // An `async fn` would hold `work` twice, and some rounds are large.
+        let work = Box::pin(work);
+        async move {
+            let busy = self.busy();
+            if self.is_draining() {
+                drop(busy);
+                return std::future::pending().await;
+            }
+            self.record(work.await)
+        }
+    }
+
+    /// Like [`try_round`](Self::try_round), for work that handles its own errors.
+    pub fn round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = T> {
+        self.try_round(work.map(Ok::<T, Infallible>)).map(|Ok(done)| done)
+    }
+
+    /// Does a [round](Self::round) if this node leads the group. For loops that poll on every replica and whose rounds handle a
+    /// change of leader themselves: unlike [`run_on_leader`](Self::run_on_leader), it lets such a round run to its end.
+    pub fn leader_round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
+        let is_leader = self.leadership.as_ref().is_none_or(|views| views.borrow().is_home);
+        if !is_leader {
+            self.health().clear();
+        }
+        OptionFuture::from(is_leader.then(|| self.round(work)))
+    }
+
+    /// Processes one item, such as an e-mail or a payment, so that its panic affects neither the loop nor other items.
+    ///
+    /// # Errors
+    /// If `work` panicked. The caller schedules the item for a retry.
+    pub fn isolate<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Result<T, Panicked>> {
+        AssertUnwindSafe(work).catch_unwind().map(|end| {
+            self.health().item_ended(end.is_err());
+            end.map_err(|panic| {
+                let cause = message(panic.as_ref());
+                tracing::error!(worker = %self.id, cause, "background worker panicked on an item; will retry it");
+                Panicked
+            })
+        })
+    }
+
+    /// Records the result of a step that is not a round of its own, and passes the result on.
+    ///
+    /// # Errors
+    /// The error in `result`.
+    pub fn record<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
+        match result {
+            Ok(_) => self.succeeded(),
+            Err(_) => self.health().failed(),
+        }
+        result
+    }
+
+    /// Records a success outside a round.
+    pub fn succeeded(&self) {
+        self.health().succeeded();
+    }
+
+    /// Marks work in progress that spans several iterations of the loop. A drain waits until the guard is dropped.
+    #[must_use]
+    pub fn busy(&self) -> Busy<'_> {
+        self.health().begin_round();
+        Busy(self)
+    }
+
+    /// Whether the loop is about to be dropped and must not start more work.
+    #[must_use]
+    pub fn is_draining(&self) -> bool {
+        let health = self.health();
+        health.is_closed || health.is_deposed
+    }
+
+    fn is_stopping(&self) -> bool {
+        self.stopping.is_cancelled()
+            || self.leadership.as_ref().is_some_and(|views| views.has_changed().is_err())
+    }
+
+    fn health(&self) -> MutexGuard<'_, Health> {
+        self.health.lock()
+    }
+}
+
+/// Work in progress; see [`Worker::busy`].
+pub struct Busy<'w>(&'w Worker);
+
+impl Drop for Busy<'_> {
+    fn drop(&mut self) {
+        self.0.health().rounds -= 1;
+    }
+}
+
+/// Clears a worker's failures when it stops running, so that a former leader is not reported.
+struct Running<'w>(&'w Worker);
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.health().clear();
+    }
+}
+
+async fn drain(id: &WorkerId, health: &Mutex<Health>) {
+    let idle = async {
+        while health.lock().rounds > 0 {
+            sleep(DRAIN_POLL).await;
+        }
+    };
+    if timeout(DRAIN_MAX, idle).await.is_err() {
+        tracing::warn!(worker = %id, "background worker did not finish in time; the next leader repeats its work");
+    }
+}
+
+fn message(panic: &(dyn Any + Send)) -> &str {
+    let formatted = panic.downcast_ref::<String>().map(String::as_str);
+    formatted.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("panic")
+}
