@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use marquee_retry::Backoff;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -55,7 +56,8 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
         (marks.applied.subscribe(), marks.accord.watch())
     });
     let Some((mut applied, mut found)) = watches else { return };
-    let mut pause = PAUSE;
+    let regular = Backoff::exponential(PAUSE, PAUSE_MAX).delays();
+    let mut pauses = regular;
     let mut next = Instant::now();
     // The last term of this node's in which it compared.
     let mut term = 0;
@@ -68,12 +70,12 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
                 if found.is_err() {
                     return;
                 }
-                pause = PAUSE_MIN;
+                pauses = Backoff::exponential(PAUSE_MIN, PAUSE_MAX).delays();
             }
             () = sleep_until(next) => {}
         }
         let Some(inner) = group.upgrade() else { return };
-        next = Instant::now() + pause;
+        next = Instant::now() + pauses.peek();
         let elected = found.borrow_and_update().elected;
         term = elected;
         let compared = tokio::select! {
@@ -98,8 +100,12 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
                 }
             },
         };
-        pause = if is_better { PAUSE } else { (pause * 2).min(PAUSE_MAX) };
-        next = next.max(Instant::now() + pause);
+        if is_better {
+            pauses = regular;
+        } else {
+            pauses.advance();
+        }
+        next = next.max(Instant::now() + pauses.peek());
     }
 }
 
