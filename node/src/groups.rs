@@ -305,7 +305,7 @@ impl GroupManager {
 
     /// Opens the groups that the directory names this node for, and for those that peers speak of.
     pub fn follow(self: &Arc<Self>, net: &Arc<Net>) {
-        let (called, mut calls) = mpsc::channel::<GroupId>(64);
+        let (called, calls) = mpsc::channel::<GroupId>(64);
         self.resources.network.on_unknown_group(move |group, _from| {
             // When many call, the next call comes soon.
             let _ = called.try_send(group);
@@ -316,46 +316,59 @@ impl GroupManager {
             (self.resources.context.workers.register(None, "raft-timeouts"), Arc::clone(net));
         net.spawn(async move { worker.run(|| pace::keep(Arc::clone(&paced), &homes)).await });
         let (groups, building) = (Arc::clone(self), Arc::clone(net));
+        let (worker, calls) =
+            (self.resources.context.workers.register(None, "group-opener"), tokio::sync::Mutex::new(calls));
         net.spawn(async move {
-            let context = Arc::clone(&groups.resources.context);
-            let mut changes = context.views.changes();
-            let votes = votes(&groups.resources.store, groups.resources.node);
-            loop {
-                let mut wanted = held(&context.views.now(), &votes, groups.resources.node);
-                while let Ok(group) = calls.try_recv() {
-                    if is_ours(&context.views.now(), group, groups.resources.node) {
-                        wanted.insert(group);
-                    }
-                }
-                let mut failed = false;
-                for group in wanted {
-                    if groups.servers.server(group).is_none() {
-                        if let Err(error) = groups.build(group, false, Some(&building)).await {
-                            tracing::error!(%group, %error, "a group does not open");
-                            failed = true;
-                        } else {
-                            tracing::info!(%group, "this node holds a replica");
-                        }
-                    }
-                }
-                let again = if failed { OPEN_AGAIN } else { Duration::from_secs(60) };
-                tokio::select! {
-                    changed = changes.changed() => if changed.is_err() { return },
-                    call = calls.recv() => match call {
-                        Some(group) if is_ours(&context.views.now(), group, groups.resources.node) => {
-                            if groups.servers.server(group).is_none()
-                                && let Err(error) = groups.build(group, false, Some(&building)).await
-                            {
-                                tracing::error!(%group, %error, "a group does not open");
-                            }
-                        }
-                        Some(_) => {}
-                        None => return,
-                    },
-                    () = tokio::time::sleep(again) => {}
+            worker
+                .run(|| async { groups.open_groups(&worker, &building, &mut *calls.lock().await).await })
+                .await;
+        });
+    }
+
+    async fn open_groups(&self, worker: &Worker, net: &Arc<Net>, calls: &mut mpsc::Receiver<GroupId>) {
+        let context = Arc::clone(&self.resources.context);
+        let mut changes = context.views.changes();
+        let votes = votes(&self.resources.store, self.resources.node);
+        loop {
+            let mut wanted = held(&context.views.now(), &votes, self.resources.node);
+            while let Ok(group) = calls.try_recv() {
+                if is_ours(&context.views.now(), group, self.resources.node) {
+                    wanted.insert(group);
                 }
             }
-        });
+            let mut failed = false;
+            for group in wanted {
+                if self.servers.server(group).is_none() {
+                    if let Err(error) = self.build(group, false, Some(net)).await {
+                        tracing::error!(%group, %error, "a group does not open");
+                        failed = true;
+                    } else {
+                        tracing::info!(%group, "this node holds a replica");
+                    }
+                }
+            }
+            if failed {
+                worker.failed();
+            } else {
+                worker.succeeded();
+            }
+            let again = if failed { OPEN_AGAIN } else { Duration::from_secs(60) };
+            tokio::select! {
+                changed = changes.changed() => if changed.is_err() { return },
+                call = calls.recv() => match call {
+                    Some(group) if is_ours(&context.views.now(), group, self.resources.node) => {
+                        if self.servers.server(group).is_none()
+                            && let Err(error) = self.build(group, false, Some(net)).await
+                        {
+                            tracing::error!(%group, %error, "a group does not open");
+                        }
+                    }
+                    Some(_) => {}
+                    None => return,
+                },
+                () = tokio::time::sleep(again) => {}
+            }
+        }
     }
 
     /// Stops what works on the groups, then the groups.

@@ -349,7 +349,15 @@ impl Node {
             let facts = facts(&shared.settings, address, net.address);
             net.spawn(introduce(front.app.replica.clone(), node, facts));
             match office_key {
-                Some(own) => net.spawn(confinement::keep_reporting(Arc::clone(net), views, own)),
+                Some(own) => {
+                    let (worker, peers) = (
+                        front.app.replica.context().workers.register(None, "certificate-renewal"),
+                        Arc::clone(net),
+                    );
+                    net.spawn(async move {
+                        worker.run(|| confinement::renew_certificate(&peers, &views, &own)).await
+                    });
+                }
                 None => net.spawn(write_off(front.app.replica.clone(), net.belonging.lost())),
             }
         }

@@ -150,12 +150,17 @@ impl Outfit {
 
 /// Keeps a confined box office in certificates. Runs until it is dropped.
 pub async fn keep_reporting(net: Arc<Net>, views: Arc<Views>, own: Newcomer) {
+    renew_certificate(&net, &views, &own).await;
+}
+
+/// The loop of [`keep_reporting`]. It borrows its arguments, so that a worker can restart it.
+pub async fn renew_certificate(net: &Net, views: &Views, own: &Newcomer) {
     loop {
         let mut pause = REPORT_AGAIN;
         let mut peers = net.belonging.peers();
         peers.retain(|(peer, _address)| !views.now().offices().contains_key(peer));
         for (peer, address) in peers {
-            match report(&net, &own, peer, address).await {
+            match report(net, own, peer, address).await {
                 Ok(()) => {
                     pause = REPORT_EVERY;
                     break;

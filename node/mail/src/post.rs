@@ -231,6 +231,12 @@ impl Post {
         }
     }
 
+    /// Whether every SMTP server has failed repeatedly and not answered since. Rejected recipients do not count.
+    #[must_use]
+    pub fn is_down(&self) -> bool {
+        self.servers.iter().all(Server::is_down)
+    }
+
     /// How long no letter should go to an address, because its domain refused all the last ones. Who is told none tries, and finds out
     /// for the others.
     #[must_use]
@@ -442,10 +448,12 @@ mod tests {
         }
         assert!(post.rest_of("somebody@INVALID").is_some_and(|rest| rest <= Duration::from_secs(60)));
         assert_eq!(post.rest_of("zoe@example.org"), None);
+        assert!(!post.is_down(), "rejected recipients are not an outage");
         post.send(&letter("zoe@example.org")).await.unwrap();
 
         let gone = Post::new(&options(&["smtp://127.0.0.1:1".to_owned()])).unwrap();
         assert_eq!(send_all(&gone, 5).await.len(), 5);
+        assert!(gone.is_down());
         assert_eq!(gone.rest_of("zoe@example.org"), None, "the domain has nothing to do with it");
         let room = tokio::time::timeout(Duration::from_millis(50), gone.room()).await;
         assert!(room.is_err(), "what is to be sent waits until the server is tried again");

@@ -87,6 +87,11 @@ impl Server {
         }
     }
 
+    /// Whether its circuit breaker has opened and no attempt has succeeded since.
+    pub(super) fn is_down(&self) -> bool {
+        self.turns.lock().breaker.state() != BreakerState::Closed
+    }
+
     /// Takes a turn, if there is one now.
     pub(super) fn turn(&self, now: Instant) -> Turn {
         let mut turns = self.turns.lock();

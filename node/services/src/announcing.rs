@@ -75,7 +75,12 @@ async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Slot) 
     let mut under_way: BTreeMap<u128, Bringing> = BTreeMap::new();
     loop {
         let waiting = replica.snapshot().and_then(|state| Ok(state.messages().announcing(READ)?));
-        let waiting = worker.record(waiting).unwrap_or_else(|error| {
+        // A successful read must not clear the errors of an announcement that is waiting for its retry.
+        if waiting.as_ref().is_ok_and(Vec::is_empty) {
+            worker.succeeded();
+        }
+        let waiting = waiting.unwrap_or_else(|error| {
+            worker.failed();
             tracing::error!(%error, "failed to read announcements; will retry");
             Vec::new()
         });
@@ -86,7 +91,7 @@ async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Slot) 
             if bringing.retry_at.is_some_and(|at| at > Instant::now()) {
                 continue;
             }
-            match worker.round(bring(replica, &announcement, &mut bringing.telling)).await {
+            match worker.try_round(bring(replica, &announcement, &mut bringing.telling)).await {
                 Ok(()) => _ = under_way.remove(&announcement.id),
                 Err(failure) => {
                     tracing::warn!(by = %announcement.by, %failure, "an announcement is written later");

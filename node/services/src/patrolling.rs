@@ -38,7 +38,7 @@ async fn check_ledger(worker: &Worker, replica: &Replica, violations: &AtomicU64
                 );
             };
             loop {
-                match worker.round(async { step(replica, &mut patrol) }).await {
+                match worker.try_round(async { step(replica, &mut patrol) }).await {
                     Ok(Some(wrong)) => wrong.iter().for_each(|violation| report(violation)),
                     Err(Failure::Broken(damage)) => break report(&damage.to_string()),
                     Ok(None) | Err(_) => break,

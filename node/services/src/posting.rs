@@ -151,12 +151,21 @@ pub async fn post_all(replica: Replica, post: Arc<Post>, composer: Arc<dyn Compo
     let start = || async {
         loop {
             // What no server takes yet waits where more urgent letters overtake it.
-            let room = post.room().await.min(READ);
-            let sent = worker.try_round(send_due(&worker, &replica, &post, &*composer, room)).await;
-            let wait = sent.unwrap_or_else(|error| {
-                tracing::error!(%error, "failed to read the e-mail queue; will retry");
-                LONGEST
-            });
+            let Ok(room) = tokio::time::timeout(LONGEST, post.room()).await else {
+                worker.failed();
+                continue;
+            };
+            let round = async {
+                match send_due(&worker, &replica, &post, &*composer, room.min(READ)).await {
+                    Ok(Some(wait)) if post.is_down() => Err(wait),
+                    Ok(wait) => Ok(wait.unwrap_or(LONGEST)),
+                    Err(error) => {
+                        tracing::error!(%error, "failed to read the e-mail queue; will retry");
+                        Err(LONGEST)
+                    }
+                }
+            };
+            let (Ok(wait) | Err(wait)) = worker.try_round(round).await;
             if !wait.is_zero() {
                 _ = tokio::time::timeout(wait.min(LONGEST), slot.written()).await;
             }
@@ -165,22 +174,24 @@ pub async fn post_all(replica: Replica, post: Arc<Post>, composer: Arc<dyn Compo
     worker.run_on_leader(start).await;
 }
 
-/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message is due.
+/// Sends up to `limit` messages that are due and commits the results. Returns the time until the next message is due, or `None`
+/// if the queue is empty.
 async fn send_due(
     worker: &Worker,
     replica: &Replica,
     post: &Post,
     composer: &dyn Composer,
     limit: usize,
-) -> Result<Duration, Failure> {
+) -> Result<Option<Duration>, Failure> {
     let now_ms = replica.now_ms();
     let (due, next_ms) = replica.snapshot()?.messages().due(now_ms, limit)?;
     if due.is_empty() {
-        return Ok(
-            next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms).max(1)))
-        );
+        return Ok(next_ms.map(|next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms).max(1))));
     }
     let sent = stream::iter(due).map(|message| async move {
+        if worker.is_draining() {
+            return None;
+        }
         let attempt = async {
             match is_unwanted(replica, &message).await {
                 Ok(true) => Sending::Unwanted,
@@ -193,23 +204,22 @@ async fn send_due(
         };
         let result = worker.isolate(attempt).await;
         let result = result.unwrap_or_else(|panicked| later(&message, now_ms, panicked.to_string()));
-        (shard_of(&message.draft.to), (message.draft.id, result))
+        Some((shard_of(&message.draft.to), (message.draft.id, result)))
     });
-    let sent: Vec<(u32, (MessageId, Sending))> = sent.buffer_unordered(AT_ONCE).collect().await;
+    let sent: Vec<Option<(u32, (MessageId, Sending))>> = sent.buffer_unordered(AT_ONCE).collect().await;
     let mut by_shard: BTreeMap<u32, Vec<(MessageId, Sending)>> = BTreeMap::new();
-    for (shard, result) in sent {
+    for (shard, result) in sent.into_iter().flatten() {
         by_shard.entry(shard).or_default().push(result);
     }
     for (shard, results) in by_shard {
         // Nothing else is sent before: what is not noted would be sent again.
-        while let Err(failure) =
-            worker.record(replica.messages(Command::Settle { shard, results: results.clone() }).await)
-        {
+        while let Err(failure) = replica.messages(Command::Settle { shard, results: results.clone() }).await {
+            worker.failed();
             tracing::warn!(%failure, "failed to commit e-mail delivery results; will retry");
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
-    Ok(Duration::ZERO)
+    Ok(Some(Duration::ZERO))
 }
 
 /// Whether its reader has chosen not to be written about this: there while it waited, or at the address that their account has now.
@@ -373,6 +383,51 @@ mod tests {
         gone.abort();
         let message = Message { written_ms: 0, ..eve };
         assert!(matches!(later(&message, TRIED_MS + 1, String::new()), Sending::GivenUp { .. }));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_smtp_outage_marks_the_worker_as_failing() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise(replica.first_limits()).await.unwrap();
+        let drafts = ["ann@example.org", "bob@example.org", "eve@example.org"].map(draft);
+        for draft in &drafts {
+            write(&replica, draft).await;
+        }
+        let post = post(Scripted::start(0).await.url);
+        let sends = tokio::spawn(post_all(replica.clone(), post, Arc::new(Plain), Arc::default()));
+        // Virtual time advances while the store's threads work, so the deadline is in real time.
+        let begun = std::time::Instant::now();
+        let is_committed =
+            || replica.snapshot().unwrap().messages().due(replica.now_ms(), READ).unwrap().0.is_empty();
+        while !is_committed() || replica.context().workers.failing().is_empty() {
+            assert!(begun.elapsed() < Duration::from_secs(60), "the outage is not reported");
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        tokio::time::sleep(Duration::from_hours(1)).await;
+        assert_eq!(replica.context().workers.failing().len(), 1, "idle rounds do not clear it");
+        sends.abort();
+    }
+
+    /// Begins a shutdown while it composes a message.
+    struct Draining(Replica);
+
+    impl Composer for Draining {
+        fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Letter>, Uncomposed>> {
+            _ = futures_util::FutureExt::now_or_never(self.0.context().workers.drain_groups());
+            Plain.compose(message)
+        }
+    }
+
+    #[tokio::test]
+    async fn a_drain_commits_the_send_in_flight_and_starts_no_other() {
+        let (replica, _store) = Replica::in_memory().await;
+        replica.raise(replica.first_limits()).await.unwrap();
+        let catcher = Catcher::start().await.unwrap();
+        tell(&replica, ["ann@example.org", "bob@example.org"].map(draft).into()).await.unwrap();
+        let (worker, post) = (replica.worker("email"), post(catcher.smtp_url()));
+        send_due(&worker, &replica, &post, &Draining(replica.clone()), READ).await.unwrap();
+        let (due, _next_ms) = replica.snapshot().unwrap().messages().due(replica.now_ms(), READ).unwrap();
+        assert_eq!((catcher.messages().len(), due.len()), (1, 1));
     }
 
     /// Panics on messages to Eve.

@@ -3,6 +3,7 @@
 //! A home that is lost before it has noted the answer leaves a message that waits, which the next one sends under the same id.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -49,8 +50,17 @@ pub async fn relay_all(
 ) {
     let worker = replica.worker("sms-push");
     let start = || async {
+        // Whether the relay itself failed the last attempt, and messages are still queued.
+        let is_down = AtomicBool::new(false);
         loop {
-            match worker.try_round(relay_some(&worker, &replica, &relay, composer.as_ref())).await {
+            let busy = worker.admit().await;
+            let sent = relay_some(&worker, &replica, (&relay, &is_down), composer.as_ref()).await;
+            match sent.is_err() || is_down.load(Ordering::Relaxed) {
+                true => worker.failed(),
+                false => worker.succeeded(),
+            }
+            drop(busy);
+            match sent {
                 Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
                 Err(failure) => {
                     tracing::warn!(%failure, "failed to send SMS and push messages; will retry");
@@ -66,26 +76,31 @@ pub async fn relay_all(
 async fn relay_some(
     worker: &Worker,
     replica: &Replica,
-    relay: &Relay,
+    (relay, is_down): (&Relay, &AtomicBool),
     composer: &dyn ShortComposer,
 ) -> Result<Duration, Failure> {
     let now_ms = replica.now_ms();
     let (due, next_ms) = replica.snapshot()?.messages().short().due(now_ms, AT_ONCE)?;
     if due.is_empty() {
+        is_down.fetch_and(next_ms.is_some(), Ordering::Relaxed);
         return Ok(next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms))));
     }
     // A home that is cut off could not note what it has sent, and would send it over and over.
     replica.read_barrier().await?;
+    if worker.is_draining() {
+        return Ok(Duration::ZERO);
+    }
     let sent = due.iter().map(|message| async {
         let (account, serial) = (message.account, message.serial);
-        let result = worker.isolate(send(replica, relay, composer, message)).await;
+        let result = worker.isolate(send(replica, (relay, is_down), composer, message)).await;
         let result = result.unwrap_or_else(|panicked| Ok(later(replica, message, panicked.to_string())))?;
         if let Sending::GivenUp { because } = &result {
             tracing::warn!(%account, serial, because, "a short message is given up");
         }
         // What is not noted would be sent again.
         let settle = || Command::SettleShort { account, serial, result: result.clone() };
-        while worker.record(ask(replica, settle()).await).is_err() {
+        while ask(replica, settle()).await.is_err() {
+            worker.failed();
             tokio::time::sleep(PAUSE).await;
         }
         Ok(())
@@ -95,7 +110,7 @@ async fn relay_some(
 
 async fn send(
     replica: &Replica,
-    relay: &Relay,
+    (relay, is_down): (&Relay, &AtomicBool),
     composer: &dyn ShortComposer,
     message: &ShortMessage,
 ) -> Result<Sending, Failure> {
@@ -111,7 +126,11 @@ async fn send(
     };
     // With its time: a state that was restored gives out running numbers again.
     let id = format!("{}_{}_{}", message.account, message.serial, message.written_ms);
-    Ok(match relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await {
+    let answer = relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await;
+    // Other client errors can be caused by a single recipient.
+    let is_outage = |status: StatusCode| matches!(status.as_u16(), 300..=399 | 401 | 403 | 404 | 500..);
+    is_down.store(answer.as_ref().ok().is_none_or(|answer| is_outage(answer.status)), Ordering::Relaxed);
+    Ok(match answer {
         Ok(answer) if answer.status.is_success() => Sending::Sent,
         Ok(answer) if answer.status == StatusCode::UNPROCESSABLE_ENTITY => {
             Sending::GivenUp { because: "the relay cannot reach this phone".to_owned() }

@@ -39,15 +39,20 @@ async fn take_over_venues(worker: &Worker, replica: &Replica, own: NodeId) {
     let mut changes = context.views.changes();
     loop {
         let view = context.views.now();
+        let mut is_idle = true;
         for placement in view.seizures() {
             let seizure = placement.under_seizure();
             let ours = seizure.filter(|seizure| seizure.by == own && seizure.from == replica.id());
             let Some((seizure, to)) = ours.zip(placement.moving_to) else { continue };
-            if let Err(halt) = worker.round(Taking { replica, placement, seizure, to }.run()).await {
+            is_idle = false;
+            if let Err(halt) = worker.try_round(Taking { replica, placement, seizure, to }.run()).await {
                 let venue = placement.venue;
                 context.moves.halted(venue, &halt.to_string());
                 tracing::info!(group = %replica.id(), venue, %halt, "a venue is taken over later");
             }
+        }
+        if is_idle {
+            worker.succeeded();
         }
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },

@@ -33,7 +33,7 @@ pub(super) struct Health {
 struct PanicStreak {
     length: u32,
     last: Instant,
-    /// Only a successful item ends a streak of item panics: the rounds around those items succeed all along.
+    /// A streak of item panics ends only by expiring: other items and the rounds around them succeed all along.
     is_of_items: bool,
 }
 
@@ -70,7 +70,7 @@ impl Health {
         self.refresh();
         self.errors = 0;
         self.streak = self.streak.filter(|streak| streak.is_of_items);
-        if self.streak.is_none() {
+        if !self.is_crashing() {
             self.last_success = Instant::now();
         }
     }
@@ -87,13 +87,14 @@ impl Health {
         self.extend_streak(crashes, false);
     }
 
-    pub(super) fn item_ended(&mut self, is_panic: bool) {
-        if is_panic {
-            self.panics += 1;
-            self.extend_streak(1, true);
-        } else {
-            self.streak = None;
-        }
+    pub(super) fn item_panicked(&mut self) {
+        self.panics += 1;
+        self.extend_streak(1, true);
+    }
+
+    /// Whether panics hold back the time of the last success. One or two item panics do not.
+    fn is_crashing(&self) -> bool {
+        self.streak.is_some_and(|streak| !streak.is_of_items || streak.length >= FAILURES_MIN)
     }
 
     pub(super) const fn clear(&mut self) {
@@ -109,7 +110,7 @@ impl Health {
     /// Accounts for elapsed time: old panics expire, and idling without a failure counts as success.
     fn refresh(&mut self) {
         self.streak = self.streak.filter(|streak| streak.last.elapsed() < PANICS_EXPIRE);
-        if self.rounds == 0 && self.errors == 0 && self.streak.is_none() {
+        if self.rounds == 0 && self.errors == 0 && !self.is_crashing() {
             self.last_success = Instant::now();
         }
     }

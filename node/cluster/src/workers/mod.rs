@@ -34,7 +34,7 @@ use tokio_util::sync::CancellationToken;
 const RESTART: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(30));
 /// A loop that ran this long starts again from the shortest restart delay.
 const STABLE_AFTER: Duration = Duration::from_secs(60);
-/// How long rounds in progress may continue after a shutdown begins or leadership is lost.
+/// How long rounds in progress may continue after a shutdown begins.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
 const DRAIN_POLL: Duration = Duration::from_millis(5);
 /// The gossip key that lists a node's failing workers, separated by commas. It is absent if there are none.
@@ -137,7 +137,8 @@ impl std::fmt::Display for WorkerId {
 pub struct WorkerStatus {
     /// The worker's group and name.
     pub id: WorkerId,
-    /// True after three consecutive panics or unexpected exits, or after at least three errors and a minute without a success.
+    /// True after three consecutive crashes, after three item panics less than five minutes apart, or after at least three errors
+    /// and a minute without a success.
     pub is_failing: bool,
     /// Time since the last success. Zero while a healthy worker is idle, or waits to become the leader.
     pub since_success: Duration,
@@ -200,7 +201,7 @@ impl Worker {
     }
 
     /// Like [`run`](Self::run), but only while this node leads the group. Each term gets a fresh loop. When the term ends, rounds in
-    /// progress get up to two seconds to finish before the loop is dropped. Returns when the replica is closed.
+    /// progress finish before the loop is dropped, so that they can commit what they sent. Returns when the replica is closed.
     pub async fn run_on_leader<F: Future<Output = ()>>(&self, mut start: impl FnMut() -> F) {
         let Some(mut views) = self.leadership.clone() else { return self.run(start).await };
         while let Ok(term) = views.wait_for(|view| view.is_home).await.map(|view| view.term) {
@@ -208,7 +209,9 @@ impl Worker {
             let deposed = async {
                 _ = views.wait_for(|view| !view.is_home || view.term != term).await;
                 self.health().is_deposed = true;
-                drain(&self.id, &self.health).await;
+                while self.health().rounds > 0 && !self.is_stopping() {
+                    sleep(DRAIN_POLL).await;
+                }
             };
             tokio::select! {
                 biased;
@@ -229,11 +232,7 @@ impl Worker {
         // An `async fn` would hold `work` twice, and some rounds are large.
         let work = Box::pin(work);
         async move {
-            let busy = self.busy();
-            if self.is_draining() {
-                drop(busy);
-                return std::future::pending().await;
-            }
+            let _busy = self.admit().await;
             self.record(work.await)
         }
     }
@@ -244,7 +243,7 @@ impl Worker {
     }
 
     /// Does a [round](Self::round) if this node leads the group. For loops that poll on every replica and whose rounds handle a
-    /// change of leader themselves: unlike [`run_on_leader`](Self::run_on_leader), it lets such a round run to its end.
+    /// change of leader themselves.
     pub fn leader_round<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Option<T>> {
         let is_leader = self.leadership.as_ref().is_none_or(|views| views.borrow().is_home);
         if !is_leader {
@@ -259,8 +258,8 @@ impl Worker {
     /// If `work` panicked. The caller schedules the item for a retry.
     pub fn isolate<T>(&self, work: impl Future<Output = T>) -> impl Future<Output = Result<T, Panicked>> {
         AssertUnwindSafe(work).catch_unwind().map(|end| {
-            self.health().item_ended(end.is_err());
             end.map_err(|panic| {
+                self.health().item_panicked();
                 let cause = message(panic.as_ref());
                 tracing::error!(worker = %self.id, cause, "background worker panicked on an item; will retry it");
                 Panicked
@@ -275,7 +274,7 @@ impl Worker {
     pub fn record<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
         match result {
             Ok(_) => self.succeeded(),
-            Err(_) => self.health().failed(),
+            Err(_) => self.failed(),
         }
         result
     }
@@ -283,6 +282,21 @@ impl Worker {
     /// Records a success outside a round.
     pub fn succeeded(&self) {
         self.health().succeeded();
+    }
+
+    /// Records an error outside a round.
+    pub fn failed(&self) {
+        self.health().failed();
+    }
+
+    /// Like [`busy`](Self::busy), but never returns while the worker drains. Otherwise it returns without yielding.
+    pub async fn admit(&self) -> Busy<'_> {
+        let busy = self.busy();
+        if self.is_draining() {
+            drop(busy);
+            return std::future::pending().await;
+        }
+        busy
     }
 
     /// Marks work in progress that spans several iterations of the loop. A drain waits until the guard is dropped.

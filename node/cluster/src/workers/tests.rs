@@ -113,20 +113,21 @@ async fn errors_are_reported_after_a_minute_and_cleared_by_a_success() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn item_panics_are_reported_until_an_item_succeeds_or_they_expire() {
+async fn item_panics_are_reported_until_they_expire_although_other_items_succeed() {
     let fixture = Fixture::new();
     let process = async |is_broken: bool| {
         let item = fixture.worker.isolate(async { assert!(!is_broken) });
         assert_eq!(fixture.worker.round(item).await.is_err(), is_broken);
         fixture.status().is_failing
     };
-    for (is_broken, is_failing) in [(true, false), (true, false), (true, true), (false, false)] {
+    for (is_broken, is_failing) in
+        [(true, false), (false, false), (true, false), (false, false), (true, true), (false, true)]
+    {
         assert_eq!(process(is_broken).await, is_failing);
     }
-    assert_eq!([process(true).await, process(true).await, process(true).await], [false, false, true]);
     sleep(HOUR).await;
     let status = fixture.status();
-    assert_eq!((status.is_failing, status.since_success, status.panics), (false, Duration::ZERO, 6));
+    assert_eq!((status.is_failing, status.since_success, status.panics), (false, Duration::ZERO, 3));
 }
 
 #[tokio::test(start_paused = true)]
@@ -156,14 +157,14 @@ async fn a_follower_skips_leader_rounds() {
 
 #[tokio::test(start_paused = true)]
 async fn a_drain_finishes_the_round_in_progress_and_starts_no_other() {
-    for is_shutdown in [true, false] {
+    for (is_shutdown, round) in [(true, SECOND), (false, 10 * DRAIN_MAX)] {
         let (fixture, finished) = (Fixture::new(), Arc::new(AtomicU32::new(0)));
         let counter = Arc::clone(&finished);
         let _task = fixture.spawn(move |worker| {
             let counter = Arc::clone(&counter);
             async move {
                 loop {
-                    worker.round(sleep(SECOND)).await;
+                    worker.round(sleep(round)).await;
                     counter.fetch_add(1, Relaxed);
                 }
             }

@@ -9,6 +9,7 @@
 //! have become of an earlier call is looked for instead, for as long as the gateway may not see it. Money that comes all the
 //! same is the ledger's to book or to pay back.
 
+use marquee_cluster::workers::Busy;
 use marquee_ledger::command::{PaymentChoice, PaymentResult};
 use marquee_ledger::migration::News;
 use marquee_ledger::order::OrderStatus;
@@ -44,14 +45,21 @@ enum Standing {
 impl Outbox {
     /// Asks for an order's money until it is captured or declined.
     pub(super) async fn charge(&self, task: Charge, asked: Asked) {
-        let mut calls = self.begin_calls(None);
-        if let Some(result) = self.end_of_charge(&task, asked, &mut calls).await {
+        let (mut calls, mut busy) = (self.begin_calls(None), None);
+        if let Some(result) = self.end_of_charge(&task, asked, &mut calls, &mut busy).await {
             tokio::join!(self.settle(task.order, result), self.end_calls(task.order, &calls));
         }
     }
 
     /// Asks until it is known how a payment ends; none if there is nothing left to tell the ledger.
-    async fn end_of_charge(&self, task: &Charge, asked: Asked, calls: &mut Calls) -> Option<PaymentResult> {
+    /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
+    async fn end_of_charge<'o>(
+        &'o self,
+        task: &Charge,
+        asked: Asked,
+        calls: &mut Calls,
+        busy: &mut Option<Busy<'o>>,
+    ) -> Option<PaymentResult> {
         let Some(gateway) = self.0.gateways.get(&task.choice.gateway).cloned() else {
             let gateway = &task.choice.gateway;
             tracing::error!(order = %task.order, gateway, "an order is to be paid through a gateway that is not configured");
@@ -70,6 +78,7 @@ impl Outbox {
             known = self.given(task.order, &request);
         }
         loop {
+            *busy = Some(self.0.worker.admit().await);
             match (standing, &known, in_doubt) {
                 (Standing::Wanted, _, _) | (Standing::Lapsed, None, Some(_)) => {}
                 (Standing::Decided, _, _) => return None,
@@ -129,6 +138,7 @@ impl Outbox {
                     }
                 },
             }
+            *busy = None;
             if is_outdated {
                 continue;
             }

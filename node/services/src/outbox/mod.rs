@@ -295,6 +295,7 @@ impl Outbox {
             place = Arc::clone(places).acquire_owned() => place.ok()?,
             () = stopping.cancelled() => return None,
         };
+        drop(self.0.worker.admit().await);
         let outbox = self.clone();
         self.0.work.load().tracker.spawn(async move {
             outbox.0.under_way.fetch_add(1, Ordering::Relaxed);
@@ -358,8 +359,12 @@ impl Outbox {
         let mut pause = Pause::new();
         loop {
             match self.0.replica.ledger(Request { key: None, command: command.clone() }).await {
-                Ok(answer) => return answer.result,
+                Ok(answer) => {
+                    self.0.worker.succeeded();
+                    return answer.result;
+                }
                 Err(failure @ (Failure::Broken(_) | Failure::Store(_))) => {
+                    self.0.worker.failed();
                     tracing::error!(%failure, "the outbox cannot report");
                 }
                 Err(failure) => tracing::debug!(%failure, "the outbox reports again"),
@@ -393,6 +398,7 @@ impl Outbox {
                     continue;
                 }
                 (Err(failure), _) => {
+                    self.0.worker.failed();
                     tracing::error!(%order, %failure, "it is not known whose an order is");
                     self.pause_in_task(&mut pause).await;
                     continue;

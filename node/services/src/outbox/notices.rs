@@ -120,13 +120,14 @@ impl Outbox {
                     reads_table = true;
                 }
             }
-            let batch = async {
+            let read = async {
                 if reads_table {
                     some = self.left(&mut looked);
                 }
-                self.bring(&some, &silence).await;
             };
-            if worker.round(worker.isolate(batch)).await.is_err() {
+            if worker.isolate(read).await.is_err()
+                || !process_batch(worker, &some, |some| self.bring(some, &silence)).await
+            {
                 self.0.notices_left.store(true, Ordering::Release);
             }
         }
@@ -226,6 +227,21 @@ impl Outbox {
             tracing::error!(%refusal, "notices that were brought remain");
         }
     }
+}
+
+/// Processes items together, and one at a time after a panic, so that one item cannot block the others. Returns false after a panic.
+pub(super) async fn process_batch<'i, T, F: Future<Output = ()>>(
+    worker: &Worker,
+    items: &'i [T],
+    process: impl Fn(&'i [T]) -> F,
+) -> bool {
+    let is_done = worker.round(worker.isolate(process(items))).await.is_ok();
+    if !is_done && items.len() > 1 {
+        for item in items.chunks(1) {
+            _ = worker.round(worker.isolate(process(item))).await;
+        }
+    }
+    is_done
 }
 
 /// What everybody is written who has tickets of an order that begins at another time. Its buyer may want their money back also when

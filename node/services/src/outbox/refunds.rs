@@ -3,6 +3,7 @@
 //! A refund can wait for days at the gateway, which forgets the key it was asked for with sooner. So whoever does not know
 //! what became of an earlier call looks for the refund before asking for it again.
 
+use marquee_cluster::workers::Busy;
 use marquee_ledger::migration::News;
 use marquee_ledger::order::RefundId;
 use marquee_ledger::{Money, OrderId};
@@ -28,18 +29,20 @@ impl Outbox {
     /// Asks the gateway to pay money back until it has, or will not.
     pub(super) async fn refund(&self, task: Payback, asked: Asked) {
         let (order, refund) = (task.order, task.refund);
-        let mut calls = self.begin_calls(Some(refund));
-        if let Some(result) = self.end_of_refund(task, asked, &mut calls).await {
+        let (mut calls, mut busy) = (self.begin_calls(Some(refund)), None);
+        if let Some(result) = self.end_of_refund(task, asked, &mut calls, &mut busy).await {
             tokio::join!(self.refunded(order, refund, result), self.end_calls(order, &calls));
         }
     }
 
     /// Asks until it is known how a refund ends; none if there is nothing left to tell the ledger.
-    async fn end_of_refund(
-        &self,
+    /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
+    async fn end_of_refund<'o>(
+        &'o self,
         task: Payback,
         asked: Asked,
         calls: &mut Calls,
+        busy: &mut Option<Busy<'o>>,
     ) -> Option<Result<(), String>> {
         let Some(gateway) = self.0.gateways.get(&task.gateway).cloned() else {
             tracing::error!(order = %task.order, gateway = task.gateway, "a refund is due at a gateway that is not configured");
@@ -57,6 +60,7 @@ impl Outbox {
         // Whether a refund may be under way of which we know nothing.
         let mut in_doubt = asked == Asked::Perhaps;
         loop {
+            *busy = Some(self.0.worker.admit().await);
             let answer = ask(&*gateway, &request, known.as_ref(), in_doubt).await;
             calls.add(match &answer {
                 Ok(refund) => refund_words(&refund.status),
@@ -78,6 +82,7 @@ impl Outbox {
                     }
                 },
             }
+            *busy = None;
             self.go_on_with_calls(task.order, calls, &pause).await;
             self.pause(&mut pause).await?;
             if self.is_refunded(task.order, task.refund) {

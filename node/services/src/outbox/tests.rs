@@ -308,18 +308,56 @@ async fn a_refund_that_waited_for_a_day_is_not_paid_again() {
 async fn a_payment_that_panics_is_reported_and_resumed() {
     let stage = Stage::<Forgetful>::new().await;
     stage.gateway.0.lock().panics = true;
-    let order = stage.buy_both_seats().await;
+    // The outbox reads the empty table first, so the task arrives as a new one and is charged without a lookup.
     stage.outbox.begin();
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let order = stage.buy_both_seats().await;
+    // By now a gateway has forgotten the key, so a retry must search for the charge instead of repeating it.
+    stage.now_ms.store(START_MS + 25 * 3_600_000, Ordering::Relaxed);
+    stage.tell_of_tasks();
     let failing = || stage.replica.context().workers.failing();
     stage.await_order(order, |_order| failing().iter().any(|id| id.name == TASKS_WORKER)).await;
     assert_eq!(stage.outbox.under_way(), 1);
 
     stage.gateway.0.lock().panics = false;
-    stage
-        .await_order(order, |order| order.status == OrderStatus::Booked && stage.outbox.under_way() == 0)
-        .await;
-    assert_eq!(failing(), []);
+    stage.await_order(order, |order| order.charge_task.is_none() && order.intent.is_some()).await;
+    assert_eq!(stage.gateway.0.lock().charges.len(), 1);
+    stage.await_order(order, |_order| failing().is_empty()).await;
     stage.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_draining_outbox_starts_no_task_and_repeats_no_gateway_call() {
+    for is_started in [false, true] {
+        let stage = Stage::<Forgetful>::new().await;
+        stage.gateway.0.lock().is_broken = true;
+        stage.outbox.begin();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let order = stage.buy_both_seats().await;
+        if is_started {
+            stage.tell_of_tasks();
+            stage.await_order(order, |_order| stage.outbox.under_way() == 1).await;
+        }
+        stage.replica.context().workers.drain_groups().await;
+        stage.gateway.0.lock().is_broken = false;
+        stage.tell_of_tasks();
+        tokio::time::sleep(Pause::LONGEST * 10).await;
+        assert_eq!(stage.outbox.under_way(), usize::from(is_started));
+        assert_eq!(stage.gateway.0.lock().charges.len(), 0);
+        stage.close().await;
+    }
+}
+
+#[tokio::test]
+async fn a_notice_that_panics_does_not_block_its_batch() {
+    let worker = marquee_cluster::workers::Workers::default().register(None, "test");
+    let done = &Mutex::new(Vec::<u8>::new());
+    let is_done = notices::process_batch(&worker, &[1, 2, 3], |items| async move {
+        assert!(!items.contains(&2));
+        done.lock().extend(items);
+    });
+    assert!(!is_done.await);
+    assert_eq!(*done.lock(), [1, 3]);
 }
 
 #[tokio::test(start_paused = true)]

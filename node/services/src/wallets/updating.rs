@@ -42,11 +42,12 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
 }
 
 async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers, composer: &dyn Composer) {
-    let (mut visits, mut warned_ms) = (BTreeMap::new(), 0);
+    let (mut visits, mut warned_ms, mut is_down) = (BTreeMap::new(), 0, false);
     loop {
         tokio::time::sleep(LOOK).await;
         if replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
             visits.clear();
+            worker.succeeded();
             continue;
         }
         let now_ms = replica.clock_ms();
@@ -57,9 +58,18 @@ async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers
             warned_ms = now_ms;
             tracing::warn!(end = %apple.expires_at(), "renew the certificate: Apple Wallet is not offered after its end");
         }
-        let (apple, google) = Default::default();
-        let round = Round { replica, providers, composer, apple, google };
-        if let Err(failure) = worker.try_round(round.run(&mut visits)).await {
+        let [apple, google] = [(); 2].map(|()| Outage(AtomicBool::new(false), worker));
+        let round = Round { worker, replica, providers, composer, apple, google };
+        let _busy = worker.admit().await;
+        let done = round.run(&mut visits).await;
+        // An outage lasts through the idle rounds between retries, until no update is owed.
+        is_down |= round.apple.0.into_inner() || round.google.0.into_inner();
+        is_down &= visits.values().any(|visit| visit.failures > 0);
+        match is_down || done.is_err() {
+            true => worker.failed(),
+            false => worker.succeeded(),
+        }
+        if let Err(failure) = done {
             tracing::warn!(%failure, "it cannot be read which passes are in wallets");
         }
     }
@@ -96,11 +106,12 @@ impl Update {
 
 /// One look at all performances.
 struct Round<'r> {
+    worker: &'r Worker,
     replica: &'r Replica,
     providers: &'r Providers,
     composer: &'r dyn Composer,
-    apple: Outage,
-    google: Outage,
+    apple: Outage<'r>,
+    google: Outage<'r>,
 }
 
 impl Round<'_> {
@@ -163,6 +174,9 @@ impl Round<'_> {
         let is_over = listing.starts_at_ms.saturating_add(KEPT_MS) < self.replica.now_ms();
         let (mut after, mut is_done) = (None, true);
         loop {
+            if self.worker.is_draining() {
+                return Ok(false);
+            }
             let page = self.replica.snapshot()?.wallets().of_performance(listing.id, after.as_ref(), PAGE)?;
             let Some(last) = page.last() else { return Ok(is_done) };
             after = Some(last.key.clone());
@@ -249,10 +263,10 @@ impl Round<'_> {
 }
 
 /// Leaves a provider alone for the rest of a round once it is out, so that it does not hold up the other.
-#[derive(Default)]
-struct Outage(AtomicBool);
+/// No call starts while the worker drains.
+struct Outage<'w>(AtomicBool, &'w Worker);
 
-impl Outage {
+impl Outage<'_> {
     async fn calls<T>(
         &self,
         provider: &str,
@@ -263,7 +277,7 @@ impl Outage {
     }
 
     async fn call<T>(&self, provider: &str, call: impl Future<Output = Result<T, WalletError>>) -> Option<T> {
-        if self.0.load(Ordering::Relaxed) {
+        if self.0.load(Ordering::Relaxed) || self.1.is_draining() {
             return None;
         }
         let answer = call.await;
