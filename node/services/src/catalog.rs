@@ -7,11 +7,12 @@ use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::terms::{LENGTH_USUAL_MS, Moved, Occupancy};
 use marquee_ledger::{AccountId, EventId, Key, PerformanceId};
-use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::checks::{self, Fault, Faults};
 use marquee_state::catalog::command::{Action, By, Command, Created, Offer, Outcome, Refusal};
 use marquee_state::catalog::entity::{Performance, Schedule, VenueFacts};
 use marquee_state::catalog::programme::Act;
+use marquee_state::catalog::{Catalog, SeatMap};
+use marquee_state::part::Part as _;
 use marquee_state::partition::Partition;
 use marquee_state::visible::clear;
 use marquee_state::{directory, levels};
@@ -83,7 +84,18 @@ impl Writer {
         faults.finish().map_err(WriteError::Invalid)?;
         self.drop_idle_formats(&mut action);
         let action = self.addressed(key, action).await?;
-        match self.replica.catalog(key, Command { by: self.by, action }).await? {
+        let (context, command) = (self.replica.context(), Command { by: self.by, action });
+        let is_own_group =
+            context.group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
+        let answer = self.replica.catalog(key, command).await?;
+        // `Replica::catalog` waits only for writes to other groups, but a follower's copy also lags behind its own group.
+        if is_own_group
+            && !self.replica.is_home()
+            && let Ok(outcome) = &answer
+        {
+            context.await_copy(outcome).await;
+        }
+        match answer {
             Err(Refusal::Sale(marquee_ledger::Refusal::HallTaken { by })) => {
                 Err(WriteError::HallTaken { by, detail: self.who_has_the_hall(by) })
             }

@@ -131,6 +131,16 @@ async fn a_node_joins_is_drained_and_works_again() {
     for node in 1..=3 {
         town.until("the venue is known", node, knows).await;
     }
+    // A follower's catalog copy lags behind the leader's answer. Several writes make that race likely.
+    for nth in 0..10 {
+        let venue = value!({
+            "kind": "theater", "name": format!("Theater {nth}"), "address": "1 Main Street", "city": "Oakland",
+            "region": "CA", "country": "US", "zip": "94612", "time_zone": "America/Los_Angeles",
+            "point": {"lat": 37.808, "lon": -122.27},
+        });
+        let created = town.ask(2, "POST", "/v1/venues", &venue).await;
+        assert_eq!(created.status, 201, "{created:?}");
+    }
     let again = town.ask(1, "POST", "/v1/cluster/nodes/n2/rejoin", &Value::Null).await;
     assert_eq!(again.status, 200, "{again:?}");
     town.until_home(2, 2).await;
