@@ -48,6 +48,7 @@ use marquee_replication::transport::{Barred, Refusal};
 use marquee_replication::{
     GroupId, GroupNetwork, NodeId, StorageKey, Store, StoreError, StoreFailure, StoreOptions, WeakKey,
 };
+use marquee_retry::Backoff;
 use marquee_search::index::IndexError;
 use marquee_services::finding::{Finder, indexer};
 use marquee_services::outbox::Gateways;
@@ -71,8 +72,7 @@ use crate::secrets::Secrets;
 use crate::{control, dns};
 
 /// How long to wait before the directory is told again of this node; doubles up to the longest.
-const FIRST_PAUSE: Duration = Duration::from_millis(100);
-const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+const RETRY: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
 /// How often a node tells of its clock.
 const TELL_CLOCK: Duration = Duration::from_secs(1);
 /// Where the sandbox gateway is unless the settings say so.
@@ -329,22 +329,44 @@ impl Node {
             serving::serve_admitted(&net.switch, servers, transport, Arc::clone(&views));
             let lifetime = shared.settings.cluster.trust.certificate_lifetime;
             joining::welcome_newcomers(net, front.app.replica.clone(), keys, lifetime);
-            net.spawn(follow_hints(net.gossip.clone(), home_client));
+            let (context, gossip) = (Arc::clone(front.app.replica.context()), net.gossip.clone());
+            net.spawn(async move { context.workers.gossip_failing(&gossip).await });
+            let gossip = net.gossip.clone();
+            net.spawn(supervised(&front.app, "leader-hints", move || {
+                follow_hints(gossip.clone(), Arc::clone(&home_client))
+            }));
             timekeeper::tell_time(&net.switch, system_clock());
-            let others = Arc::clone(net);
-            let others = move || others.others();
-            net.spawn(timekeeper::keep(Arc::clone(&keeper), Arc::clone(&net.transport), others));
-            net.spawn(tell_clock(Arc::clone(&keeper), net.gossip.clone()));
+            let (synced, peers) = (Arc::clone(&keeper), Arc::clone(net));
+            net.spawn(supervised(&front.app, "clock-sync", move || {
+                let peers = Arc::clone(&peers);
+                timekeeper::keep(Arc::clone(&synced), Arc::clone(&peers.transport), move || peers.others())
+            }));
+            let (reported, gossip) = (Arc::clone(&keeper), net.gossip.clone());
+            net.spawn(supervised(&front.app, "clock-report", move || {
+                tell_clock(Arc::clone(&reported), gossip.clone())
+            }));
             groups.follow(net);
             let facts = facts(&shared.settings, address, net.address);
             net.spawn(introduce(front.app.replica.clone(), node, facts));
             match office_key {
-                Some(own) => net.spawn(confinement::keep_reporting(Arc::clone(net), views, own)),
+                Some(own) => {
+                    let (worker, peers) = (
+                        front.app.replica.context().workers.register(None, "certificate-renewal"),
+                        Arc::clone(net),
+                    );
+                    net.spawn(async move {
+                        worker.run(|| confinement::renew_certificate(&peers, &views, &own)).await
+                    });
+                }
                 None => net.spawn(write_off(front.app.replica.clone(), net.belonging.lost())),
             }
         }
-        let indexing = tokio::spawn(indexer::follow(finder, clock, shared.stopping.clone()));
-        let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(pictures.keep_up()));
+        let (context, stopping) = (Arc::clone(front.app.replica.context()), shared.stopping.clone());
+        let indexing = tokio::spawn(async move {
+            indexer::follow_supervised(&context.workers, finder, clock, stopping).await
+        });
+        let upkeep = supervised(&front.app, "image-upkeep", move || Arc::clone(&pictures).keep_up());
+        let upkeep = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(upkeep));
         Ok(Self { front, groups, net, keeper, indexing, upkeep })
     }
 
@@ -428,6 +450,16 @@ impl Node {
     }
 }
 
+/// Runs the loop that `start` creates as a node-wide worker.
+fn supervised<S, F>(app: &App, name: &'static str, start: S) -> impl Future<Output = ()> + use<S, F>
+where
+    S: FnMut() -> F,
+    F: Future<Output = ()>,
+{
+    let worker = app.replica.context().workers.register(None, name);
+    async move { worker.run(start).await }
+}
+
 /// Resolves when the other nodes do not take this one any more.
 async fn barred(net: Option<&Net>) -> ServeError {
     let Some(net) = net else { return std::future::pending().await };
@@ -449,15 +481,14 @@ async fn barred(net: Option<&Net>) -> ServeError {
 /// Writes down, as soon as the directory has a home, that nodes are gone for good which the cluster went on without.
 async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
     for node in lost {
-        let mut pause = FIRST_PAUSE;
+        let mut delays = RETRY.delays();
         loop {
             let command = Command::SetStatus { node, status: NodeStatus::Removed };
             match replica.directory(None, command).await {
                 Ok(_written_or_unknown) => break,
                 Err(failure) => tracing::debug!(%node, %failure, "a lost node is written off later"),
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LONGEST_PAUSE);
+            tokio::time::sleep(delays.advance()).await;
         }
     }
 }
@@ -558,7 +589,7 @@ pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFac
 
 /// Tells the directory of this node, until it knows: a founder makes it, and a member's addresses may have changed.
 pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
-    let mut pause = FIRST_PAUSE;
+    let mut delays = RETRY.delays();
     loop {
         let command = match node {
             NodeId(1) if replica.context().views.now().nodes().is_empty() => Command::Found(facts.clone()),
@@ -569,8 +600,7 @@ pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
             Ok(Err(refusal)) => tracing::error!(%refusal, "the directory does not take this node's facts"),
             Err(failure) => tracing::debug!(%failure, "the directory is told later"),
         }
-        tokio::time::sleep(pause).await;
-        pause = (pause * 2).min(LONGEST_PAUSE);
+        tokio::time::sleep(delays.advance()).await;
     }
 }
 

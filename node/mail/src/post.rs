@@ -8,21 +8,20 @@ use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::{Error, PoolConfig};
 use lettre::{Address, AsyncSmtpTransport, Tokio1Executor};
+use marquee_retry::{Backoff, Breaker, BreakerPolicy, CallOutcome};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use super::letter::Letter;
-use crate::breaker::{Breaker, Patience};
 use crate::dkim::{InvalidKey, Signer};
 use crate::server::{Refusal, Server, Turn};
 
 /// Refusals in a row after which a domain rests, and for how long. Single people mistype their address, also several in a row.
-const DOMAIN_PATIENCE: Patience = Patience {
-    failures_max: 20,
-    rest: Duration::from_secs(60),
-    rest_max: Duration::from_secs(3_600),
-    attempt: Duration::from_secs(60),
+const DOMAIN_BREAKER: BreakerPolicy = BreakerPolicy {
+    failures_to_open: 20,
+    open_for: Backoff::exponential(Duration::from_secs(60), Duration::from_secs(3_600)),
+    probe_timeout: Some(Duration::from_secs(60)),
 };
 /// How many domains that refuse letters are known at a time.
 const DOMAINS_MAX: usize = 10_000;
@@ -232,14 +231,18 @@ impl Post {
         }
     }
 
+    /// Whether every SMTP server has failed repeatedly and not answered since. Rejected recipients do not count.
+    #[must_use]
+    pub fn is_down(&self) -> bool {
+        self.servers.iter().all(Server::is_down)
+    }
+
     /// How long no letter should go to an address, because its domain refused all the last ones. Who is told none tries, and finds out
     /// for the others.
     #[must_use]
     pub fn rest_of(&self, to: &str) -> Option<Duration> {
         let (now, domain) = (Instant::now(), to.rsplit_once('@')?.1.to_ascii_lowercase());
-        let mut domains = self.domains.lock();
-        let until = domains.get_mut(&domain)?.enter(&DOMAIN_PATIENCE, now).err()?;
-        Some(until.duration_since(now))
+        self.domains.lock().get_mut(&domain)?.begin(now).err()
     }
 
     /// Notes whether a domain takes letters. That a server of ours is away says nothing of it.
@@ -250,10 +253,11 @@ impl Post {
             Err(Refusal::Server(_because)) => {}
             Err(Refusal::Letter(_) | Refusal::NoMailbox(_)) => {
                 if domains.len() < DOMAINS_MAX || domains.contains_key(&domain) {
-                    domains.entry(domain).or_insert(Breaker::NEW).failed(&DOMAIN_PATIENCE, Instant::now());
+                    let breaker = domains.entry(domain).or_insert(Breaker::new(DOMAIN_BREAKER));
+                    breaker.record(CallOutcome::Failed, Instant::now());
                 } else {
                     let now = Instant::now();
-                    domains.retain(|_domain, breaker| breaker.rest(now).is_some());
+                    domains.retain(|_domain, breaker| breaker.retry_after(now).is_some());
                 }
             }
         }
@@ -444,10 +448,12 @@ mod tests {
         }
         assert!(post.rest_of("somebody@INVALID").is_some_and(|rest| rest <= Duration::from_secs(60)));
         assert_eq!(post.rest_of("zoe@example.org"), None);
+        assert!(!post.is_down(), "rejected recipients are not an outage");
         post.send(&letter("zoe@example.org")).await.unwrap();
 
         let gone = Post::new(&options(&["smtp://127.0.0.1:1".to_owned()])).unwrap();
         assert_eq!(send_all(&gone, 5).await.len(), 5);
+        assert!(gone.is_down());
         assert_eq!(gone.rest_of("zoe@example.org"), None, "the domain has nothing to do with it");
         let room = tokio::time::timeout(Duration::from_millis(50), gone.room()).await;
         assert!(room.is_err(), "what is to be sent waits until the server is tried again");

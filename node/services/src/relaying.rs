@@ -3,11 +3,14 @@
 //! A home that is lost before it has noted the answer leaves a message that waits, which the next one sends under the same id.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use http::StatusCode;
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
+use marquee_retry::Backoff;
 use marquee_state::messages::Command;
 use marquee_state::messages::command::Sending;
 use marquee_state::messages::short::{Profile, ShortMessage};
@@ -21,9 +24,10 @@ use crate::webhooks::delivering::instant;
 const AT_ONCE: usize = 16;
 /// The longest sleep: a clock that was set forward is noticed by then.
 const LONGEST: Duration = Duration::from_secs(30);
-/// The pause after the first failure; it doubles with each further one, up to some eight minutes.
-const FIRST_PAUSE_MS: u64 = 2_000;
-const DOUBLINGS_MAX: u16 = 8;
+/// Delays between attempts to send a message.
+const RETRY: Backoff = Backoff::exponential(Duration::from_secs(2), Duration::from_secs(512));
+/// The delay before a failed read or commit is retried.
+const PAUSE: Duration = Duration::from_secs(2);
 /// How long a message is tried. What is older would wake somebody with what their e-mail has told them.
 const TRIED_MS: u64 = 2 * 3_600_000;
 
@@ -44,66 +48,76 @@ pub async fn relay_all(
     composer: Arc<dyn ShortComposer>,
     slot: Arc<Slot>,
 ) {
-    let mut views = replica.watch();
-    while views.wait_for(|view| view.is_home).await.is_ok() {
-        match relay_some(&replica, &relay, composer.as_ref()).await {
-            Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
-            Err(failure) => {
-                tracing::warn!(%failure, "short messages are sent later");
-                tokio::time::sleep(Duration::from_millis(FIRST_PAUSE_MS)).await;
+    let worker = replica.worker("sms-push");
+    let start = || async {
+        // Whether the relay itself failed the last attempt, and messages are still queued.
+        let is_down = AtomicBool::new(false);
+        loop {
+            let busy = worker.admit().await;
+            let sent = relay_some(&worker, &replica, (&relay, &is_down), composer.as_ref()).await;
+            match sent.is_err() || is_down.load(Ordering::Relaxed) {
+                true => worker.failed(),
+                false => worker.succeeded(),
+            }
+            drop(busy);
+            match sent {
+                Ok(pause) => _ = tokio::time::timeout(pause.min(LONGEST), slot.written()).await,
+                Err(failure) => {
+                    tracing::warn!(%failure, "failed to send SMS and push messages; will retry");
+                    tokio::time::sleep(PAUSE).await;
+                }
             }
         }
-    }
+    };
+    worker.run_on_leader(start).await;
 }
 
 /// Sends the first that are due; tells how long it is until the next ones are.
 async fn relay_some(
+    worker: &Worker,
     replica: &Replica,
-    relay: &Relay,
+    (relay, is_down): (&Relay, &AtomicBool),
     composer: &dyn ShortComposer,
 ) -> Result<Duration, Failure> {
     let now_ms = replica.now_ms();
     let (due, next_ms) = replica.snapshot()?.messages().short().due(now_ms, AT_ONCE)?;
     if due.is_empty() {
+        is_down.fetch_and(next_ms.is_some(), Ordering::Relaxed);
         return Ok(next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms))));
     }
     // A home that is cut off could not note what it has sent, and would send it over and over.
     replica.read_barrier().await?;
+    if worker.is_draining() {
+        return Ok(Duration::ZERO);
+    }
     let sent = due.iter().map(|message| async {
         let (account, serial) = (message.account, message.serial);
-        let result = send(replica, relay, composer, message).await?;
+        let result = worker.isolate(send(replica, (relay, is_down), composer, message)).await;
+        let result = result.unwrap_or_else(|panicked| Ok(later(replica, message, panicked.to_string())))?;
         if let Sending::GivenUp { because } = &result {
             tracing::warn!(%account, serial, because, "a short message is given up");
         }
         // What is not noted would be sent again.
-        loop {
-            match ask(replica, Command::SettleShort { account, serial, result: result.clone() }).await {
-                Err(_later) if replica.is_home() => {
-                    tokio::time::sleep(Duration::from_millis(FIRST_PAUSE_MS)).await
-                }
-                noted => return noted,
-            }
+        let settle = || Command::SettleShort { account, serial, result: result.clone() };
+        while ask(replica, settle()).await.is_err() {
+            worker.failed();
+            tokio::time::sleep(PAUSE).await;
         }
+        Ok(())
     });
     join_all(sent).await.into_iter().collect::<Result<(), _>>().map(|()| Duration::ZERO)
 }
 
 async fn send(
     replica: &Replica,
-    relay: &Relay,
+    (relay, is_down): (&Relay, &AtomicBool),
     composer: &dyn ShortComposer,
     message: &ShortMessage,
 ) -> Result<Sending, Failure> {
     if replica.now_ms().saturating_sub(message.written_ms) > TRIED_MS {
         return Ok(Sending::GivenUp { because: "it was not taken within two hours".to_owned() });
     }
-    let later = |because: String| {
-        if message.failures == 0 {
-            tracing::warn!(account = %message.account, because, "a short message is tried again");
-        }
-        let pause_ms = FIRST_PAUSE_MS << message.failures.min(DOUBLINGS_MAX);
-        Sending::Later { next_ms: replica.now_ms() + pause_ms, because }
-    };
+    let later = |because| later(replica, message, because);
     let profile = replica.snapshot()?.messages().short().profile(message.account)?;
     let dispatch = match composer.compose_short(message, &profile) {
         Ok(Some(dispatch)) => dispatch,
@@ -112,7 +126,11 @@ async fn send(
     };
     // With its time: a state that was restored gives out running numbers again.
     let id = format!("{}_{}_{}", message.account, message.serial, message.written_ms);
-    Ok(match relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await {
+    let answer = relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await;
+    // Other client errors can be caused by a single recipient.
+    let is_outage = |status: StatusCode| matches!(status.as_u16(), 300..=399 | 401 | 403 | 404 | 500..);
+    is_down.store(answer.as_ref().ok().is_none_or(|answer| is_outage(answer.status)), Ordering::Relaxed);
+    Ok(match answer {
         Ok(answer) if answer.status.is_success() => Sending::Sent,
         Ok(answer) if answer.status == StatusCode::UNPROCESSABLE_ENTITY => {
             Sending::GivenUp { because: "the relay cannot reach this phone".to_owned() }
@@ -120,4 +138,11 @@ async fn send(
         Ok(answer) => later(format!("the relay answered {}", answer.status)),
         Err(unanswered) => later(unanswered.to_string()),
     })
+}
+
+fn later(replica: &Replica, message: &ShortMessage, because: String) -> Sending {
+    if message.failures == 0 {
+        tracing::warn!(account = %message.account, because, "a short message is tried again");
+    }
+    Sending::Later { next_ms: replica.now_ms() + RETRY.delay_ms(message.failures.into()), because }
 }

@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::PerformanceId;
+use marquee_retry::Backoff;
 use marquee_state::wallets::{Command, Device, Registration, RegistrationKey, Wallets};
 use marquee_wallets::{Pass, Providers, Pushed, WalletError};
 use tokio::time::Instant;
@@ -35,11 +37,17 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
     if providers.apple.is_none() && providers.google.is_none() {
         return;
     }
-    let (mut visits, mut warned_ms) = (BTreeMap::new(), 0);
+    let worker = replica.worker("wallet-passes");
+    worker.run_on_leader(|| update_passes(&worker, &replica, &providers, &*composer)).await;
+}
+
+async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers, composer: &dyn Composer) {
+    let (mut visits, mut warned_ms, mut is_down) = (BTreeMap::new(), 0, false);
     loop {
         tokio::time::sleep(LOOK).await;
-        if !replica.is_home() || replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
+        if replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
             visits.clear();
+            worker.succeeded();
             continue;
         }
         let now_ms = replica.clock_ms();
@@ -50,9 +58,18 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
             warned_ms = now_ms;
             tracing::warn!(end = %apple.expires_at(), "renew the certificate: Apple Wallet is not offered after its end");
         }
-        let (apple, google) = Default::default();
-        let round = Round { replica: &replica, providers: &providers, composer: &*composer, apple, google };
-        if let Err(failure) = round.run(&mut visits).await {
+        let [apple, google] = [(); 2].map(|()| Outage(AtomicBool::new(false), worker));
+        let round = Round { worker, replica, providers, composer, apple, google };
+        let _busy = worker.admit().await;
+        let done = round.run(&mut visits).await;
+        // An outage lasts through the idle rounds between retries, until no update is owed.
+        is_down |= round.apple.0.into_inner() || round.google.0.into_inner();
+        is_down &= visits.values().any(|visit| visit.failures > 0);
+        match is_down || done.is_err() {
+            true => worker.failed(),
+            false => worker.succeeded(),
+        }
+        if let Err(failure) = done {
             tracing::warn!(%failure, "it cannot be read which passes are in wallets");
         }
     }
@@ -89,11 +106,12 @@ impl Update {
 
 /// One look at all performances.
 struct Round<'r> {
+    worker: &'r Worker,
     replica: &'r Replica,
     providers: &'r Providers,
     composer: &'r dyn Composer,
-    apple: Breaker,
-    google: Breaker,
+    apple: Outage<'r>,
+    google: Outage<'r>,
 }
 
 impl Round<'_> {
@@ -114,7 +132,7 @@ impl Round<'_> {
             let before = visits.get(&listing.id).map_or(0, |last| last.failures);
             let (failures, pause) = match is_done {
                 true => (0, self.providers.recheck),
-                false => (before + 1, self.providers.recheck.min(LOOK * 2_u32.saturating_pow(before))),
+                false => (before + 1, Backoff::exponential(LOOK, self.providers.recheck).delay(before)),
             };
             visits.insert(listing.id, Visit { listing, next_at: Instant::now() + pause, failures });
         }
@@ -156,6 +174,9 @@ impl Round<'_> {
         let is_over = listing.starts_at_ms.saturating_add(KEPT_MS) < self.replica.now_ms();
         let (mut after, mut is_done) = (None, true);
         loop {
+            if self.worker.is_draining() {
+                return Ok(false);
+            }
             let page = self.replica.snapshot()?.wallets().of_performance(listing.id, after.as_ref(), PAGE)?;
             let Some(last) = page.last() else { return Ok(is_done) };
             after = Some(last.key.clone());
@@ -242,10 +263,10 @@ impl Round<'_> {
 }
 
 /// Leaves a provider alone for the rest of a round once it is out, so that it does not hold up the other.
-#[derive(Default)]
-struct Breaker(AtomicBool);
+/// No call starts while the worker drains.
+struct Outage<'w>(AtomicBool, &'w Worker);
 
-impl Breaker {
+impl Outage<'_> {
     async fn calls<T>(
         &self,
         provider: &str,
@@ -256,7 +277,7 @@ impl Breaker {
     }
 
     async fn call<T>(&self, provider: &str, call: impl Future<Output = Result<T, WalletError>>) -> Option<T> {
-        if self.0.load(Ordering::Relaxed) {
+        if self.0.load(Ordering::Relaxed) || self.1.is_draining() {
             return None;
         }
         let answer = call.await;

@@ -91,6 +91,7 @@ finding-replica-parted = { $node } hat einen anderen Stand von { $group } als di
 finding-replicas-differ = Die Replikate von { $group } unterscheiden sich, sagt { $node } bei Eintrag { $since }, und keines hat eine Mehrheit: Niemand verkauft, bis ein weiteres Replikat zurück ist oder ein Betreiber sagt, welches stimmt (marquee cluster reconcile).
 finding-news-old = Der Änderungsfeed von { $group } ist auf { $node } { $seconds } s im Rückstand.
 finding-news-unheard = { $node } hat seit dem Start keine Änderungen von { $group } empfangen.
+finding-worker-failing = Der Hintergrundprozess { $worker } schlägt auf { $id } ({ $name }) wiederholt fehl und wird erneut ausgeführt. Die Ursache steht im Log dieses Knotens.
 cluster-more-venues = { $count ->
     [one] … und eine weitere
    *[other] … und { $count } weitere

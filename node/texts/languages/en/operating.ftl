@@ -91,6 +91,7 @@ finding-replica-parted = The replica of { $group } on { $node } diverged from th
 finding-replicas-differ = The replicas of { $group } have diverged with no majority, as reported by { $node } at entry { $since }. Sales are stopped until another replica returns or an operator selects the correct one with `marquee cluster reconcile`.
 finding-news-old = The change feed of { $group } is { $seconds } s behind on { $node }.
 finding-news-unheard = { $node } has received no change events from { $group } since it started.
+finding-worker-failing = Background worker { $worker } keeps failing on { $id } ({ $name }) and is being retried. See the log of that node for the cause.
 cluster-more-venues = { $count ->
     [one] … and one more
    *[other] … and { $count } more

@@ -91,6 +91,7 @@ finding-replica-parted = { $node } tiene otro estado de { $group } que la mayor�
 finding-replicas-differ = Las réplicas de { $group } difieren, dice { $node } en la entrada { $since }, y ninguna tiene mayoría: nadie vende hasta que vuelva otra réplica o un operador diga cuál es la correcta (marquee cluster reconcile).
 finding-news-old = El feed de cambios de { $group } lleva { $seconds } s de retraso en { $node }.
 finding-news-unheard = { $node } no ha recibido cambios de { $group } desde que arrancó.
+finding-worker-failing = El proceso en segundo plano { $worker } falla repetidamente en { $id } ({ $name }) y se está reintentando. La causa figura en el registro de ese nodo.
 cluster-more-venues = { $count ->
     [one] … y uno más
    *[other] … y { $count } más
