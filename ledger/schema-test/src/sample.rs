@@ -118,7 +118,8 @@ impl Sampler {
         if let Some(random) = &mut self.random {
             random.rng.usize(..variants.len())
         } else if self.is_nested {
-            usize::from(!self.is_unset && variants.len() > 1)
+            // Each enum has golden bytes of its own. Adding a variant must not change those of the types around it.
+            0
         } else {
             self.shape.variants = variants;
             self.choice.variant
