@@ -11,7 +11,6 @@
 use marquee_ledger::migration::KeptAnswer;
 use marquee_ledger::{Broken, Position, TableVisitor};
 use marquee_replication::Level;
-use marquee_schema::Stored;
 use redb::{ReadTransaction, WriteTransaction};
 
 use crate::catalog::Sales;
@@ -39,7 +38,7 @@ pub struct Entry<'e> {
 /// A part of a group's state.
 pub trait Part: Sized {
     /// What it is asked.
-    type Command: Stored;
+    type Command;
     /// What is answered when a command was carried out.
     type Outcome;
     /// Why a command is not carried out.
@@ -89,9 +88,9 @@ pub trait Part: Sized {
         false
     }
 
-    /// The feature level that a group needs for a command. It is declared on the command's types; do not override this.
-    fn level(command: &Self::Command) -> Level {
-        command.required_level()
+    /// The feature level that a group needs for a command. Implement it with [`marquee_schema::Stored::required_level`].
+    fn level(_command: &Self::Command) -> Level {
+        Level::FIRST
     }
 
     /// Whether the same command may be answered otherwise a moment later, by another group. Such a refusal is not kept.

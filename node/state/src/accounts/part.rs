@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_ledger::{AccountId, Broken, EventId, OrderId, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::address::AddressState;
@@ -84,6 +85,10 @@ impl Part for Accounts {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     /// Sessions end here at once, elsewhere by the feed.

@@ -3,22 +3,27 @@
 use std::fmt;
 use std::str::FromStr;
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 /// A role of an account.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[repr(u8)]
 pub enum Role {
     /// Buys tickets. Everyone is a customer.
+    #[stored(since = 0)]
     Customer = 1,
     /// Lists events of their own and sells them.
+    #[stored(since = 0)]
     Organizer = 2,
     /// Sells and scans at a venue's counter.
+    #[stored(since = 0)]
     BoxOffice = 4,
     /// Helps customers: sees accounts and orders, refunds.
+    #[stored(since = 0)]
     Support = 8,
     /// Runs the cluster; may do everything.
+    #[stored(since = 0)]
     Operator = 16,
 }
 
@@ -63,7 +68,12 @@ impl FromStr for Role {
 /// The roles of an account; at least that of a customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
-pub struct Roles(u8);
+pub struct Roles(#[stored(level = level_of_roles)] u8);
+
+/// The highest feature level among the roles in a bit set.
+fn level_of_roles(bits: &u8) -> Level {
+    Roles(*bits).iter().map(|role| role.required_level()).max().unwrap_or(Level::FIRST)
+}
 
 impl Default for Roles {
     fn default() -> Self {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use marquee_ledger::migration::KeptAnswer;
 use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{AccountId, Broken, EventId, HallId, PerformanceId, TableVisitor, VenueId};
+use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
 mod migration;
@@ -148,6 +149,10 @@ impl Part for Catalog {
 
     fn partition(command: &Command) -> Partition {
         command.action.partition().map_or(Partition::Here, Partition::Venue)
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {

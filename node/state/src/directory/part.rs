@@ -8,6 +8,7 @@ use std::sync::Arc;
 use marquee_ledger::migration::Departure;
 use marquee_ledger::{Broken, TableVisitor};
 use marquee_replication::{GroupId, Level, NodeId};
+use marquee_schema::Stored as _;
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
@@ -96,6 +97,10 @@ impl Part for Directory {
 
     fn partition(_command: &Command) -> Partition {
         Partition::Directory
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {

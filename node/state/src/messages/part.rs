@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
 use marquee_ledger::{AccountId, Broken, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::announcements::{Announcements, PERFORMANCES_MAX, TEXT_CHARS_MAX};
@@ -206,6 +207,10 @@ impl Part for Messages {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<Public> {

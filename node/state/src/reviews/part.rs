@@ -1,6 +1,7 @@
 //! The reviews' part of the state machine: every write to its tables.
 
 use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
 use super::command::{Change, Command, Outcome, Refusal};
@@ -62,6 +63,10 @@ impl Part for Reviews {
     /// They are where the events are.
     fn partition(_command: &Command) -> Partition {
         Partition::Venue(0)
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     /// What reviews say of an event goes to all nodes with the catalog.

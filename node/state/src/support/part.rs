@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{Broken, ConversationId, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Change, Command, LETTERS_MAX, Opening, Outcome, Refusal};
@@ -108,6 +109,10 @@ impl Part for Support {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<Public> {

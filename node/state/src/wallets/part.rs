@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use marquee_ledger::{Broken, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{Command, DEVICES_MAX, Outcome, Refusal};
@@ -90,6 +91,10 @@ impl Part for Wallets {
 
     fn partition(_command: &Command) -> Partition {
         Self::OWNER
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, change: Infallible, _now_ms: u64) -> Option<Public> {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId};
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 /// Text that is no id of this kind.
@@ -159,7 +159,12 @@ impl Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
-pub struct Kinds(u32);
+pub struct Kinds(#[stored(level = level_of_kinds)] u32);
+
+/// The highest feature level among the event kinds in a bit set.
+fn level_of_kinds(bits: &u32) -> Level {
+    Kinds(*bits).iter().map(|kind| kind.required_level()).max().unwrap_or(Level::FIRST)
+}
 
 impl Kinds {
     /// Whether a kind is among them.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::{AccountId, Broken, TableVisitor};
+use marquee_schema::{Level, Stored as _};
 use redb::WriteTransaction;
 
 use super::command::{
@@ -80,6 +81,10 @@ impl Part for Webhooks {
 
     fn partition(command: &Command) -> Partition {
         Partition::Shard(command.shard())
+    }
+
+    fn level(command: &Command) -> Level {
+        command.required_level()
     }
 
     fn tell(&mut self, _change: Change, _now_ms: u64) -> Option<Public> {
