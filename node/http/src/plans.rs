@@ -82,6 +82,16 @@ struct HallOfPlan {
     notes: Vec<LeftOut>,
 }
 
+/// The changed hall, or a preview for a dry run.
+#[derive(Serialize, ToSchema)]
+#[serde(untagged)]
+#[allow(dead_code, reason = "only describes the response")]
+#[allow(clippy::large_enum_variant, reason = "never constructed")]
+enum PlanReplacement {
+    Hall(HallOfPlan),
+    Preview(PlanPreview),
+}
+
 /// Something about a plan.
 #[derive(Debug, Serialize, ToSchema)]
 struct LeftOut {
@@ -133,7 +143,7 @@ async fn read(
         ("If-Match" = String, Header, description = "The hall's ETag"),
         DryRun,
     ),
-    responses((status = 200, description = "The hall; with `dry_run` a `PlanPreview`", body = HallOfPlan)),
+    responses((status = 200, description = "The hall; with `dry_run` a `PlanPreview`", body = PlanReplacement)),
 )]
 async fn put(
     State(app): State<App>,

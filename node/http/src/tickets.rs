@@ -107,6 +107,7 @@ struct TicketKeys {
 #[derive(Debug, Serialize, ToSchema)]
 struct TicketKey {
     /// Its number, which stands in the code.
+    #[schema(format = Int64)]
     number: u32,
     /// `Ed25519`.
     algorithm: &'static str,
