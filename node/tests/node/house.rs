@@ -18,6 +18,8 @@ use tempfile::TempDir;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
+use crate::response_log;
+
 /// A running node.
 pub(crate) struct House {
     pub(crate) app: App,
@@ -109,7 +111,9 @@ pub(crate) async fn try_send(
     let stream = TcpStream::connect(address).await?;
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     let connection = tokio::spawn(connection);
+    let (method, uri) = (request.method().clone(), request.uri().clone());
     let answer = Answer::read(sender.send_request(request).await?.map(Body::new)).await?;
+    response_log::append(&method, uri.path(), &answer);
     connection.abort();
     Ok(answer)
 }

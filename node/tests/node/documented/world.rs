@@ -99,7 +99,7 @@ impl World {
             "AccountPatch" => json!({"current_password": PASSWORD}),
             "AccountPatch/current_password" => json!(PASSWORD),
             "Deletion" => json!({"current_password": "another"}),
-            "EventForm" => json!({"kind": "movie", "title": "Nosferatu"}),
+            "EventForm" | "NewEventForm" => json!({"kind": "movie", "title": "Nosferatu"}),
             "VenueForm" => json!({
                 "kind": "theater", "name": "Fox", "city": "Oakland", "country": "US", "time_zone": "America/Los_Angeles",
             }),
