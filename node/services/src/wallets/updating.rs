@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::workers::Worker;
 use marquee_ledger::PerformanceId;
+use marquee_retry::Backoff;
 use marquee_state::wallets::{Command, Device, Registration, RegistrationKey, Wallets};
 use marquee_wallets::{Pass, Providers, Pushed, WalletError};
 use tokio::time::Instant;
@@ -35,10 +37,15 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
     if providers.apple.is_none() && providers.google.is_none() {
         return;
     }
+    let worker = replica.worker("wallet-passes");
+    worker.run_on_leader(|| update_passes(&worker, &replica, &providers, &*composer)).await;
+}
+
+async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers, composer: &dyn Composer) {
     let (mut visits, mut warned_ms) = (BTreeMap::new(), 0);
     loop {
         tokio::time::sleep(LOOK).await;
-        if !replica.is_home() || replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
+        if replica.context().group(Wallets::OWNER, replica.id()) != replica.id() {
             visits.clear();
             continue;
         }
@@ -51,8 +58,8 @@ pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: A
             tracing::warn!(end = %apple.expires_at(), "renew the certificate: Apple Wallet is not offered after its end");
         }
         let (apple, google) = Default::default();
-        let round = Round { replica: &replica, providers: &providers, composer: &*composer, apple, google };
-        if let Err(failure) = round.run(&mut visits).await {
+        let round = Round { replica, providers, composer, apple, google };
+        if let Err(failure) = worker.try_round(round.run(&mut visits)).await {
             tracing::warn!(%failure, "it cannot be read which passes are in wallets");
         }
     }
@@ -92,8 +99,8 @@ struct Round<'r> {
     replica: &'r Replica,
     providers: &'r Providers,
     composer: &'r dyn Composer,
-    apple: Breaker,
-    google: Breaker,
+    apple: Outage,
+    google: Outage,
 }
 
 impl Round<'_> {
@@ -114,7 +121,7 @@ impl Round<'_> {
             let before = visits.get(&listing.id).map_or(0, |last| last.failures);
             let (failures, pause) = match is_done {
                 true => (0, self.providers.recheck),
-                false => (before + 1, self.providers.recheck.min(LOOK * 2_u32.saturating_pow(before))),
+                false => (before + 1, Backoff::exponential(LOOK, self.providers.recheck).delay(before)),
             };
             visits.insert(listing.id, Visit { listing, next_at: Instant::now() + pause, failures });
         }
@@ -243,9 +250,9 @@ impl Round<'_> {
 
 /// Leaves a provider alone for the rest of a round once it is out, so that it does not hold up the other.
 #[derive(Default)]
-struct Breaker(AtomicBool);
+struct Outage(AtomicBool);
 
-impl Breaker {
+impl Outage {
     async fn calls<T>(
         &self,
         provider: &str,
