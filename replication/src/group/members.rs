@@ -194,6 +194,7 @@ async fn wait_ready<M: Machine>(
     joining: &BTreeSet<NodeId>,
 ) -> Result<(), MembersError> {
     let mut metrics = raft.metrics();
+    let began = tokio::time::Instant::now();
     loop {
         {
             let metrics = metrics.borrow_and_update();
@@ -207,6 +208,9 @@ async fn wait_ready<M: Machine>(
             if joining.iter().all(|node| is_near(node) && answers(node)) && answering * 2 > voters.len() {
                 return Ok(());
             }
+            tracing::trace!(target: "probe", voter_change_blocked = {
+                joining.iter().all(is_near) && began.elapsed() > options.timeouts.election_max
+            });
         }
         metrics.changed().await.map_err(|_stopped| MembersError::Stopped)?;
     }

@@ -374,6 +374,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
 
     /// Writes what was mended. If that fails, the same bit is mended at the next reading.
     fn rewrite(&self, begin: u64, bytes: &[u8], page: u64) {
+        tracing::trace!(target: "probe", bit_flip_repaired = true);
         match self.inner.write(begin, bytes) {
             Ok(()) => tracing::warn!(page, "a bit of a page had rotted; mended"),
             Err(error) => {

@@ -3,6 +3,7 @@
 //! Each seed has a process of its own: whatever the process counts or draws at random then depends on the seed alone, and
 //! as many seeds run at once as there are cores.
 
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::process::{Command, ExitCode, Output};
 use std::sync::Mutex;
@@ -15,14 +16,17 @@ use mad_turmoil::time::SimClocksGuard;
 use marquee_replication::Sabotage;
 use marquee_simulations::cluster::office::Scenario;
 use marquee_simulations::cluster::plan::Wishes;
+use marquee_simulations::cluster::situation::{self, Situation};
 use marquee_simulations::cluster::trace::now_ms;
 use marquee_simulations::cluster::world::{self, Outcome};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rustix::time::{ClockId, clock_gettime};
-use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
+use tracing_subscriber::layer::SubscriberExt as _;
+use tracing_subscriber::util::SubscriberInitExt as _;
+use tracing_subscriber::{EnvFilter, Layer as _};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -71,9 +75,23 @@ struct Options {
     /// Makes each mistake in turn, until a seed catches it: at most 200 seeds.
     #[arg(long)]
     prove: bool,
+    /// Searches for seeds that reach these situations, and stops when each has one. Runs only seeds whose plans have the necessary
+    /// faults, the most promising first, so give it many --seeds. With --sabotage, a seed must also catch that mistake.
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "SITUATIONS", conflicts_with_all = ["prove", "box_office"])]
+    reach: Vec<Situation>,
     /// Runs this one seed in this process.
     #[arg(long, hide = true)]
     alone: Option<u64>,
+}
+
+impl Options {
+    const fn wishes(&self) -> Wishes {
+        Wishes { nodes: self.nodes, calm: self.calm }
+    }
+
+    const fn seed_range(&self) -> std::ops::Range<u64> {
+        self.first_seed..self.first_seed.saturating_add(self.seeds)
+    }
 }
 
 /// A mistake that nodes can make.
@@ -128,6 +146,7 @@ fn main() -> ExitCode {
     let done = match options.alone {
         Some(seed) => alone(seed, &options),
         None if options.prove => prove(&options),
+        None if !options.reach.is_empty() => search(&options),
         None => run_all(&options),
     };
     match done {
@@ -144,10 +163,11 @@ fn main() -> ExitCode {
 /// One seed, in this process. `false` if something is wrong.
 fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
     // Before the first number is drawn, so that a run with logs is the one without.
-    if let Some(filter) = &options.log {
-        let filter = EnvFilter::try_new(filter).context("--log")?;
-        tracing_subscriber::fmt().with_env_filter(filter).with_timer(VirtualTime).with_ansi(false).init();
-    }
+    let filter = options.log.as_ref().map(EnvFilter::try_new).transpose().context("--log")?;
+    let log = filter.map(|filter| {
+        tracing_subscriber::fmt::layer().with_timer(VirtualTime).with_ansi(false).with_filter(filter)
+    });
+    tracing_subscriber::registry().with(situation::probes()).with(log).init();
     mad_turmoil::rand::set_rng(StdRng::seed_from_u64(seed));
     let _clocks = SimClocksGuard::init();
     std::thread::spawn(move || {
@@ -157,7 +177,7 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
         let _written = writeln!(std::io::stderr(), "seed {seed} is stuck");
         std::process::exit(2);
     });
-    let wishes = Wishes { nodes: options.nodes, calm: options.calm };
+    let wishes = options.wishes();
     let sabotage = options.sabotage.map(Mistake::sabotage).unwrap_or_default();
     let seizes_by_timeout = options.sabotage == Some(Mistake::SeizedByTimeout);
     let office = (options.box_office || seizes_by_timeout).then_some(Scenario { seizes_by_timeout });
@@ -182,7 +202,7 @@ impl FormatTime for VirtualTime {
 }
 
 fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
-    let Outcome { violations, hash, lines, virtual_ms, nodes, crashes, counts, office } = outcome;
+    let Outcome { violations, hash, lines, virtual_ms, nodes, crashes, counts, office, situations } = outcome;
     let mut out = std::io::stdout();
     for violation in violations {
         writeln!(out, "seed {seed}: {violation}")?;
@@ -190,6 +210,7 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
     if let Some(tally) = office {
         writeln!(out, "seed {seed}: {tally}")?;
     }
+    writeln!(out, "seed {seed}: {}", situation::report(situations))?;
     let seconds = *virtual_ms as f64 / 1_000.0;
     writeln!(
         out,
@@ -266,18 +287,15 @@ fn jobs(options: &Options) -> usize {
 fn run_seeds(
     options: &Options,
     mistake: Option<Mistake>,
-    seeds: std::ops::Range<u64>,
+    seeds: impl Iterator<Item = u64> + Send,
     is_enough: &(dyn Fn() -> bool + Sync),
     take: &(dyn Fn(u64, &Output) + Sync),
 ) -> anyhow::Result<()> {
-    let next = AtomicU64::new(seeds.start);
+    let seeds = parking_lot::Mutex::new(seeds);
     let failed: Mutex<Option<anyhow::Error>> = Mutex::default();
     let work = || -> anyhow::Result<()> {
         while !is_enough() {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
-            if seed >= seeds.end {
-                return Ok(());
-            }
+            let Some(seed) = seeds.lock().next() else { return Ok(()) };
             let output = child(seed, options, mistake)?.output().context("a process for a seed")?;
             take(seed, &output);
         }
@@ -314,13 +332,51 @@ fn run_all(options: &Options) -> anyhow::Result<bool> {
         }
     };
     let is_enough = || limit.is_some_and(|limit| seconds() - begin >= limit);
-    let seeds = options.first_seed..options.first_seed.saturating_add(options.seeds);
-    run_seeds(options, options.sabotage, seeds, &is_enough, &take)?;
+    run_seeds(options, options.sabotage, options.seed_range(), &is_enough, &take)?;
     let mut wrong = wrong.into_inner().unwrap_or_default();
     wrong.sort_unstable();
     let (ran, took) = (ran.into_inner(), seconds() - begin);
     writeln!(std::io::stdout(), "{ran} seeds in {took} s, {} wrong {wrong:?}", wrong.len())?;
     Ok(wrong.is_empty())
+}
+
+/// Runs promising seeds until each situation of `--reach` has one. Returns `false` if a situation is left without a seed.
+fn search(options: &Options) -> anyhow::Result<bool> {
+    let begin = seconds();
+    let wanted: BTreeSet<Situation> = options.reach.iter().copied().collect();
+    let candidates = situation::candidates(options.seed_range(), options.wishes(), &wanted);
+    let missing = parking_lot::Mutex::new(wanted);
+    let seeds = candidates.into_iter().filter(|(_seed, likely)| !likely.is_disjoint(&missing.lock()));
+    let take = |seed: u64, output: &Output| {
+        // The reader may have closed the pipe.
+        let _written = std::io::stdout().write_all(&output.stdout);
+        let _written = std::io::stderr().write_all(&output.stderr);
+        let reached = situation::parse_report(&String::from_utf8_lossy(&output.stdout)).unwrap_or_default();
+        let is_useful = output.status.success() && !reached.is_disjoint(&missing.lock());
+        if is_useful && options.sabotage.is_none_or(|mistake| catches(seed, options, mistake)) {
+            for situation in missing.lock().extract_if(.., |situation| reached.contains(situation)) {
+                let _written = writeln!(std::io::stdout(), "found: {situation:?} in seed {seed}");
+            }
+        }
+    };
+    let is_enough =
+        || missing.lock().is_empty() || options.time_limit.is_some_and(|limit| seconds() - begin >= limit);
+    run_seeds(options, None, seeds.map(|(seed, _likely)| seed), &is_enough, &take)?;
+    let missing = missing.into_inner();
+    for situation in &missing {
+        writeln!(std::io::stdout(), "not found: {situation:?}")?;
+    }
+    Ok(missing.is_empty())
+}
+
+/// Runs a seed with a mistake, prints the result, and returns whether a check failed.
+fn catches(seed: u64, options: &Options, mistake: Mistake) -> bool {
+    let output = child(seed, options, Some(mistake)).and_then(|mut child| Ok(child.output()?));
+    output.is_ok_and(|output| {
+        // The reader may have closed the pipe.
+        let _written = std::io::stdout().write_all(&output.stdout);
+        output.status.code() == Some(1)
+    })
 }
 
 /// Makes every mistake until it is caught. `false` if one is not.

@@ -14,6 +14,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use marquee_ledger::change::Task;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::{OrderStatus, TicketStatus};
 use marquee_ledger::read::Reader;
@@ -26,6 +27,7 @@ use parking_lot::Mutex;
 use super::front::Got;
 use super::gateway::Moved;
 use super::history::{Operation, Reply, Wish, is_linearizable};
+use super::situation::Situation;
 use super::trace::{Trace, note};
 
 /// How many violations are kept; one is enough to fail.
@@ -348,6 +350,7 @@ impl Auditor {
         let group = replica.id();
         {
             let mut books = self.books.lock();
+            Situation::DeposedLeaderWithoutSuccessor.reached_if(!books.is_latest(group, term));
             if !books.is_latest(group, term) || !books.violations.is_empty() {
                 return Ok(());
             }
@@ -609,6 +612,9 @@ impl Listener for Witness {
                         if *books.changes.entry((place, is_fork)).or_insert(hash) != hash {
                             differs.push(place);
                         }
+                    }
+                    Change::Task { task: Task::Charge { .. }, is_begun, .. } => {
+                        Situation::ChargeMovedWithVenue.reached_if(*is_begun);
                     }
                     Change::Performance(_)
                     | Change::Order { .. }

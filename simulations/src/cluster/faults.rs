@@ -11,6 +11,7 @@ use marquee_replication::{GroupId, NodeId};
 
 use super::director::Duty;
 use super::plan::{Crash, Fault};
+use super::situation::Situation;
 use super::trace::note;
 use super::world::{REPLICAS_MIN, Site, World};
 
@@ -137,6 +138,7 @@ impl World {
     }
 
     fn cut_power(&mut self, back_ms: u64) {
+        Situation::PowerCut.reached_if(self.sites.values().filter(|site| site.life.is_some()).count() > 1);
         let nodes: Vec<NodeId> = self.sites.keys().copied().collect();
         for (nth, node) in (0..).zip(nodes) {
             self.come_back(node, back_ms + 40 * nth);
@@ -236,6 +238,8 @@ impl World {
 
     pub(super) fn cut(&mut self, ways: Vec<(NodeId, NodeId)>, for_ms: u64) {
         for (from, to) in &ways {
+            Situation::OneWayPartition
+                .reached_if(!ways.contains(&(*to, *from)) && self.is_on(*from) && self.is_on(*to));
             self.network.cut(*from, *to);
         }
         self.end_later(for_ms, Ending::Mend(ways));

@@ -29,7 +29,9 @@ use marquee_replication::feed::{Feed, FeedOptions, FeedStore};
 use marquee_replication::gossip::{Gossip, GossipOptions};
 use marquee_replication::membership::{Liveness, Membership, MembershipOptions};
 use marquee_replication::testing::{Disk, Power};
-use marquee_replication::transport::{Barred, MemoryNetwork, MemoryTransport, Starts, Switch, Transport};
+use marquee_replication::transport::{
+    Barred, MemoryNetwork, MemoryTransport, Refusal, Starts, Switch, Transport,
+};
 use marquee_replication::{
     GroupError, GroupId, GroupNetwork, GroupOptions, Level, NodeId, Sabotage, Start, Store, StoreOptions,
     Tasks, timeouts,
@@ -45,6 +47,7 @@ use super::auditor::Auditor;
 use super::belonging::Belonging;
 use super::front::{Doors, Replicas};
 use super::pace::NodePace;
+use super::situation::Situation;
 
 /// Memory for the pages of a node's files. They are small here.
 const CACHE_BYTES: usize = 4 << 20;
@@ -453,7 +456,10 @@ async fn tell_known(own: NodeId, belonging: Belonging, membership: Membership) {
 /// Resolves when the peers do not take the node any more, and says why.
 async fn turned_away(barred: &mut watch::Receiver<Option<Barred>>) -> String {
     match barred.wait_for(Option::is_some).await.map(|barred| *barred) {
-        Ok(Some(Barred { by, why })) => format!("{} turns it away: {}", name(by), why.name()),
+        Ok(Some(Barred { by, why })) => {
+            Situation::OutdatedDisksRejected.reached_if(why == Refusal::Outdated);
+            format!("{} turns it away: {}", name(by), why.name())
+        }
         // The transport is gone, and the node with it.
         Ok(None) | Err(_) => std::future::pending().await,
     }
@@ -564,6 +570,8 @@ impl Ground {
         let mut wanted = held(view, votes, node);
         wanted.extend(called.iter().filter(|group| is_ours(view, **group, node)));
         wanted.retain(|group| self.context.replica(*group).is_none());
+        let is_unlisted = |group: &GroupId| !view.replicas(*group).contains(&node) && !called.contains(group);
+        Situation::UnlistedVoterReopens.reached_if(wanted.iter().any(is_unlisted));
         wanted
     }
 }

@@ -22,6 +22,8 @@
 //! one catalog on all nodes. All the time the [auditor] watches; the [history] of each seat is searched at the end.
 //! A violation is told with the seed, which replays it: the [trace] of two runs is the same to the byte.
 //!
+//! A run also reports which rare [situations](situation) it reached, so that a regression seed can assert that it still tests its bug.
+//!
 //! A cluster with a box [office] is a scenario of its own, with clerks and gates in place of customers.
 //!
 //! All randomness comes from the seed. What asks the system for some (hash tables, election timeouts, jitter) gets it from
@@ -41,5 +43,6 @@ pub mod life;
 pub mod office;
 pub mod pace;
 pub mod plan;
+pub mod situation;
 pub mod trace;
 pub mod world;

@@ -29,6 +29,7 @@ use super::life::{Disks, Life, Outside, Settings, Surroundings, name, usual_roun
 use super::office::{self, Scenario, Tally};
 use super::pace::NodePace;
 use super::plan::{Plan, Wishes};
+use super::situation::{self, Situation};
 use super::trace::{Trace, note};
 
 /// How often the cluster is looked at as a whole, in milliseconds.
@@ -79,6 +80,8 @@ pub struct Outcome {
     pub counts: Counts,
     /// What happened at box offices, if there were any.
     pub office: Option<Tally>,
+    /// The situations that the run reached.
+    pub situations: BTreeSet<Situation>,
 }
 
 /// Runs a seed.
@@ -110,6 +113,7 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
         crashes,
         counts,
         office,
+        situations: situation::take_reached(),
     })
 }
 
@@ -207,7 +211,7 @@ pub struct World {
 }
 
 impl World {
-    fn new(seed: u64, plan: Plan, sabotage: Sabotage, trace: Trace) -> std::io::Result<Self> {
+    pub(super) fn new(seed: u64, plan: Plan, sabotage: Sabotage, trace: Trace) -> std::io::Result<Self> {
         let mut dice = Dice::new(seed ^ 0x5eed);
         let network = MemoryNetwork::with_weather(Weather::new(seed, plan.link));
         let gateway = SimulatedGateway::new(dice.fork(1), plan.gateway_lost_per_mille);
@@ -535,7 +539,7 @@ impl World {
         }
     }
 
-    fn is_on(&self, node: NodeId) -> bool {
+    pub(super) fn is_on(&self, node: NodeId) -> bool {
         self.sites.get(&node).is_some_and(|site| site.life.is_some())
     }
 
@@ -592,6 +596,7 @@ impl World {
         }
         self.reconcile();
         let homes = self.homesteads();
+        situation::observe(self, &homes);
         let view = homes.get(&GroupId(1)).map(|at| at.replica.context().views.now());
         let is_founded = view.as_ref().is_some_and(|view| !view.nodes().is_empty());
         let is_settled = view.is_some_and(|view| self.unsettled(&view, &homes).is_none());

@@ -1,29 +1,22 @@
-//! Simulated box offices. The tests with real processes are in `benchmarks`.
+//! Tests of simulated box offices. The tests with real processes are in `benchmarks`.
 
-use crate::clusters::{cluster, text};
+use crate::clusters::{passing_run, run};
 
-/// What the program says of a seed that finds nothing wrong.
-fn passes(seed: &str) -> String {
-    let output = cluster(&["--box-office", "--seeds", "1", "--first-seed", seed]);
-    assert!(output.status.success(), "{}", text(&output));
-    text(&output)
+#[test]
+fn no_seat_is_sold_twice_after_a_crash_at_any_step_of_an_allotment() {
+    let output = passing_run("6", &["--box-office"]);
+    assert!(output.contains("crashes in {Allot, Accept, Report, Relinquish, Reclaim, Settle}"), "{output}");
+    assert!(output.contains(" 0 double sales") && !output.contains(" 0 at branches"), "{output}");
 }
 
 #[test]
-fn no_seat_is_sold_twice_whichever_step_of_an_allotment_crashes() {
-    let said = passes("6");
-    assert!(said.contains("crashes in {Allot, Accept, Report, Relinquish, Reclaim, Settle}"), "{said}");
-    assert!(said.contains(" 0 double sales") && !said.contains(" 0 at branches"), "{said}");
+fn double_sales_after_a_promotion_are_listed_as_conflicts() {
+    let output = passing_run("7", &["--box-office"]);
+    assert!(!output.contains(" 0 double sales") && !output.contains(" 0 conflicts"), "{output}");
 }
 
 #[test]
-fn what_is_sold_twice_after_a_promotion_is_listed() {
-    let said = passes("7");
-    assert!(!said.contains(" 0 double sales") && !said.contains(" 0 conflicts"), "{said}");
-}
-
-#[test]
-fn seizing_by_a_timeout_is_found() {
-    let said = text(&cluster(&["--seeds", "1", "--first-seed", "6", "--sabotage", "seized-by-timeout"]));
-    assert!(said.contains("a seat is acknowledged twice"), "{said}");
+fn a_double_sale_is_caught_if_a_venue_seizes_an_allotment_after_a_timeout() {
+    let (code, output) = run("6", &["--sabotage", "seized-by-timeout"]);
+    assert!(code == Some(1) && output.contains("a seat is acknowledged twice"), "{output}");
 }

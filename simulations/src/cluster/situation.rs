@@ -1,0 +1,210 @@
+//! Rare situations that a run can reach, most of them the precondition of a bug that the simulator found.
+//!
+//! Any change to the schedule changes what a seed does, so a seed that passes may no longer test its bug. Each regression seed
+//! therefore asserts its situations, and `cluster --reach` searches for a replacement.
+//!
+//! The simulator detects a situation itself where it can. Where only the node knows, the node has a probe: a `tracing` event whose
+//! field is the situation's name in snake case. Its condition is evaluated only if a subscriber enables the event.
+//!
+//! ```text
+//! tracing::trace!(target: "probe", bit_flip_repaired = true);
+//! ```
+//!
+//! A detector must not change the schedule. It does not wait, draw random numbers or read a node's disks.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::ops::Range;
+
+use clap::ValueEnum;
+use marquee_replication::{GroupId, Standing};
+use tracing::field::{Field, Visit};
+use tracing::{Event, Level, Subscriber};
+use tracing_subscriber::Layer;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::layer::Context;
+use tracing_subscriber::registry::LookupSpan;
+
+use super::plan::{Fault, Plan, Wishes};
+use super::world::{Homestead, World};
+
+/// Precedes the list of situations in the output of a run.
+const REPORT_PREFIX: &str = "reached [";
+
+thread_local! {
+    /// A run, with all of its nodes, has one thread.
+    static REACHED: RefCell<BTreeSet<Situation>> = RefCell::default();
+}
+
+/// A situation that some seed in the tests must reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum Situation {
+    /// All nodes lose power at once and restart at different times.
+    PowerCut,
+    /// The link between two running nodes is cut in one direction only.
+    OneWayPartition,
+    /// A leader's heartbeat interval is longer than a follower's shortest election timeout.
+    HeartbeatSlowerThanElection,
+    /// A deposed leader still considers itself the leader, and its successor is not serving.
+    DeposedLeaderWithoutSuccessor,
+    /// A change of voters waits for longer than an election timeout because a new voter, or half of the new set, does not respond.
+    VoterChangeBlocked,
+    /// A restarted node opens a replica only because it has a vote there; its copy of the directory does not list it.
+    UnlistedVoterReopens,
+    /// A venue arrives in another group with a charge that is not finished.
+    ChargeMovedWithVenue,
+    /// A replica finds that its state differs from the majority's.
+    ReplicaDiverged,
+    /// A node reads a page with a flipped bit and repairs it.
+    BitFlipRepaired,
+    /// A node restarts with disks from an earlier stop, and a peer rejects it.
+    OutdatedDisksRejected,
+    /// A leader's system clock is at least an hour ahead.
+    LeaderClockAhead,
+}
+
+impl Situation {
+    /// Records the situation for the current run if the condition holds.
+    pub(super) fn reached_if(self, condition: bool) {
+        if condition {
+            REACHED.with_borrow_mut(|reached| reached.insert(self));
+        }
+    }
+
+    /// Whether a plan has the faults that usually lead to the situation. Only the search depends on this.
+    fn is_likely(self, plan: &Plan) -> bool {
+        macro_rules! has {
+            ($($pattern:tt)*) => { plan.faults.iter().any(|(_at_ms, fault)| matches!(fault, $($pattern)*)) };
+        }
+        // Whether a fault that matches the second pattern comes within a range of milliseconds after one that matches the first.
+        macro_rules! follows {
+            ($first:pat, $within_ms:expr, $second:pat) => {
+                plan.faults.iter().any(|(first_ms, first)| match first {
+                    $first => plan.faults.iter().any(|(at_ms, second)| {
+                        matches!(second, $second)
+                            && at_ms > first_ms
+                            && $within_ms.contains(&(at_ms - first_ms))
+                    }),
+                    _ => false,
+                })
+            };
+        }
+        match self {
+            Self::PowerCut | Self::UnlistedVoterReopens => {
+                has!(Fault::PowerCut { .. })
+            }
+            Self::OneWayPartition => has!(Fault::Isolate { out, inward, .. } if out != inward),
+            Self::DeposedLeaderWithoutSuccessor => {
+                has!(Fault::Isolate { .. })
+            }
+            Self::HeartbeatSlowerThanElection => {
+                plan.wan
+                    && has!(Fault::Pace { round_trip_ms: ..120, .. })
+                    && has!(Fault::Pace { round_trip_ms: 300.., .. })
+            }
+            Self::VoterChangeBlocked => {
+                plan.nodes >= 4
+                    && follows!(
+                        Fault::Isolate { for_ms: 1_500.., .. } | Fault::Cut { for_ms: 1_500.., .. },
+                        ..1_000,
+                        Fault::Reshuffle { .. }
+                    )
+            }
+            Self::ChargeMovedWithVenue => has!(Fault::Move { .. }),
+            Self::ReplicaDiverged => plan.mutant.is_some_and(|mutant| mutant.at < 200),
+            Self::BitFlipRepaired => plan.keys_rot && has!(Fault::PowerCut { .. }),
+            Self::OutdatedDisksRejected => {
+                follows!(Fault::PowerCut { .. }, 1.., Fault::PutBack { .. }) && !has!(Fault::Rot { .. })
+            }
+            Self::LeaderClockAhead => has!(Fault::WrongClock { by_ms: 1.., for_ms: Some(1_000..), .. }),
+        }
+    }
+}
+
+/// Writes the name that `--reach` accepts.
+impl fmt::Display for Situation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.to_possible_value().map_or(Ok(()), |value| f.write_str(value.get_name()))
+    }
+}
+
+/// Formats situations for the output of a run.
+#[must_use]
+pub fn report(situations: &BTreeSet<Situation>) -> String {
+    let names: Vec<String> = situations.iter().map(Situation::to_string).collect();
+    format!("{REPORT_PREFIX}{}]", names.join(", "))
+}
+
+/// Extracts the situations from the output of a run. Returns `None` if the output has no valid [`report`].
+#[must_use]
+pub fn parse_report(output: &str) -> Option<BTreeSet<Situation>> {
+    let (names, _rest) = output.rsplit_once(REPORT_PREFIX)?.1.split_once(']')?;
+    names.split_terminator(", ").map(|name| Situation::from_str(name, false).ok()).collect()
+}
+
+/// Returns the seeds that are likely to reach any of the `wanted` situations, each with those situations. Seeds with the most
+/// situations for their estimated cost come first.
+#[must_use]
+pub fn candidates(
+    seeds: Range<u64>,
+    wishes: Wishes,
+    wanted: &BTreeSet<Situation>,
+) -> Vec<(u64, BTreeSet<Situation>)> {
+    let mut ranked = BTreeMap::new();
+    for seed in seeds {
+        let plan = Plan::new(seed, wishes);
+        let likely: BTreeSet<_> =
+            wanted.iter().copied().filter(|situation| situation.is_likely(&plan)).collect();
+        if !likely.is_empty() {
+            // Building the cluster and letting it settle takes about ten simulated seconds.
+            let cost = plan.nodes * (plan.storm_ms + 10_000);
+            ranked.insert((cost / likely.len() as u64, seed), (seed, likely));
+        }
+    }
+    ranked.into_values().collect()
+}
+
+/// Returns the `tracing` layer that records the nodes' probes.
+#[must_use]
+pub fn probes<S: Subscriber + for<'a> LookupSpan<'a>>() -> impl Layer<S> {
+    Probes.with_filter(Targets::new().with_target("probe", Level::TRACE))
+}
+
+struct Probes;
+
+impl<S: Subscriber> Layer<S> for Probes {
+    fn on_event(&self, event: &Event<'_>, _context: Context<'_, S>) {
+        event.record(&mut Self);
+    }
+}
+
+impl Visit for Probes {
+    fn record_bool(&mut self, field: &Field, condition: bool) {
+        // A misspelled probe is a programming error. The panic fails the run.
+        let situation =
+            Situation::from_str(&field.name().replace('_', "-"), false).expect("a probe names a situation");
+        situation.reached_if(condition);
+    }
+
+    fn record_debug(&mut self, _field: &Field, _value: &dyn fmt::Debug) {}
+}
+
+/// Returns the situations that the current run has reached, and forgets them.
+pub(super) fn take_reached() -> BTreeSet<Situation> {
+    REACHED.take()
+}
+
+/// Detects the situations that show in the nodes' memory. The world calls this periodically.
+pub(super) fn observe(world: &World, leaders: &BTreeMap<GroupId, Homestead>) {
+    for (node, replica) in world.replicas() {
+        let group = replica.group();
+        let standing = group.metrics().standing;
+        Situation::ReplicaDiverged.reached_if(matches!(standing, Standing::Parted { .. }));
+        let Some(leader) = leaders.get(&replica.id()) else { continue };
+        let is_too_slow = leader.replica.group().timeouts().heartbeat > group.timeouts().election_min;
+        Situation::HeartbeatSlowerThanElection
+            .reached_if(is_too_slow && leader.replica.group().members().voters.contains(&node));
+        Situation::LeaderClockAhead.reached_if(node == leader.node && world.sites[&node].wrong_by_ms > 0);
+    }
+}
