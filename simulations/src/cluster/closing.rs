@@ -326,3 +326,31 @@ impl TableVisitor for Rows<'_> {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use marquee_replication::Sabotage;
+
+    use super::*;
+    use crate::cluster::plan::{Plan, Wishes};
+    use crate::cluster::trace::Trace;
+
+    #[test]
+    fn the_final_checks_wait_while_a_group_has_no_leader() {
+        let plan = Plan { begins_earlier: false, ..Plan::new(1, Wishes { nodes: Some(3), calm: true }) };
+        let mut world = World::new(1, plan, Sabotage::default(), Trace::new(false)).unwrap();
+        world.found(NodeId(1));
+        let mut director = world.director();
+        world.outside.spawn(async move { _ = director.gather(3).await });
+        let is_ready = |world: &World| is_settled(world) && has_no_tasks(world) && have_same_index(world);
+        assert!(world.run_while(CALM_MS_MAX, |world| !is_ready(world)), "{}", progress(&world));
+
+        // The directory keeps its leader, so the list of groups stays known.
+        let leaders = world.homesteads();
+        let other = leaders.values().find(|leader| leader.node != leaders[&GroupId(1)].node).unwrap().node;
+        drop(leaders);
+        world.crash(other, "the test stops it");
+        assert!(!has_no_tasks(&world), "a group without a leader may still have a refund to send");
+        assert!(!have_same_index(&world), "a group without a leader cannot be compared");
+    }
+}
