@@ -1,7 +1,7 @@
-//! How many commands a second one thread applies, in entries of a thousand, to tables in memory.
+//! Single-threaded command throughput, with 1,000 commands per log entry and in-memory tables.
 //!
-//! `cargo bench -p marquee-ledger`. Each benchmark sells a stadium of 50,000 seats from empty, so that its figures are
-//! averages over a hall that fills.
+//! Run with `cargo bench -p marquee-ledger`. The sales benchmarks start with an empty 50,000-seat stadium, so
+//! their results are averages over a hall that is filling up.
 
 use divan::Bencher;
 use divan::counter::ItemsCount;
@@ -59,7 +59,7 @@ impl Stadium {
         stadium
     }
 
-    /// A ledger without any venue.
+    /// Creates a ledger with no venue.
     fn empty() -> Self {
         let state =
             Database::builder().create_with_backend(InMemoryBackend::new()).expect("memory is a database");
@@ -79,7 +79,8 @@ impl Stadium {
         self.apply(vec![Command::Transfer(Box::new(Step { venue: VENUE, epoch: 1, act }))]);
     }
 
-    /// Sends what changed after an entry, all if there is none; tells how many pieces there are then.
+    /// Sends the rows changed after log index `after`, or all rows if it is 0. Returns the new total number
+    /// of pieces sent.
     fn send(&self, to: &mut Self, mut pieces: u64, after: u64) -> u64 {
         let rows = self.read(|reader| {
             let mut rows = Vec::new();
@@ -99,12 +100,12 @@ impl Stadium {
         pieces
     }
 
-    /// Sells all seats, two by two.
+    /// Sells all seats in pairs.
     fn sell_out(&mut self) {
         self.sell(SEATS / 2);
     }
 
-    /// Sells so many pairs of seats.
+    /// Sells `pairs` pairs of seats.
     fn sell(&mut self, pairs: u32) {
         for first in (0..pairs).step_by(COMMANDS_PER_ENTRY as usize) {
             let count = COMMANDS_PER_ENTRY.min(pairs - first);
@@ -115,7 +116,7 @@ impl Stadium {
         }
     }
 
-    /// Has every turnover look as if something had been sold on each of so many days.
+    /// Fills every turnover with sales on `days` different days.
     fn age_turnovers(&self, days: u32) {
         let table: TableDefinition<'_, &[u8; 16], &[u8]> = TableDefinition::new("g1/ledger_turnovers");
         let state = self.state.begin_write().expect("nobody else writes");
@@ -138,7 +139,7 @@ impl Stadium {
         state.commit().expect("memory takes it");
     }
 
-    /// Applies commands, so many an entry; each must be granted.
+    /// Applies the commands in entries of `commands_per_entry`. Panics if one is rejected.
     fn apply(&mut self, commands: Vec<Command>) -> Vec<Outcome> {
         let mut outcomes = Vec::with_capacity(commands.len());
         let mut commands = commands.into_iter().peekable();
@@ -151,7 +152,7 @@ impl Stadium {
             let mut entry = self.ledger.begin(&transaction, at).expect("the ledger is sound");
             for command in commands.by_ref().take(self.commands_per_entry as usize) {
                 self.keys += 1;
-                // As random as the hashes that they stand for.
+                // Scatter the keys like the hashes used in production.
                 let id = self.keys.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
                 let request = Request { key: Some(Key { id, body: id }), command };
                 let answer = entry.apply(&request).expect("the ledger is sound");
@@ -165,8 +166,8 @@ impl Stadium {
     }
 }
 
-/// What buyers wait for while a venue of 50,000 seats and 10,000 orders moves: it was copied, and 200 more were sold
-/// since. The departure, the rows that changed, the digest of all rows, and the settlement.
+/// Measures the sales pause when a venue with 50,000 seats and 10,000 orders migrates, with 200 more orders
+/// placed after the bulk copy. Covers the freeze, the changed rows, the digest of all rows and the cutover.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn the_frozen_part_of_a_move(bencher: Bencher<'_, '_>) {
     let copied = || {
@@ -190,10 +191,10 @@ fn the_frozen_part_of_a_move(bencher: Bencher<'_, '_>) {
     });
 }
 
-/// One seat that the customer chose, all over the hall.
+/// Holds one specific seat per command, scattered across the hall.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat(bencher: Bencher<'_, '_>) {
-    // 24,001 has no factor in common with the number of seats: every seat comes up once.
+    // 24,001 is coprime to the seat count, so every seat is picked exactly once.
     let holds = || (0..SEATS).map(|nth| hold(Selection::Seats(vec![(nth * 24_001 % SEATS, 0)]))).collect();
     bencher.counter(ItemsCount::new(SEATS)).with_inputs(|| (Stadium::new(), holds())).bench_local_values(
         |(mut stadium, holds)| {
@@ -203,7 +204,7 @@ fn hold_one_chosen_seat(bencher: Bencher<'_, '_>) {
     );
 }
 
-/// The same, when every command comes alone: what an entry costs by itself.
+/// Holds one specific seat per log entry, which measures the per-entry overhead.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat_per_entry(bencher: Bencher<'_, '_>) {
     const COUNT: u32 = 10_000;
@@ -217,7 +218,7 @@ fn hold_one_chosen_seat_per_entry(bencher: Bencher<'_, '_>) {
         });
 }
 
-/// The best two seats, until the hall is full.
+/// Holds the best two seats until the hall is full.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn hold_best_two(bencher: Bencher<'_, '_>) {
     let count = SEATS / 2;
@@ -230,7 +231,8 @@ fn hold_best_two(bencher: Bencher<'_, '_>) {
         });
 }
 
-/// Two seats held, ordered, paid: three commands each, counted as one purchase. With and without what was sold being counted.
+/// Holds, orders and pays for two seats, counted as one purchase of three commands. Runs with and without
+/// turnover counting.
 #[divan::bench(sample_count = 5, sample_size = 1, args = [true, false])]
 fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     let open = || {
@@ -246,12 +248,12 @@ fn purchase_best_two(bencher: Bencher<'_, '_>, has_turnover: bool) {
     });
 }
 
-/// What was sold is read for 5,000 performances, each of which sold on a hundred days.
+/// Reads the turnovers of 5,000 performances, each with sales on 100 days.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
     let mut stadium = Stadium::new();
     let ids: Vec<_> = (1..=5_000).map(|nth| PerformanceId::from_parts(2, VENUE, 2 + nth)).collect();
-    // In a hall of one row: how many seats there are does not matter here.
+    // Use a one-row hall, because the seat count does not matter here.
     let row = Layout { rows: layout().rows.into_iter().take(1).collect(), ..layout() };
     stadium.apply(vec![Command::DefineLayout { hall: HALL, version: 2, layout: row }]);
     let terms = Terms { layout_version: 2, ..terms() };
@@ -279,7 +281,8 @@ fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
     });
 }
 
-/// An audit of the stadium when it is sold out, per order. That it finds nothing vouches for the figures above.
+/// Measures the audit of the sold-out stadium, per order. A clean report also confirms that the benchmarked
+/// sales were correct.
 #[divan::bench(sample_count = 5, sample_size = 1)]
 fn audit_sold_out(bencher: Bencher<'_, '_>) {
     let mut stadium = Stadium::new();
@@ -296,7 +299,7 @@ fn count_turnover() -> Command {
     Command::CountTurnover { performance: PERFORMANCE, clock: Clock(vec![(0, 3_600)]), limit: 1 }
 }
 
-/// A restart with the keys of 200,000 answers.
+/// Measures reopening a ledger with 200,000 idempotency keys.
 #[divan::bench(sample_count = 10, sample_size = 1)]
 fn open_with_200_000_keys(bencher: Bencher<'_, '_>) {
     let mut stadium = Stadium::new();
@@ -359,7 +362,7 @@ fn layout() -> Layout {
         label: number.to_string(),
         category: 0,
         kind: SeatKind::Standard,
-        // Even numbers on both sides of the aisle, so that pairs fill the hall.
+        // Put an even number of seats on each side of the aisle, so that pairs fill the hall.
         apart: number == ROW_SEATS / 2,
     };
     let row = |rank: u32| Row {

@@ -1,45 +1,48 @@
-//! Which seats are the best.
+//! Best-available seat selection.
 //!
-//! Asked for `n` seats, the answer is `n` neighbours of one row that no aisle or gap parts, chosen so:
+//! A request for `n` seats gets a *window*: `n` adjacent seats in one row, with no aisle or gap between them.
+//! The window is chosen as follows:
 //!
-//! 1. Only seats that fit the wish: free, in the section and category wished for, and of a category that is sold with all
-//!    of the wished concessions. Seats with a *restricted view* only if the party cannot be seated without them.
-//! 2. *Accessible places and their companion seats* are left to those who ask for them. Who asks gets a window with at
-//!    least one accessible place, and the others of the party sit beside it.
-//! 3. *The orphan rule*: no window that would leave a single vacant seat between what is taken (or a row's end, an aisle,
-//!    an accessible place) on both sides. Seats of another category count as vacant: they are sold too. The rule is
-//!    relaxed only when no row of the hall has a window that keeps it: who can be seated without an orphan is, if need be
-//!    in a worse row.
-//! 4. The best row: the lowest rank, then the order of the layout.
-//! 5. In the row: for an accessible wish, the fewest accessible places, then the fewest ordinary seats (so that companions
-//!    sit on companion seats); then the window nearest to the row's centre; then the one nearer to the row's start.
+//! 1. Seats must match the request: free, in the requested section and category, and priced for every
+//!    requested concession. Seats with a *restricted view* are used only if the party cannot be seated
+//!    otherwise.
+//! 2. *Wheelchair spaces and their companion seats* are offered only on request. An accessible request gets a
+//!    window with at least one wheelchair space, and the rest of the party sits next to it.
+//! 3. *The orphan rule*: a window must not leave a single vacant seat enclosed by taken seats, a row end, an
+//!    aisle or a wheelchair space. Free seats of other categories count as vacant, because they can still be
+//!    sold. The rule is relaxed only if no row in the hall can satisfy it, so a party gets a worse row before
+//!    it leaves an orphan.
+//! 4. The best row wins: lowest rank first, then layout order.
+//! 5. Within the row, an accessible request prefers the fewest wheelchair spaces and then the fewest standard
+//!    seats, so that companions get companion seats. After that, the window nearest the row's center wins,
+//!    and then the one nearer the row's start.
 //!
-//! In a hall with a *focal point*, nearness to it takes the place of the rank and of the row's centre. Of the first
-//! [`ROWS_COMPARED`] rows that seat the party, the one with the nearest window wins: the middle of the next row goes before
-//! the end of the best one. And a row with just one seat more than the party is exempt from the orphan rule: three friends get
-//! a table for four.
+//! If the hall has a *focal point*, distance to it replaces both row rank and distance to the row's center.
+//! The nearest window among the first [`ROWS_COMPARED`] rows that can seat the party wins, so the middle of
+//! the second row beats the end of the first. A row with exactly one seat more than the party is then exempt
+//! from the orphan rule, so a party of three can get a table for four.
 //!
-//! **Speed**: each row keeps a bit set of the lengths of its vacant runs, so a row that cannot seat the party costs one
-//! `AND`; only a row that can is looked at seat by seat.
+//! **Performance**: each row has a bit set of the lengths of its vacant runs. Skipping a row that cannot seat
+//! the party costs one `AND`; only the remaining rows are scanned seat by seat.
 
 use crate::inventory::Inventory;
 use crate::layout::{SeatIndex, SeatKind};
 use crate::plan::PlanRow;
 
-/// Bounds the work of a hold: around the focal point of a stadium, hundreds of rows are partly sold at a time. Replicas and
-/// the seat map (`proposal.js`) must agree on it.
+/// Maximum number of rows compared, which bounds the cost of a hold. Around a stadium's focal point, hundreds
+/// of rows are partly sold at once. All replicas and the seat map (`proposal.js`) must use the same value.
 const ROWS_COMPARED: usize = 8;
 
-/// What is wished for.
+/// Search criteria for best-available selection.
 pub(crate) struct Wish<'a> {
     pub(crate) quantity: u32,
     pub(crate) section: Option<u16>,
-    /// By category, whether its seats fit.
+    /// Whether each price category is acceptable, by category index.
     pub(crate) categories: &'a [bool],
     pub(crate) accessible: bool,
 }
 
-/// The first of the best seats side by side; the others follow it. None if there are none.
+/// Returns the first seat of the best window, or `None` if no window matches.
 pub(crate) fn best(inventory: &Inventory, wish: &Wish<'_>) -> Option<SeatIndex> {
     let with_view = |clear_only| best_of(&Search { inventory, wish, clear_only });
     inventory.plan.has_restricted.then(|| with_view(true)).flatten().or_else(|| with_view(false))
@@ -72,7 +75,8 @@ fn best_of(search: &Search<'_>) -> Option<SeatIndex> {
     }
 }
 
-/// How many seats fit the wish, wherever they are; for an accessible wish, accessible places.
+/// Counts the free seats that match the criteria, adjacent or not. For an accessible request, counts only
+/// wheelchair spaces.
 pub(crate) fn fitting(inventory: &Inventory, wish: &Wish<'_>) -> u32 {
     let search = Search { inventory, wish, clear_only: false };
     let plan = &inventory.plan;
@@ -96,12 +100,12 @@ enum Orphans {
     Accept,
 }
 
-/// The bits of the run lengths that seat a party.
+/// Returns the mask of run lengths that can seat a party of `quantity`.
 const fn lengths_that_seat(quantity: u32) -> u64 {
     u64::MAX << if quantity < 63 { quantity } else { 63 }
 }
 
-/// The bit that stands for exactly this length; none if it stands for others too.
+/// Returns the bit for exactly this run length, or 0 for lengths of 63 and more, which share one bit.
 const fn bit_of(length: u32) -> u64 {
     if length < 63 { 1 << length } else { 0 }
 }
@@ -109,7 +113,7 @@ const fn bit_of(length: u32) -> u64 {
 struct Search<'a> {
     inventory: &'a Inventory,
     wish: &'a Wish<'a>,
-    /// Whether seats with a restricted view are passed over.
+    /// Whether to skip seats with a restricted view.
     clear_only: bool,
 }
 
@@ -118,7 +122,7 @@ impl Search<'_> {
         let mut best: Option<(u64, SeatIndex)> = None;
         let mut compared = 0;
         for row in rows.map(|position| &self.inventory.plan.rows[position]) {
-            // Rows come by their nearest seat: no later one has a nearer window.
+            // Rows are sorted by their nearest seat, so no later row can have a nearer window.
             if best.is_some_and(|(least, _first)| least <= 2 * u64::from(row.nearest)) {
                 break;
             }
@@ -139,14 +143,14 @@ impl Search<'_> {
         best.map(|(_cost, first)| first)
     }
 
-    /// The squared distances of a window's ends from the focal point, whose sum grows with the distance of its middle; none
-    /// without a focal point.
+    /// Returns the sum of the squared distances from the focal point to both ends of a window. The sum grows
+    /// with the distance to the window's middle. Returns `None` if the hall has no focal point.
     fn remoteness(&self, first: SeatIndex, last: SeatIndex) -> Option<u64> {
         let of = |seat: SeatIndex| self.inventory.plan.remoteness.get(seat as usize).copied().map(u64::from);
         Some(of(first)? + of(last)?)
     }
 
-    /// Whether the orphan rule spares this row.
+    /// Returns whether this row is exempt from the orphan rule.
     fn is_exempt(&self, row: &PlanRow) -> bool {
         row.len == self.wish.quantity + 1 && !self.inventory.plan.remoteness.is_empty()
     }
@@ -163,11 +167,11 @@ impl Search<'_> {
         open && self.wish.categories[usize::from(seat.category)] && !(self.clear_only && seat.is_restricted)
     }
 
-    /// The best window of a row.
+    /// Returns the first seat of the best window in a row.
     fn in_row(&self, row: &PlanRow, orphans: Orphans) -> Option<SeatIndex> {
         let quantity = self.wish.quantity;
         let orphans = if self.is_exempt(row) { Orphans::Accept } else { orphans };
-        // Twice the row's centre and twice a window's centre, so that both are whole.
+        // Compare doubled centers, so that both are integers.
         let row_centre = 2 * row.first + row.len - 1;
         let mut best = None;
         let mut run = 0;
@@ -194,8 +198,8 @@ impl Search<'_> {
         best.map(|(_cost, first)| first)
     }
 
-    /// For an accessible wish, how many accessible places and ordinary seats a window takes; none if it has no
-    /// accessible place.
+    /// For an accessible request, returns the number of wheelchair spaces and of standard seats in a window,
+    /// or `None` if it has no wheelchair space.
     fn waste(&self, first: SeatIndex, last: SeatIndex) -> Option<(usize, usize)> {
         if !self.wish.accessible {
             return Some((0, 0));
@@ -206,8 +210,9 @@ impl Search<'_> {
         (accessible > 0).then(|| (accessible, of_kind(SeatKind::Standard)))
     }
 
-    /// Whether taking the window leaves a vacant seat beside it that loses its last vacant neighbour by it. (It loses
-    /// none if the window ends in an accessible place or a companion's seat: these were no neighbours.)
+    /// Returns whether taking the window would leave an adjacent vacant seat with no vacant neighbor. A
+    /// window that ends in a wheelchair space or companion seat creates no orphan on that side, because those
+    /// seats never count as vacant.
     fn leaves_orphan(&self, first: SeatIndex, last: SeatIndex) -> bool {
         let before = self.vacant_before(first).filter(|_seat| self.inventory.is_vacant(first));
         let after = self.vacant_after(last).filter(|_seat| self.inventory.is_vacant(last));

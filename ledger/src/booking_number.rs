@@ -1,11 +1,12 @@
-//! Numbers of bookings that can be read out on the telephone: `7-4K2PQ`.
+//! Short booking numbers that are easy to read out on the phone, such as `7-4K2PQ`.
 //!
-//! An order's id has 26 characters because it says when and where; its venue and its counter alone tell it from all others. The number
-//! is both, in Crockford's base 32: the venue's number, a dash, the counter, and a check digit. The counter is shuffled, so that nobody
-//! counts sales by two numbers. The check digit, a sum over the field of 32 elements with another weight for each place, finds every
-//! single wrong digit and every two that changed places.
+//! An order id takes 26 characters because it includes a timestamp, but its venue number and counter already
+//! identify the order. A booking number encodes these two in Crockford's base 32: venue number, dash,
+//! counter, check digit. The counter is scrambled so that comparing two booking numbers does not reveal sales
+//! volume. The check digit is a position-weighted sum over GF(32), which detects any single wrong digit and
+//! any swap of two digits.
 //!
-//! A number is no secret: it finds a booking for who may see it, and opens none.
+//! A booking number is not a secret. It lets an authorized user find a booking but grants no access.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,15 +14,15 @@ use std::str::FromStr;
 use crate::ids::OrderId;
 
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-/// Bits of a digit.
+/// Bits per digit.
 const DIGIT: u32 = 5;
-/// A counter has at least so many digits, and at the most.
+/// Minimum and maximum number of digits in the counter.
 const DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
-/// An odd factor and its inverse, modulo 2⁶⁴.
+/// An odd multiplier and its inverse modulo 2⁶⁴.
 const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
 const INVERSE: u64 = inverse(FACTOR);
 
-/// What tells a booking from all others.
+/// Short unique identifier of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct BookingNumber {
     /// The venue's number.
@@ -29,7 +30,7 @@ pub struct BookingNumber {
     counter: u64,
 }
 
-/// Text that is no booking number, or has a slip in it.
+/// Error for text that is not a booking number or contains a typo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a booking number such as 7-4K2PQ")]
 pub struct NotABookingNumber;
@@ -41,7 +42,7 @@ impl From<OrderId> for BookingNumber {
 }
 
 impl BookingNumber {
-    /// The counter that its order's id has.
+    /// Returns the counter field of the order's id.
     pub(crate) const fn counter(self) -> u64 {
         self.counter
     }
@@ -63,7 +64,7 @@ impl fmt::Display for BookingNumber {
 impl FromStr for BookingNumber {
     type Err = NotABookingNumber;
 
-    /// Takes what people write: small letters, blanks, and letters for the digits that they look like.
+    /// Parses leniently: accepts lowercase, spaces, and `O`, `I` or `L` typed for the digits they resemble.
     fn from_str(text: &str) -> Result<Self, NotABookingNumber> {
         let text = text.trim();
         let (venue, rest) =
@@ -84,7 +85,7 @@ impl FromStr for BookingNumber {
             venue: u32::try_from(number(&venue)).map_err(|_too_large| NotABookingNumber)?,
             counter: unshuffled(number(counter), counter.len()),
         };
-        // Each number is written in one way.
+        // Accept only the canonical form, without extra leading digits.
         let is_shortest = digits_of(found.counter, *DIGITS.start()) == counter.len() && venue[0] != 0;
         if is_shortest { Ok(found) } else { Err(NotABookingNumber) }
     }
@@ -97,11 +98,11 @@ fn value(letter: char) -> Option<u8> {
         other => other,
     };
     let place = ALPHABET.iter().position(|known| char::from(*known) == letter)?;
-    // There are 32.
+    // The alphabet has 32 symbols, so the cast is safe.
     Some(place as u8)
 }
 
-/// How many digits a number needs, and has at least.
+/// Returns the number of digits needed for `number`, but at least `least`.
 fn digits_of(number: u64, least: usize) -> usize {
     (64 - number.leading_zeros()).div_ceil(DIGIT).max(1).max(least as u32) as usize
 }
@@ -114,7 +115,8 @@ const fn mask(count: usize) -> u64 {
     (1 << (count as u32 * DIGIT)) - 1
 }
 
-/// Another number of as many digits. Each step can be undone: the factor is odd, and the upper half stays when it is laid over the lower.
+/// Permutes the numbers of `count` digits. Each step is invertible: the multiplier is odd, and the XOR shift
+/// leaves the upper half unchanged.
 const fn shuffled(number: u64, count: usize) -> u64 {
     let half = (count as u32 * DIGIT).div_ceil(2);
     let mixed = number.wrapping_mul(FACTOR) & mask(count);
@@ -127,7 +129,7 @@ const fn unshuffled(number: u64, count: usize) -> u64 {
     (mixed ^ (mixed >> half)).wrapping_mul(INVERSE) & mask(count)
 }
 
-/// By Newton's steps, each of which doubles the bits that are right.
+/// Computes the inverse modulo 2⁶⁴ by Newton's method. Each step doubles the number of correct bits.
 const fn inverse(odd: u64) -> u64 {
     let mut inverse = odd;
     let mut step = 0;
@@ -138,9 +140,10 @@ const fn inverse(odd: u64) -> u64 {
     inverse
 }
 
-/// The sum of the digits, each times another power of the field's generator (modulo x⁵ + x² + 1).
+/// Computes the check digit: the sum of the digits, each multiplied by a different power of the field's
+/// generator (modulo x⁵ + x² + 1).
 fn check(digits: impl Iterator<Item = u8>) -> u8 {
-    // Horner's rule: what came before is multiplied once more with every digit.
+    // Horner's rule: each digit multiplies the running sum by the generator once more.
     digits.fold(0, |sum, digit| times_generator(sum ^ digit))
 }
 

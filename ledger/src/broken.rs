@@ -1,6 +1,7 @@
-//! What stops a node: storage that failed, or records that are not what was written.
+//! Fatal errors: storage failures and corrupt or inconsistent records.
 
-/// The storage broke. Nothing more can be trusted, so the node stops; a refusal is never told this way.
+/// A fatal storage error. The state can no longer be trusted, so the node stops. Rejected commands never use
+/// this type.
 #[derive(Debug, thiserror::Error)]
 pub enum Broken {
     /// A table could not be read or written.
@@ -9,19 +10,19 @@ pub enum Broken {
     /// A table could not be opened.
     #[error("a table could not be opened")]
     Table(#[from] redb::TableError),
-    /// A transaction could not be begun.
+    /// A transaction could not be started.
     #[error("a transaction could not be begun")]
     Transaction(#[from] redb::TransactionError),
-    /// A record is not what was written.
+    /// A record is corrupt.
     #[error("a record is damaged: {what}")]
     Damaged {
-        /// What is wrong with it.
+        /// Description of the corruption.
         what: String,
     },
-    /// Records that are whole contradict each other, or an entry was applied out of order.
+    /// Intact records contradict each other, or a log entry was applied out of order.
     #[error("the records contradict each other: {what}")]
     Contradiction {
-        /// How.
+        /// Description of the inconsistency.
         what: String,
     },
 }

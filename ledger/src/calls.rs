@@ -1,42 +1,43 @@
-//! What was said between a gateway and the home about an order's money.
+//! A per-order log of payment gateway calls and events.
 //!
-//! An order says itself what it was asked for and when its money came. Here stands what else there is to know when something went
-//! otherwise than by one call that was answered: how often the gateway was asked, what it said last, and what it told by itself.
+//! The order itself records the amount requested and the time of capture. This log adds what is needed to
+//! diagnose a payment that took more than one successful call: the number of attempts, the gateway's last
+//! response, and the events that the gateway sent.
 //!
-//! An order has at most [`CALLS_MAX`] of these, and none any more two years after it was placed.
+//! An order has at most [`CALLS_MAX`] log records. They are deleted two years after the order was placed.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::order::RefundId;
 
-/// How many of an order's calls are kept; the oldest go first.
+/// Maximum number of calls stored per order. The oldest are dropped first.
 pub const CALLS_MAX: usize = 16;
-/// How long what was said can be, in bytes; what is longer is cut.
+/// Maximum length of a stored gateway response, in bytes. Longer text is truncated.
 pub const SAID_BYTES_MAX: usize = 200;
 
-/// A question that a gateway was asked as often as it took; or something that it told by itself.
+/// One request to a gateway, including its retries, or one event sent by the gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Call {
-    /// Which of the order's refunds it is about; none for the payment.
+    /// The refund that the call concerns, or `None` for the payment.
     pub refund: Option<RefundId>,
-    /// The gateway's name for what it told by itself; empty if it was asked.
+    /// The gateway's name for the event. Empty for an outgoing request.
     pub event: String,
-    /// When it was asked for the first time, in milliseconds since 1970.
+    /// Time of the first attempt, in Unix milliseconds.
     pub from_ms: u64,
-    /// When it said this, in milliseconds since 1970.
+    /// Time of this response or event, in Unix milliseconds.
     pub at_ms: u64,
-    /// How many times it was asked by then.
+    /// Number of attempts so far.
     pub tries: u32,
-    /// When it is asked again, in milliseconds since 1970; 0 if it is not.
+    /// Time of the next retry, in Unix milliseconds, or 0 if none is scheduled.
     pub next_ms: u64,
-    /// What it said, or why there was no answer.
+    /// The gateway's response, or the reason there was none.
     pub said: String,
 }
 
 impl Call {
-    /// Whether both are of the same question, or tell of the same event.
+    /// Returns whether both records describe the same request or the same event.
     #[must_use]
     pub fn is_same(&self, other: &Self) -> bool {
         let is_one = if self.event.is_empty() { self.from_ms == other.from_ms } else { true };

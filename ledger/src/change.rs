@@ -1,4 +1,4 @@
-//! What an entry changed, told to live views and to the outbox's workers after its commit.
+//! Change events and outbox tasks. Live views and outbox workers receive an entry's changes after it commits.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -10,74 +10,75 @@ use crate::migration::Standing;
 use crate::money::Money;
 use crate::order::{OrderStatus, RefundId};
 
-/// Something that changed.
+/// A change made by a log entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
-    /// Seats or areas of a performance.
+    /// Seats or areas of a performance changed.
     Seats(SeatChange),
-    /// A performance's terms or status; views of it must be read again.
+    /// A performance's terms or status changed, so views must reload it.
     Performance(PerformanceId),
-    /// An order moved to this status, or its payment or refunds did.
+    /// An order's status, payment or refunds changed.
     Order {
-        /// Which.
+        /// The changed order.
         order: OrderId,
-        /// Where it stands.
+        /// The order's current status.
         status: OrderStatus,
     },
     /// A task was added to the outbox.
     Task {
-        /// Its number.
+        /// The task's number in the outbox.
         number: u64,
-        /// What is to be done.
+        /// The work to perform.
         task: Task,
-        /// Whether another group's home may be in the middle of it: the task came with its venue.
+        /// Whether the task migrated here with its venue, so that another group's leader may already have
+        /// started it.
         is_begun: bool,
     },
-    /// A venue stands otherwise with this group: it may sell here from then on, or not any more.
+    /// A venue's migration state changed. This group may have started or stopped selling it.
     Venue {
-        /// Which.
+        /// The venue's number.
         venue: u32,
-        /// How it stands.
+        /// The new migration state.
         standing: Standing,
     },
-    /// The earliest instant at which a hold lapses, when it became another (milliseconds since 1970; `u64::MAX` when
-    /// there is no hold).
+    /// The earliest hold expiry changed. The value is in Unix milliseconds, or `u64::MAX` if no hold is open.
     NextExpiry(u64),
 }
 
 /// Seats or areas of a performance that changed in one entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeatChange {
-    /// Which performance.
+    /// The affected performance.
     pub performance: PerformanceId,
-    /// Its sequence number after the change. It grows by one with every entry that touches the performance.
+    /// The performance's sequence number after the change. Each entry that touches the performance increments
+    /// it by one.
     pub seq: u64,
-    /// Seats with their status, in order.
+    /// Changed seats with their new status, sorted by seat index.
     pub seats: Vec<(SeatIndex, SeatStatus)>,
-    /// Areas by index with their free places, in order.
+    /// Changed areas with their remaining capacity, sorted by area index.
     pub areas: Vec<(u16, u32)>,
 }
 
-/// Where a seat stands.
+/// Sales status of a seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[repr(u8)]
 pub enum SeatStatus {
     /// For sale.
     #[stored(since = 0)]
     Free = 0,
-    /// Kept for somebody.
+    /// Held for a customer.
     #[stored(since = 0)]
     Held = 1,
     /// Sold.
     #[stored(since = 0)]
     Booked = 2,
-    /// Taken out of sale.
+    /// Taken off sale.
     #[stored(since = 0)]
     Killed = 3,
 }
 
 impl SeatStatus {
-    /// The status that is kept as this byte.
+    /// Decodes a status from its stored byte.
     #[must_use]
     pub const fn from_byte(byte: u8) -> Option<Self> {
         match byte {
@@ -90,98 +91,98 @@ impl SeatStatus {
     }
 }
 
-/// What people are written about an order.
+/// A customer notification about an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Notice {
-    /// The tickets are valid.
+    /// The order is booked and its tickets are valid.
     #[stored(since = 4)]
     Booked,
-    /// The payment came when the places were gone: the money goes back.
+    /// The payment arrived but the seats could not be booked, so it is refunded.
     #[stored(since = 4)]
     Unfulfilled,
     /// Tickets were cancelled.
     #[stored(since = 4, fields = 1)]
     Cancelled {
-        /// The money that goes back for them.
+        /// The resulting refund, if any.
         refund: Option<RefundId>,
     },
-    /// Money goes back, and the tickets stay valid.
+    /// A refund was issued and the tickets remain valid.
     #[stored(since = 4, fields = 1)]
     Refunded {
-        /// The refund.
+        /// The refund within the order.
         refund: RefundId,
     },
-    /// The performance begins at another time.
+    /// The performance was rescheduled.
     #[stored(since = 4, fields = 1)]
     Moved {
-        /// When it was to begin before, in milliseconds since 1970.
+        /// Previous start time, in Unix milliseconds.
         from_ms: u64,
     },
-    /// There will be no money, and the buyer may not look any more. Of level 6.
+    /// The payment was declined after the buyer may have left the checkout page. Requires feature level 6.
     #[stored(since = 6)]
     Declined,
-    /// Something happened to a ticket: for who was given it, or is offered it, not for the buyer. Of level 6.
+    /// A notification for the recipient of a ticket transfer, not for the buyer. Requires feature level 6.
     #[stored(since = 6, fields = 2)]
     Ticket {
-        /// Which, by its place in the order.
+        /// Index of the ticket in the order.
         ticket: u8,
-        /// What.
+        /// The event being reported.
         what: TicketNotice,
     },
 }
 
-/// What somebody is written about a ticket that another bought.
+/// A notification for the recipient of a ticket that someone else bought.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum TicketNotice {
-    /// It is offered to them.
+    /// The ticket was offered to the recipient.
     #[stored(since = 6)]
     Offered,
-    /// They have accepted it.
+    /// The recipient accepted the ticket.
     #[stored(since = 6)]
     Accepted,
-    /// It was cancelled.
+    /// The ticket was cancelled.
     #[stored(since = 6)]
     Cancelled,
-    /// The performance begins at another time.
+    /// The performance was rescheduled.
     #[stored(since = 6, fields = 1)]
     Moved {
-        /// When it was to begin before, in milliseconds since 1970.
+        /// Previous start time, in Unix milliseconds.
         from_ms: u64,
     },
 }
 
-/// What only a seller's programs hear of: nobody is written to.
+/// An event that is delivered only to the seller's webhook endpoints. Customers are not notified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Report {
-    /// A ticket has passed to somebody else.
+    /// A ticket was transferred to another person.
     #[stored(since = 6, fields = 2)]
     Passed {
-        /// Of which order.
+        /// The order that contains the ticket.
         order: OrderId,
-        /// Which, by its place in the order.
+        /// Index of the ticket in the order.
         ticket: u8,
     },
-    /// The buyer disputes the payment, or a dispute has ended.
+    /// A payment dispute was opened or closed.
     #[stored(since = 6, fields = 2)]
     Disputed {
-        /// Which order.
+        /// The disputed order.
         order: OrderId,
-        /// The entry among its refunds that says how it stands.
+        /// The entry in the order's refunds that records the dispute's state.
         refund: RefundId,
     },
-    /// A performance can be sold.
+    /// A performance was opened for sale.
     #[stored(since = 6)]
     Opened(PerformanceId),
-    /// A performance is at another time or place, or sold on other terms.
+    /// A performance's time, hall or terms changed.
     #[stored(since = 6)]
     Amended(PerformanceId),
-    /// A performance was called off.
+    /// A performance was cancelled.
     #[stored(since = 6)]
     CalledOff(PerformanceId),
 }
 
 impl Report {
-    /// The order that it is about, if it is about one.
+    /// Returns the order that the event concerns, if any.
     #[must_use]
     pub const fn order(&self) -> Option<OrderId> {
         match self {
@@ -190,7 +191,7 @@ impl Report {
         }
     }
 
-    /// The number of the venue that it is about.
+    /// Returns the number of the venue that the event concerns.
     #[must_use]
     pub const fn partition(&self) -> u32 {
         match self {
@@ -202,87 +203,91 @@ impl Report {
     }
 }
 
-/// What the home must do outside of the ledger: at least once, with the order's id as the key.
+/// An outbox task: a side effect that the leader performs at least once, using the order id as the
+/// idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Task {
-    /// Ask the gateway for an order's money, and ask again until it is captured or declined. Ends with
+    /// Charges an order through the gateway, retrying until the payment is captured or declined. Completed by
     /// [`SettlePayment`](crate::Command::SettlePayment).
     #[stored(since = 0, fields = 4)]
     Charge {
-        /// Which order.
+        /// The order to charge.
         order: OrderId,
-        /// How much.
+        /// The amount to charge.
         total: Money,
-        /// How it is paid.
+        /// The gateway and payment method.
         choice: PaymentChoice,
-        /// For the gateway's receipt.
+        /// E-mail address for the gateway's receipt.
         email: String,
     },
-    /// Ask the gateway to pay money back. Ends with [`SettleRefund`](crate::Command::SettleRefund).
+    /// Requests a refund from the gateway. Completed by [`SettleRefund`](crate::Command::SettleRefund).
     #[stored(since = 0, fields = 5)]
     Refund {
-        /// Which order.
+        /// The order to refund.
         order: OrderId,
-        /// Which of its refunds.
+        /// The refund within that order.
         refund: RefundId,
-        /// How much.
+        /// The amount to refund.
         amount: Money,
-        /// The gateway.
+        /// Name of the payment gateway.
         gateway: String,
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
     },
-    /// Tell an account's home that the account has an order, or a ticket of one. Ends with [`FinishTasks`](crate::Command::FinishTasks).
+    /// Adds an order to the index of an account that bought it or holds one of its tickets. That index may be
+    /// in another group. Completed by [`FinishTasks`](crate::Command::FinishTasks).
     #[stored(since = 0, fields = 2)]
     IndexOrder {
-        /// The account.
+        /// The account whose index is updated.
         account: AccountId,
-        /// The order.
+        /// The order to add.
         order: OrderId,
     },
-    /// Write to an order's buyer, or to who has a ticket of it, if they said in which language, and tell the seller's programs. Ends with
-    /// [`FinishTasks`](crate::Command::FinishTasks).
+    /// Notifies an order's buyer or a ticket holder, if they have a language set, and the seller's webhook
+    /// endpoints. Completed by [`FinishTasks`](crate::Command::FinishTasks).
     #[stored(since = 4, fields = 3)]
     Notify {
-        /// Which order.
+        /// The order that the notification concerns.
         order: OrderId,
-        /// What about.
+        /// The kind of notification.
         notice: Notice,
-        /// The log index of the entry that is the cause, which tells two notices of a kind apart.
+        /// Log index of the entry that caused the notification. It distinguishes two notifications of the
+        /// same kind.
         index: u64,
     },
-    /// Write to everybody who has valid tickets of a performance that was moved. Ends with
+    /// Notifies all holders of valid tickets that a performance was rescheduled. Completed by
     /// [`FinishTasks`](crate::Command::FinishTasks).
     #[stored(since = 4, fields = 3)]
     Announce {
-        /// Which performance.
+        /// The rescheduled performance.
         performance: PerformanceId,
-        /// When it was to begin before, in milliseconds since 1970.
+        /// Previous start time, in Unix milliseconds.
         from_ms: u64,
-        /// The log index of the entry that moved it.
+        /// Log index of the entry that rescheduled the performance.
         index: u64,
     },
-    /// Cancel the orders of a performance that was called off, some at a time. Ends by itself when
-    /// [`CancelOrders`](crate::Command::CancelOrders) has none left.
+    /// Cancels the orders of a cancelled performance in batches. Completes automatically when
+    /// [`CancelOrders`](crate::Command::CancelOrders) has processed all orders.
     #[stored(since = 0, fields = 1)]
     CancelOrders {
-        /// Which performance.
+        /// The cancelled performance.
         performance: PerformanceId,
     },
-    /// Tell the seller's programs. Ends with [`FinishTasks`](crate::Command::FinishTasks).
+    /// Sends an event to the seller's webhook endpoints. Completed by
+    /// [`FinishTasks`](crate::Command::FinishTasks).
     #[stored(since = 6, fields = 3)]
     Report {
-        /// What.
+        /// The event to send.
         report: Report,
-        /// When it happened, in milliseconds since 1970.
+        /// Time of the event, in Unix milliseconds.
         at_ms: u64,
-        /// The log index of the entry that is the cause.
+        /// Log index of the entry that caused the event.
         index: u64,
     },
 }
 
 impl Task {
-    /// The number of the venue that it is about.
+    /// Returns the number of the venue that the task concerns.
     #[must_use]
     pub const fn partition(&self) -> u32 {
         match self {

@@ -1,4 +1,4 @@
-//! What can be asked of the ledger, and what it answers.
+//! Commands that the ledger accepts, and its responses.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -15,27 +15,29 @@ use crate::refusal::Refusal;
 use crate::terms::Terms;
 use crate::turnover::Clock;
 
-/// A command and, if its sender may repeat it, the key that makes the repetition harmless.
+/// A command with an optional idempotency key that makes retries safe.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Request {
-    /// Without a key the command is applied as often as it arrives; only commands that are idempotent by nature come so.
+    /// Idempotency key. Without one, the command is applied each time it arrives, so only inherently
+    /// idempotent commands omit it.
     pub key: Option<Key>,
-    /// What is asked.
+    /// The command to apply.
     pub command: Command,
 }
 
-/// An idempotency key, hashed where the request entered the system.
+/// An idempotency key, hashed by the node that received the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Key {
-    /// Hash of who asked and of the key that they chose.
+    /// Hash of the caller's identity and the key that the caller chose.
     pub id: u128,
-    /// Hash of what they asked. The same id with another body is refused.
+    /// Hash of the request. Reusing an `id` with a different `body` is rejected.
     pub body: u128,
 }
 
-/// A secret that proves a guest's right to a hold or an order. Made at random by the node that proposes.
+/// A bearer secret that gives a guest access to a hold or an order. The proposing node generates it at
+/// random.
 #[derive(Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Secret(pub u128);
@@ -46,46 +48,46 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// Who holds seats: limits are counted per holder.
+/// The customer who owns a hold. Limits are counted per holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Holder {
     /// A signed-in customer.
     #[stored(since = 0)]
     Account(AccountId),
-    /// A guest, by a hash of their session.
+    /// A guest, identified by a hash of the session.
     #[stored(since = 0)]
     Guest(u128),
 }
 
-/// What a customer wants to hold.
+/// The seats that a customer wants to hold.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Selection {
-    /// These seats, all or none, each with its concession (index into the terms' concessions).
+    /// Specific seats, all or none. Each has a concession, given as an index into the terms' concessions.
     #[stored(since = 0)]
     Seats(Vec<(SeatIndex, u8)>),
-    /// The best seats side by side, wherever they are.
+    /// The best available adjacent seats.
     #[stored(since = 0)]
     BestAvailable(BestAvailable),
-    /// Places in general-admission areas.
+    /// Admissions to general-admission areas.
     #[stored(since = 0)]
     Areas(Vec<AreaWish>),
 }
 
-/// The best seats side by side.
+/// A request for the best available adjacent seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct BestAvailable {
-    /// One concession per wanted seat.
+    /// One concession per requested seat.
     pub concessions: Vec<u8>,
-    /// Only in this section of the layout.
+    /// Restricts the search to this section of the layout.
     pub section: Option<u16>,
-    /// Only at this price category of the layout.
+    /// Restricts the search to this price category of the layout.
     pub category: Option<u8>,
-    /// Whether one of the seats must be an accessible place (its companion seats serve the others).
+    /// Whether one seat must be a wheelchair space. The rest of the party gets its companion seats.
     pub accessible: bool,
 }
 
-/// Places in one area.
+/// A request for admissions to one general-admission area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct AreaWish {
@@ -93,40 +95,41 @@ pub struct AreaWish {
     pub area: u16,
     /// Index into the terms' concessions.
     pub concession: u8,
-    /// How many; not 0.
+    /// Number of admissions; at least 1.
     pub quantity: u16,
 }
 
-/// A command.
+/// A state change requested of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Records a version of a hall's layout. Recording the same again changes nothing.
+    /// Stores a version of a hall's layout. Storing the same layout again has no effect.
     #[stored(since = 0, fields = 3)]
     DefineLayout {
-        /// The hall.
+        /// The hall that the layout describes.
         hall: HallId,
-        /// The version; another layout under a version that exists is refused.
+        /// Layout version. Rejected if this version already exists with different content.
         version: u32,
-        /// The layout.
+        /// The rows and areas of this version.
         layout: Layout,
     },
     /// Puts a performance on sale.
     #[stored(since = 0, fields = 2)]
     OpenPerformance {
-        /// Its id, made by the catalog.
+        /// Performance id, assigned by the catalog.
         performance: PerformanceId,
-        /// Its terms.
+        /// Sales terms of the performance.
         terms: Terms,
     },
-    /// Changes the terms of a performance: prices, times, limits, or the layout version. Refused with
-    /// [`Refusal::SeatsInUse`] when a seat that is held, booked or killed would vanish or move.
+    /// Changes a performance's terms: prices, times, limits or layout version. Rejected with
+    /// [`Refusal::SeatsInUse`] if a held, booked or killed seat would be removed or moved.
     #[stored(since = 0, fields = 2)]
     AmendPerformance {
-        /// Which.
+        /// The performance to change.
         performance: PerformanceId,
-        /// All its terms from then on; orders keep what they were bought under.
+        /// The complete new terms. Existing orders keep the terms they were bought under.
         terms: Terms,
-        /// Whether categories and concessions keep their numbers once there are holds or orders, which refer to them. Of level 5.
+        /// Whether to reject renumbering of categories and concessions once holds or orders refer to them.
+        /// Requires feature level 5.
         #[stored(since = 5)]
         #[serde(default)]
         keeps_kinds: bool,
@@ -134,269 +137,279 @@ pub enum Command {
     /// Removes a performance that never had an order.
     #[stored(since = 0, fields = 1)]
     WithdrawPerformance {
-        /// Which.
+        /// The performance to remove.
         performance: PerformanceId,
     },
-    /// Calls a performance off: nothing more is sold, holds lapse, and the outbox asks for [`Command::CancelOrders`].
+    /// Cancels a performance: sales stop, its holds expire, and an outbox task drives
+    /// [`Command::CancelOrders`].
     #[stored(since = 0, fields = 2)]
     CancelPerformance {
-        /// Which.
+        /// The performance to cancel.
         performance: PerformanceId,
-        /// Told to the buyers.
+        /// Reason shown to the buyers.
         reason: String,
     },
-    /// Cancels and fully refunds the next orders of a cancelled performance. Repeated until none is left.
+    /// Cancels and fully refunds the next batch of a cancelled performance's orders. Repeated until none
+    /// remain.
     #[stored(since = 0, fields = 2)]
     CancelOrders {
-        /// Which performance.
+        /// The cancelled performance.
         performance: PerformanceId,
-        /// How many orders at the most.
+        /// Maximum number of orders to process.
         limit: u32,
     },
-    /// Takes free seats out of sale.
+    /// Takes free seats off sale.
     #[stored(since = 0, fields = 3)]
     Kill {
-        /// Of which performance.
+        /// The performance that the seats belong to.
         performance: PerformanceId,
-        /// Which seats, all or none.
+        /// The seats to kill, all or none.
         seats: Vec<SeatIndex>,
-        /// Why.
+        /// Reason stored with the kill.
         reason: String,
     },
     /// Puts killed seats back on sale.
     #[stored(since = 0, fields = 2)]
     Revive {
-        /// Of which performance.
+        /// The performance that the seats belong to.
         performance: PerformanceId,
-        /// Which seats, all or none.
+        /// The seats to put back on sale, all or none.
         seats: Vec<SeatIndex>,
     },
-    /// Keeps seats for a customer.
+    /// Holds seats for a customer.
     #[stored(since = 0)]
     Hold(HoldRequest),
-    /// Gives a hold's seats back.
+    /// Releases a hold and frees its seats.
     #[stored(since = 0, fields = 2)]
     ReleaseHold {
-        /// Which.
+        /// The hold to release.
         hold: HoldId,
-        /// Its secret.
+        /// The hold's secret.
         secret: Secret,
     },
-    /// Lets a hold last longer, once.
+    /// Extends a hold. Each hold can be extended once.
     #[stored(since = 0, fields = 2)]
     ExtendHold {
-        /// Which.
+        /// The hold to extend.
         hold: HoldId,
-        /// Its secret.
+        /// The hold's secret.
         secret: Secret,
     },
-    /// Frees the seats of holds that have lapsed by now.
+    /// Frees the seats of expired holds.
     #[stored(since = 0, fields = 1)]
     ExpireHolds {
-        /// How many holds at the most.
+        /// Maximum number of holds to process.
         limit: u32,
     },
-    /// Orders what a hold keeps.
+    /// Places an order for the seats of a hold.
     #[stored(since = 0)]
     PlaceOrder(OrderRequest),
-    /// Holds and orders in one step; if either is refused, nothing happens.
+    /// Holds and orders seats atomically: if either step is rejected, nothing changes.
     #[stored(since = 0, fields = 3)]
     Buy {
-        /// What to hold.
+        /// The seats to hold.
         hold: HoldRequest,
-        /// Who buys. The order's secret is the hold's.
+        /// The buyer. The order inherits the hold's secret.
         buyer: Buyer,
-        /// How they pay.
+        /// The buyer's payment method.
         payment: PaymentChoice,
     },
-    /// What the gateway said of an order's payment. Idempotent by nature: webhooks, answers and polls may all say it.
+    /// Records the gateway's result for an order's payment. Idempotent, because a webhook, an API response
+    /// and a poll may all report the same result.
     #[stored(since = 0, fields = 2)]
     SettlePayment {
-        /// Which order.
+        /// The order being paid.
         order: OrderId,
-        /// What became of the payment.
+        /// Payment state reported by the gateway.
         result: PaymentResult,
     },
     /// Cancels tickets of an order.
     #[stored(since = 0, fields = 4)]
     CancelTickets {
-        /// Which order.
+        /// The order that contains the tickets.
         order: OrderId,
-        /// Which tickets; none named means all live ones.
+        /// The tickets to cancel. An empty list means all valid tickets.
         tickets: Vec<TicketId>,
-        /// On what ground, which decides what comes back.
+        /// Whether the buyer or the seller cancels, which determines the refund amount.
         ground: CancelGround,
-        /// Why, in the words of who asks.
+        /// Free-text reason given by the caller.
         reason: String,
-        /// Who did it, if it was not the buyer. Of level 2.
+        /// The account that cancelled, if not the buyer. Requires feature level 2.
         #[stored(since = 2)]
         #[serde(default)]
         by: Option<AccountId>,
     },
-    /// Pays money back while the tickets stay valid.
+    /// Refunds money without cancelling any tickets.
     #[stored(since = 0, fields = 3)]
     RefundOrder {
-        /// Which order.
+        /// The order to refund.
         order: OrderId,
-        /// Minor units; without it, all that has not been refunded.
+        /// Amount in minor units. `None` refunds everything not yet refunded.
         amount: Option<i64>,
-        /// Why.
+        /// Free-text reason stored with the refund.
         reason: String,
-        /// Who did it, if it was not the buyer. Of level 2.
+        /// The account that issued the refund, if not the buyer. Requires feature level 2.
         #[stored(since = 2)]
         #[serde(default)]
         by: Option<AccountId>,
     },
-    /// What the gateway said of a refund. Idempotent by nature.
+    /// Records the gateway's result for a refund. Idempotent.
     #[stored(since = 0, fields = 3)]
     SettleRefund {
-        /// Which order.
+        /// The refunded order.
         order: OrderId,
-        /// Which of its refunds.
+        /// The refund within that order.
         refund: RefundId,
-        /// Whether the money went back; if not, why.
+        /// `Ok` if the refund succeeded, otherwise the failure message.
         result: Result<(), String>,
     },
-    /// Offers a ticket to another person, instead of who it was offered to before; its earlier code admits nobody any more.
+    /// Offers a ticket to another person, replacing any pending offer. The ticket's previous code becomes
+    /// invalid.
     #[stored(since = 0, fields = 2)]
     TransferTicket {
-        /// Which ticket.
+        /// The ticket to transfer.
         ticket: TicketId,
-        /// Who has it once they accept.
+        /// The recipient, who holds the ticket after accepting.
         to: Buyer,
     },
-    /// Removes what names a person from orders; the money records stay.
+    /// Removes personal data from orders. Financial records remain.
     #[stored(since = 0, fields = 2)]
     Anonymise {
-        /// Which orders.
+        /// The orders to anonymize.
         orders: Vec<OrderId>,
-        /// Whose account is gone: what others have in the same orders stays. Without it, everyone is removed.
+        /// The deleted account. Other people's data in the same orders remains. `None` removes everyone's
+        /// data.
         #[serde(default)]
         account: Option<AccountId>,
     },
-    /// Takes tasks off the outbox that have been carried out and need no other record.
+    /// Removes completed outbox tasks whose results need not be recorded.
     #[stored(since = 0, fields = 1)]
     FinishTasks {
-        /// Their numbers. Those that are gone already are passed over.
+        /// Task numbers. Tasks that were already removed are skipped.
         tasks: Vec<u64>,
     },
-    /// A step of a venue's move to another group.
+    /// Applies one step of a venue's migration to another group.
     #[stored(since = 0)]
     Transfer(Box<Step>),
-    /// Takes a ticket that is on offer; who offered it has never seen the code that it has from then on.
+    /// Accepts a ticket transfer. The ticket gets a new code that the sender has never seen.
     #[stored(since = 0, fields = 4)]
     AcceptTicket {
-        /// Which ticket.
+        /// The offered ticket.
         ticket: TicketId,
-        /// The serial that it had when it was offered: an offer is accepted once, and not after another was made.
+        /// The ticket's serial when the offer was made. This ensures that an offer is accepted only once, and
+        /// not after a newer offer replaced it.
         serial: u32,
-        /// Who has it from then on. The order's buyer has it as if it had never been given away.
+        /// The new ticket holder. If this is the order's buyer, the ticket no longer counts as transferred.
         holder: Buyer,
-        /// Proves a guest's right to it.
+        /// Secret that gives a guest holder access to the ticket.
         secret: Secret,
     },
-    /// Takes an offer back: who made it has the ticket, with a code that nobody has seen.
+    /// Cancels a pending transfer. The sender keeps the ticket, with a new code.
     #[stored(since = 0, fields = 1)]
     CallBackTicket {
-        /// Which ticket.
+        /// The offered ticket.
         ticket: TicketId,
     },
-    /// Sets what the group allows and remembers, from the next entry on. Of level 1.
+    /// Sets the group's limits, effective from the next log entry. Requires feature level 1.
     #[stored(since = 1)]
     SetLimits(Limits),
-    /// Has everybody written to who has valid tickets of a performance that was moved. Of level 4.
+    /// Notifies all holders of valid tickets that a performance was rescheduled. Requires feature level 4.
     #[stored(since = 4, fields = 2)]
     Announce {
-        /// Which.
+        /// The rescheduled performance.
         performance: PerformanceId,
-        /// When it was to begin before, in milliseconds since 1970.
+        /// Previous start time, in Unix milliseconds.
         from_ms: u64,
     },
-    /// What was done with an order's money at the gateway itself, as it stands there. Idempotent by nature. Of level 5.
+    /// Records the current state of a refund or dispute that originated at the gateway. Idempotent. Requires
+    /// feature level 5.
     #[stored(since = 5, fields = 5)]
     NoteAtGateway {
-        /// Which order.
+        /// The affected order.
         order: OrderId,
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
-        /// Its name for what was done.
+        /// The gateway's id for the refund or dispute.
         name: String,
-        /// Minor units of the order's currency.
+        /// Amount in minor units of the order's currency.
         amount: i64,
-        /// What became of it.
+        /// Current state of the refund or dispute.
         act: GatewayAct,
     },
-    /// Takes in an order that only a replica had whose state was not the majority's: it gets its places or its money back.
-    /// Of level 1.
+    /// Restores an order that existed only on a replica that diverged from the majority. The order either
+    /// gets its seats or is refunded. Requires feature level 1.
     #[stored(since = 1)]
     Restore(Box<Adoption>),
-    /// Begins a performance's [`Turnover`](crate::turnover::Turnover), or goes on with it: counts the next orders that were
-    /// placed before. Repeated until none is left. One that was begun by another clock begins again. Of level 5.
+    /// Starts or continues a performance's [`Turnover`](crate::turnover::Turnover) by counting the next batch
+    /// of existing orders. Repeated until none remain. Counting restarts if `clock` differs from the stored
+    /// one. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     CountTurnover {
-        /// Which.
+        /// The performance to count.
         performance: PerformanceId,
-        /// What the venue's clocks show.
+        /// The venue's UTC offsets, which define day boundaries.
         clock: Clock,
-        /// How many orders at the most.
+        /// Maximum number of orders to count.
         limit: u32,
     },
-    /// Keeps what a gateway said of an order's money. Idempotent by nature. Of level 6.
+    /// Logs a gateway call or event for an order. Idempotent. Requires feature level 6.
     #[stored(since = 6, fields = 2)]
     NoteCall {
-        /// Which order.
+        /// The order that the call concerns.
         order: OrderId,
-        /// What it said.
+        /// The call or event to log.
         call: Call,
     },
-    /// Gives orders that a guest placed to the account of who has proved the guest's address. Those that have an account, or another
-    /// address by then, stay as they are. Of level 6.
+    /// Links guest orders to an account that has verified the guest's e-mail address. Skips orders that
+    /// already have an account or now have a different e-mail address. Requires feature level 6.
     #[stored(since = 6, fields = 3)]
     JoinAccount {
-        /// Which orders.
+        /// The guest orders to link.
         orders: Vec<OrderId>,
-        /// The address.
+        /// The verified e-mail address.
         email: String,
-        /// Whose they are from then on. The guest's secret goes on proving a right to them.
+        /// The account that will own the orders. The guest's secret remains valid.
         account: AccountId,
     },
-    /// Notes that the buyer of an order comes although the start was moved. Of level 6.
+    /// Records that an order's buyer will attend the rescheduled performance. Requires feature level 6.
     #[stored(since = 6, fields = 1)]
     NoteComing {
-        /// Which order.
+        /// The buyer's order.
         order: OrderId,
     },
-    /// The same as [`CancelTickets`](Self::CancelTickets); the order keeps who did it and why also when nothing comes back.
-    /// Of level 6.
+    /// Like [`CancelTickets`](Self::CancelTickets), but records the actor and reason on the order even if
+    /// nothing is refunded. Requires feature level 6.
     #[stored(since = 6)]
     Cancel(Cancellation),
-    /// Gives an order another name or address. Its link and the codes of its tickets are other ones from then on, tickets that were on
-    /// offer are not any more, and the buyer is written the tickets. What was given away stays as it is. Of level 6.
+    /// Changes the buyer's name or e-mail address. The order link and ticket codes are replaced, pending
+    /// transfers are cancelled, and the tickets are e-mailed to the new buyer. Tickets that were already
+    /// transferred are unaffected. Requires feature level 6.
     #[stored(since = 6)]
     ChangeBuyer(BuyerChange),
-    /// Keeps an order's places for two more minutes from now, since its payment waits for its turn at the gateway; but no longer than
-    /// half an hour after the order. Of level 6.
+    /// Extends an order's hold to two minutes from now while its payment is queued for the gateway. The hold
+    /// never extends beyond 30 minutes after the order was placed. Requires feature level 6.
     #[stored(since = 6, fields = 1)]
     AwaitTurn {
-        /// Which order.
+        /// The order whose payment is queued.
         order: OrderId,
     },
-    /// Adds to how often a performance's seat map was seen, if its turnover is counted. Of level 6.
+    /// Adds to a performance's seat map view count, if the performance has a turnover record. Requires
+    /// feature level 6.
     #[stored(since = 6, fields = 2)]
     CountViews {
-        /// Whose seat map.
+        /// The performance whose seat map was viewed.
         performance: PerformanceId,
-        /// How many views were not counted before.
+        /// Number of new views.
         views: u32,
     },
-    /// Something is done at a box office. Of level 7.
+    /// Performs a box office operation. Requires feature level 7.
     #[stored(since = 7, fields = 2)]
     Office(OfficeId, Box<OfficeAct>),
 }
 
 impl Command {
-    /// The number of the venue that it is about; none for one that is about the group at hand. Whoever names several orders
-    /// names those of one venue.
+    /// Returns the number of the venue that the command concerns, or `None` if it addresses the group itself.
+    /// A command that lists several orders must list orders of a single venue.
     #[must_use]
     pub fn partition(&self) -> Option<u32> {
         Some(match self {
@@ -440,228 +453,228 @@ impl Command {
     }
 }
 
-/// The command [`Command::Hold`].
+/// Arguments of [`Command::Hold`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct HoldRequest {
-    /// Of which performance.
+    /// The performance to hold seats for.
     pub performance: PerformanceId,
-    /// For whom.
+    /// The customer who will own the hold.
     pub holder: Holder,
-    /// What.
+    /// The requested seats.
     pub selection: Selection,
-    /// Proves the right to the hold.
+    /// Secret that gives access to the hold.
     pub secret: Secret,
 }
 
-/// The command [`Command::PlaceOrder`].
+/// Arguments of [`Command::PlaceOrder`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct OrderRequest {
-    /// Which hold.
+    /// The hold to order.
     pub hold: HoldId,
-    /// The hold's secret; it becomes the order's.
+    /// The hold's secret, which the order inherits.
     pub secret: Secret,
-    /// Who buys.
+    /// The buyer's account and contact details.
     pub buyer: Buyer,
-    /// How they pay.
+    /// The buyer's payment method.
     pub payment: PaymentChoice,
 }
 
-/// The command [`Command::Cancel`].
+/// Arguments of [`Command::Cancel`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 5)]
 pub struct Cancellation {
-    /// Which order.
+    /// The order that contains the tickets.
     pub order: OrderId,
-    /// Which tickets; none named means all live ones.
+    /// The tickets to cancel. An empty list means all valid tickets.
     pub tickets: Vec<TicketId>,
-    /// On what ground, which decides what comes back.
+    /// Whether the buyer or the seller cancels, which determines the refund amount.
     pub ground: CancelGround,
-    /// Why, in the words of who asks.
+    /// Free-text reason given by the caller.
     pub reason: String,
-    /// Who did it, if it was not the buyer.
+    /// The account that cancelled, if not the buyer.
     pub by: Option<AccountId>,
 }
 
-/// The command [`Command::ChangeBuyer`].
+/// Arguments of [`Command::ChangeBuyer`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 5)]
 pub struct BuyerChange {
-    /// Which order.
+    /// The order to change.
     pub order: OrderId,
-    /// Who has it from then on.
+    /// The new buyer details.
     pub buyer: Buyer,
-    /// Proves a guest's right to it from then on.
+    /// The order's new secret, which replaces the old one.
     pub secret: Secret,
-    /// Why, in the words of who does it.
+    /// Free-text reason given by the caller.
     pub reason: String,
-    /// Who does it, if it is not the buyer.
+    /// The account that made the change, if not the buyer.
     pub by: Option<AccountId>,
 }
 
-/// How a customer pays.
+/// The gateway and payment method for an order.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct PaymentChoice {
-    /// Which gateway, by name.
+    /// Name of the payment gateway.
     pub gateway: String,
-    /// The gateway's token for the means of payment; never card data.
+    /// The gateway's token for the payment method. Never card data.
     pub method: String,
-    /// Where the gateway sends the customer back to; the order's id is appended. It is part of what the gateway is asked,
-    /// so that every home asks the same.
+    /// URL to which the gateway redirects the customer, with the order id appended. It is stored so that a
+    /// new leader retries with an identical gateway request.
     #[serde(default)]
     pub return_url: String,
-    /// Who sells: the party of the contract, as the buyer was told. Of level 5.
+    /// The seller of record, as shown to the buyer. Requires feature level 5.
     #[stored(since = 5)]
     #[serde(default)]
     pub seller: String,
 }
 
-/// What became of a payment.
+/// State of a payment as reported by the gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PaymentResult {
-    /// The gateway works on it.
+    /// The gateway is still processing the payment.
     #[stored(since = 0, fields = 1)]
     Processing {
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
     },
-    /// The customer must do something first.
+    /// The customer must complete an extra step, such as authentication.
     #[stored(since = 0, fields = 2)]
     ActionRequired {
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
-        /// Where they do it.
+        /// URL at which the customer completes the step.
         url: String,
     },
-    /// The money is ours.
+    /// The payment succeeded.
     #[stored(since = 0, fields = 2)]
     Captured {
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
-        /// Minor units of the order's currency.
+        /// Captured amount, in minor units of the order's currency.
         amount: i64,
     },
-    /// There will be no money.
+    /// The payment failed.
     #[stored(since = 0, fields = 2)]
     Declined {
-        /// A stable word for the cause.
+        /// Stable, machine-readable decline code.
         code: String,
-        /// For the customer.
+        /// Explanation for the customer.
         message: String,
     },
 }
 
-/// On what ground tickets are cancelled.
+/// The party on whose behalf tickets are cancelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum CancelGround {
-    /// The buyer's wish: the order's refund policy decides, and refuses after its time.
+    /// The buyer cancels. The order's refund policy sets the refund amount and the deadline.
     #[stored(since = 0)]
     Buyer,
-    /// The seller's decision: everything comes back, at any time.
+    /// The seller cancels. The refund is in full and there is no deadline.
     #[stored(since = 0)]
     Seller,
 }
 
-/// What the ledger answers, and where in the journal it says so.
+/// The ledger's response to a request, with its position in the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Answer {
-    /// The log index of the entry that gave this answer first.
+    /// Log index of the entry that first produced this response.
     pub index: u64,
-    /// What came of the command.
+    /// The command's outcome, or the reason it was rejected.
     pub result: Result<Outcome, Refusal>,
 }
 
-/// What came of a command that was not refused.
+/// Result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// It is so; there is nothing to tell.
+    /// The command succeeded and has no data to return.
     #[stored(since = 0)]
     Done,
-    /// A hold was made.
+    /// A hold was placed.
     #[stored(since = 0)]
     Held(Held),
-    /// A hold lasts until this instant (milliseconds since 1970).
+    /// A hold was extended.
     #[stored(since = 0, fields = 1)]
     Extended {
-        /// When it lapses.
+        /// New expiry time, in Unix milliseconds.
         expires_at_ms: u64,
     },
-    /// This many were treated; fewer than the limit means that none is left.
+    /// A batch was processed. A count below the requested limit means that nothing remains.
     #[stored(since = 0, fields = 1)]
     Treated {
-        /// How many.
+        /// Number of items processed.
         count: u32,
     },
     /// An order was placed.
     #[stored(since = 0, fields = 3)]
     Ordered {
-        /// The order.
+        /// Id of the new order.
         order: OrderId,
-        /// Its status: awaiting payment, or booked at once when it costs nothing.
+        /// Order status: awaiting payment, or booked immediately if the total is zero.
         status: OrderStatus,
-        /// What it costs.
+        /// Total price of the order.
         total: Money,
     },
-    /// A payment was taken note of.
+    /// A payment result was recorded.
     #[stored(since = 0, fields = 1)]
     Settled {
-        /// The order's status after it.
+        /// The order's resulting status.
         status: OrderStatus,
     },
-    /// Tickets were cancelled, or money is on its way back.
+    /// Tickets were cancelled or a refund was requested.
     #[stored(since = 0, fields = 2)]
     Refunding {
-        /// Which refund of the order; none if nothing comes back.
+        /// The new refund, or `None` if nothing is refunded.
         refund: Option<RefundId>,
-        /// What comes back.
+        /// The amount being refunded.
         amount: Money,
     },
-    /// A ticket is on offer, was accepted or was called back.
+    /// A ticket transfer was offered, accepted or cancelled.
     #[stored(since = 0, fields = 1)]
     Transferred {
-        /// The serial that its valid code carries.
+        /// Serial of the ticket's new code.
         serial: u32,
     },
-    /// A step of a move was done; the venue stands so.
+    /// A migration step was applied. Carries the venue's resulting migration state.
     #[stored(since = 0)]
     Stands(Standing),
-    /// Something was done at a box office.
+    /// Result of a box office operation.
     #[stored(since = 7)]
     Office(Box<OfficeOutcome>),
 }
 
-/// What a hold keeps.
+/// A newly placed hold.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Held {
-    /// The hold.
+    /// Id of the hold.
     pub hold: HoldId,
-    /// Its places, in order of seat and area.
+    /// The held seats, sorted by seat and then by area.
     pub places: Vec<PricedPlace>,
-    /// When it lapses, in milliseconds since 1970.
+    /// Expiry time, in Unix milliseconds.
     pub expires_at_ms: u64,
-    /// What it costs.
+    /// Total price of the held seats.
     pub total: Money,
 }
 
-/// A place and what it costs.
+/// A seat or area admission with its price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct PricedPlace {
-    /// Where.
+    /// The seat or area.
     pub place: Place,
     /// Index into the layout's categories.
     pub category: u8,
     /// Index into the terms' concessions.
     pub concession: u8,
-    /// Minor units.
+    /// Price in minor units.
     pub price: i64,
 }
 
-/// A numbered seat, or one admission to an area.
+/// A numbered seat, or one admission to a general-admission area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Place {
     /// A numbered seat.

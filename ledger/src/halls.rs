@@ -1,14 +1,16 @@
-//! When halls are taken: one show at a time, unless it is said that they share the hall.
+//! Hall schedules, used to detect overlapping performances. A hall hosts one at a time unless it is marked as
+//! shared.
 
 use std::collections::BTreeMap;
 
-/// Shows with their halls and times; each show once. Finding who is in a hall takes no longer for a season than for a week.
+/// An index of shows by hall and time, with at most one slot per show. An overlap lookup scans only nearby
+/// shows, so its cost does not grow with the length of the season.
 #[derive(Debug, Clone)]
 pub struct HallTimes<H, S> {
-    /// Until when, by hall and start.
+    /// End time, keyed by hall, start time and show.
     taken: BTreeMap<(H, u64, S), u64>,
     shows: BTreeMap<S, (H, u64)>,
-    /// How long the longest show of each hall is there: whoever came earlier has left.
+    /// Duration of the longest show in each hall. It bounds how far back an overlap search must look.
     longest_ms: BTreeMap<H, u64>,
 }
 
@@ -19,7 +21,7 @@ impl<H, S> Default for HallTimes<H, S> {
 }
 
 impl<H: Copy + Ord, S: Copy + Ord> HallTimes<H, S> {
-    /// Has a show in a hall from then until then, and nowhere else.
+    /// Schedules `show` in `hall` from `from_ms` until `until_ms`, replacing its previous slot.
     pub fn put(&mut self, show: S, hall: H, from_ms: u64, until_ms: u64) {
         self.remove(show);
         self.taken.insert((hall, from_ms, show), until_ms);
@@ -28,21 +30,21 @@ impl<H: Copy + Ord, S: Copy + Ord> HallTimes<H, S> {
         *longest_ms = (*longest_ms).max(until_ms.saturating_sub(from_ms));
     }
 
-    /// Takes a show out of its hall.
+    /// Removes a show from the schedule.
     pub fn remove(&mut self, show: S) {
         if let Some((hall, from_ms)) = self.shows.remove(&show) {
             self.taken.remove(&(hall, from_ms, show));
         }
     }
 
-    /// The last show but this one that is in a hall at some time between.
+    /// Returns the latest-starting show, other than `show`, that overlaps the given interval in `hall`.
     #[must_use]
     pub fn other(&self, show: Option<S>, hall: H, from_ms: u64, until_ms: u64) -> Option<S> {
         let longest_ms = self.longest_ms.get(&hall)?;
         let (_, last) = self.shows.last_key_value().map(|(last, place)| (place, *last))?;
         let (_, first) = self.shows.first_key_value().map(|(first, place)| (place, *first))?;
         let since_ms = from_ms.saturating_sub(*longest_ms);
-        // A show that ends when another begins is not in its way.
+        // Back-to-back shows do not overlap.
         let before = until_ms.saturating_sub(1).max(from_ms);
         let around = self.taken.range((hall, since_ms, first)..=(hall, before, last)).rev();
         let mut others = around.filter(|((_hall, _from, other), _until)| Some(*other) != show);

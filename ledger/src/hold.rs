@@ -1,4 +1,4 @@
-//! A hold: places kept for one customer until an instant.
+//! Holds: seats reserved for one customer until an expiry time.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -6,44 +6,45 @@ use serde::Deserialize;
 use crate::command::{Holder, PricedPlace, Secret};
 use crate::ids::{OrderId, PerformanceId};
 
-/// An open hold. One that lapsed, was released or was booked has no record any more.
+/// An open hold. The record is deleted when the hold expires, is released or is booked.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Hold {
-    /// Of which performance.
+    /// The performance that the seats belong to.
     pub performance: PerformanceId,
-    /// For whom.
+    /// The customer who owns the hold.
     pub holder: Holder,
-    /// Proves the right to it.
+    /// Secret that gives access to the hold.
     pub secret: Secret,
-    /// What it keeps, in order of seat and area.
+    /// The held seats, sorted by seat and then by area.
     pub places: Vec<PricedPlace>,
-    /// When it lapses, in milliseconds since 1970. Its seats are free once the home has had it expired.
+    /// Expiry time, in Unix milliseconds. The seats are freed only when the leader's `ExpireHolds` command is
+    /// applied.
     pub expires_at_ms: u64,
-    /// Whether it was extended; it can be once.
+    /// Whether the hold's single extension has been used.
     pub extended: bool,
-    /// The order whose payment is under way.
+    /// The order placed for this hold, while its payment is pending.
     pub order: Option<OrderId>,
-    /// Under which customers its places count towards the ticket limit.
+    /// Customers whose ticket limit these seats count toward.
     pub customers: Vec<CustomerKey>,
 }
 
 impl Hold {
-    /// What it costs, in minor units.
+    /// Returns the total price in minor units.
     #[must_use]
     pub fn total(&self) -> i64 {
         self.places.iter().map(|place| place.price).sum()
     }
 }
 
-/// A customer for the purpose of the ticket limit: 128 bits of a hash of an account, a guest's session or an e-mail
+/// Identifies a customer for the ticket limit: a 128-bit hash of an account id, a guest session or an e-mail
 /// address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct CustomerKey(pub u128);
 
 impl CustomerKey {
-    /// The key of who holds.
+    /// Returns the key for an account or a guest session.
     #[must_use]
     pub fn of_holder(holder: Holder) -> Self {
         match holder {
@@ -52,7 +53,7 @@ impl CustomerKey {
         }
     }
 
-    /// The key of an e-mail address, whatever its letters' case.
+    /// Returns the key for an e-mail address, ignoring case and surrounding whitespace.
     #[must_use]
     pub fn of_email(email: &str) -> Self {
         Self::hash(b"email", email.trim().to_lowercase().as_bytes())

@@ -1,25 +1,26 @@
-//! Identifiers that are ordered by time and route themselves.
+//! Time-ordered ids that encode their owner, so that any node can route a request by id.
 //!
-//! Every id is 128 bits: 48 bits of milliseconds since 1970, 32 bits that name the owner (a venue's number; an account's
-//! shard), 40 bits of a counter and 8 bits of an ordinal. Ids made later sort later, so the tables keyed by them grow at
-//! their end; and any node reads from an order's id whose ledger holds it. A ticket is its order's id with an ordinal,
-//! so that no second look-up is needed. In text an id is its kind's prefix and 26 characters of Crockford's base 32.
+//! Every id has 128 bits: a 48-bit Unix time in milliseconds, a 32-bit owner (a venue number or an account
+//! shard), a 40-bit counter and an 8-bit ordinal. Newer ids sort later, so tables keyed by id grow at the
+//! end. A ticket id is its order's id plus an ordinal, so finding the order needs no extra lookup. The text
+//! form is a type prefix followed by 26 characters of Crockford's base 32.
 
 use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The most tickets that one order can have: an ordinal has eight bits and 0 is the order itself.
+/// Maximum number of tickets in an order. Tickets must fit the 8-bit ordinal, in which 0 denotes the order
+/// itself.
 pub const TICKETS_PER_ORDER_MAX: usize = 200;
 
-/// An id's counter has so many values.
+/// Largest value of an id's 40-bit counter.
 pub(crate) const COUNTER_MAX: u64 = 0xff_ffff_ffff;
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 const DIGITS: usize = 26;
 
-/// Packs the parts of an id. `millis` is cut to 48 bits and `counter` to 40.
+/// Packs the parts of an id. `millis` is truncated to 48 bits and `counter` to 40.
 #[must_use]
 pub const fn pack(millis: u64, owner: u32, counter: u64, ordinal: u8) -> u128 {
     ((millis as u128 & 0xffff_ffff_ffff) << 80)
@@ -28,11 +29,11 @@ pub const fn pack(millis: u64, owner: u32, counter: u64, ordinal: u8) -> u128 {
         | ordinal as u128
 }
 
-/// Text that is not an id of the kind asked for.
+/// Error for text that is not an id of the expected type.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not an id of this kind: it starts with {prefix:?} and 26 letters and digits follow")]
 pub struct NotAnId {
-    /// The prefix that ids of this kind have, with its underscore.
+    /// The expected prefix, including the underscore.
     pub prefix: &'static str,
 }
 
@@ -43,22 +44,23 @@ macro_rules! id {
         pub struct $name(pub u128);
 
         impl $name {
-            /// What the id starts with in text.
+            /// Prefix of the id's text form.
             pub const PREFIX: &'static str = concat!($prefix, "_");
 
-            /// Makes an id from its parts; see the module's description.
+            /// Builds an id from its parts. See the module documentation for the layout.
             #[must_use]
             pub const fn from_parts(millis: u64, owner: u32, counter: u64) -> Self {
                 Self(pack(millis, owner, counter, 0))
             }
 
-            /// Milliseconds since 1970 at which the id was made.
+            /// Returns the id's creation time, in Unix milliseconds.
             #[must_use]
             pub const fn millis(self) -> u64 {
                 (self.0 >> 80) as u64
             }
 
-            /// The number of the venue, or of the account shard, whose group owns the thing.
+            /// Returns the owner field: the venue number or account shard that determines which group stores
+            /// the object.
             #[must_use]
             pub const fn partition(self) -> u32 {
                 (self.0 >> 48) as u32
@@ -122,37 +124,38 @@ id!(/** A box office. Its counter is its venue's number; its owner is the venue,
 id!(/** A till: its office's id, with its own number above the venue's. */ TillId, "til");
 id!(/** Seats whose right of sale a branch has. */ AllotmentId, "alt");
 
-/// Owners with this bit are no venues: the other bits are the number of a group.
+/// Flag in an id's owner field. If it is set, the remaining bits are a group number instead of a venue
+/// number.
 pub const GROUP_PARTITIONS: u32 = 1 << 31;
-/// Where a till's number stands in its id.
+/// Bit offset of the till number in a till id.
 const TILL_SHIFT: u32 = 40;
 
 impl OfficeId {
-    /// The own office of the venue with this number.
+    /// Returns the id of the venue's own box office, as opposed to a branch.
     #[must_use]
     pub const fn own(venue: u32) -> Self {
         Self::from_parts(0, venue, venue as u64)
     }
 
-    /// The number of the venue that it sells for.
+    /// Returns the number of the venue that this office sells for.
     #[must_use]
     pub const fn venue(self) -> u32 {
         (self.0 >> 8) as u32
     }
 
-    /// Whether it is its venue's own.
+    /// Returns whether this is the venue's own box office and not a branch.
     #[must_use]
     pub const fn is_own(self) -> bool {
         self.0 == Self::own(self.venue()).0 && self.group().is_none()
     }
 
-    /// The number of the group that has it, if it is a branch.
+    /// Returns the number of the group that hosts this branch, or `None` for a venue's own office.
     #[must_use]
     pub const fn group(self) -> Option<u32> {
         self.partition().checked_sub(GROUP_PARTITIONS)
     }
 
-    /// Its till with this number, from 1.
+    /// Returns the id of this office's till with the given number. Till numbers start at 1.
     #[must_use]
     pub const fn till(self, number: u8) -> TillId {
         TillId(self.0 | (number as u128) << TILL_SHIFT)
@@ -160,13 +163,13 @@ impl OfficeId {
 }
 
 impl TillId {
-    /// Where it stands.
+    /// Returns the office that the till belongs to.
     #[must_use]
     pub const fn office(self) -> OfficeId {
         OfficeId(self.0 & !(0xff << TILL_SHIFT))
     }
 
-    /// Its number there.
+    /// Returns the till's number within its office.
     #[must_use]
     pub const fn number(self) -> u8 {
         (self.0 >> TILL_SHIFT) as u8
@@ -174,7 +177,7 @@ impl TillId {
 }
 
 impl PerformanceId {
-    /// Its venue's own office.
+    /// Returns the own box office of the performance's venue.
     #[must_use]
     pub const fn office(self) -> OfficeId {
         OfficeId::own(self.partition())
@@ -182,13 +185,14 @@ impl PerformanceId {
 }
 
 impl AllotmentId {
-    /// The id of its order with this number, from 0. They have its instant, so that ids and booking numbers ascend alike.
+    /// Returns the id of the allotment's order with this zero-based number. These ids share the allotment's
+    /// timestamp, so that they sort in the same order as their counters.
     #[must_use]
     pub const fn order(self, number: u32) -> OrderId {
         OrderId::from_parts(self.millis(), self.partition(), OrderId(self.0).counter() + 1 + number as u64)
     }
 
-    /// Whether an order is one of its first so many.
+    /// Returns whether `order` is one of the first `count` orders of this allotment.
     #[must_use]
     pub const fn has_order(self, order: OrderId, count: u32) -> bool {
         self.order(0).0 <= order.0 && order.0 < self.order(count).0 && order.0 as u8 == 0
@@ -196,12 +200,12 @@ impl AllotmentId {
 }
 
 impl OrderId {
-    /// The counter that its group had when it was made.
+    /// Returns the value of the group's id counter when this id was created.
     pub(crate) const fn counter(self) -> u64 {
         (self.0 >> 8) as u64 & COUNTER_MAX
     }
 
-    /// The id of the order's ticket at `index`, counted from 0.
+    /// Returns the id of the ticket at the zero-based `index`.
     #[must_use]
     pub const fn ticket(self, index: u8) -> TicketId {
         TicketId(self.0 + index as u128 + 1)
@@ -209,13 +213,13 @@ impl OrderId {
 }
 
 impl TicketId {
-    /// The order that the ticket belongs to.
+    /// Returns the order that the ticket belongs to.
     #[must_use]
     pub const fn order(self) -> OrderId {
         OrderId(self.0 & !0xff)
     }
 
-    /// The ticket's place in its order, counted from 0; `None` if the id is not one of a ticket.
+    /// Returns the ticket's zero-based index in its order, or `None` if the id does not denote a ticket.
     #[must_use]
     pub const fn index(self) -> Option<u8> {
         ((self.0 & 0xff) as u8).checked_sub(1)

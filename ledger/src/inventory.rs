@@ -1,8 +1,8 @@
-//! The seats and areas of one performance, in memory.
+//! In-memory seat and area state of one performance.
 //!
-//! Loaded from the tables when the performance is first touched, changed by every command, and written back once per
-//! entry. It knows enough to choose seats without reading a table: which are free, how long the free runs of each row
-//! are, and who owns what is not free.
+//! An inventory is loaded from the tables on first use, updated by commands and written back once per log
+//! entry. It holds everything needed to select seats without reading a table: seat statuses, seat owners and
+//! the lengths of the vacant runs in each row.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::plan::Plan;
 use crate::record;
 use crate::tables::{self, AreaCount, BLOCK_SEATS, Header, Offer, SeatBlock, Tables};
 
-/// Whose a seat is: the id of a hold, an order or a kill, or [`NOBODY`].
+/// Owner of a seat: the id of a hold, order or kill, or [`NOBODY`].
 pub(crate) type Owner = u128;
 
 /// The owner of a free seat.
@@ -32,20 +32,21 @@ pub(crate) struct Inventory {
     header: Header,
     statuses: Vec<SeatStatus>,
     owners: Vec<Owner>,
-    /// Per row of the plan: which lengths its runs of vacant seats have; bit 63 stands for 63 and more.
+    /// For each plan row, a bit set of the lengths of its vacant runs. Bit 63 stands for 63 or more.
     runs: Vec<u64>,
-    /// The same of vacant seats with a clear view; kept up only in a hall that has others.
+    /// Like `runs`, but only for seats with a clear view. Maintained only if the hall has restricted-view
+    /// seats.
     clear_runs: Vec<u64>,
-    /// Per row of the plan: how many seats are vacant.
+    /// Number of vacant seats in each plan row.
     vacant: Vec<u16>,
-    /// No row of the plan before this one has a vacant seat.
+    /// All plan rows before this one have no vacant seat.
     first_vacant_row: usize,
     touched: Touched,
-    /// When it was last used, for the cache.
+    /// Log index of the last use, for LRU eviction.
     pub(crate) used_at: u64,
 }
 
-/// What changed in the entry under way.
+/// Changes made by the current entry.
 #[derive(Debug, Default)]
 struct Touched {
     any: bool,
@@ -54,8 +55,10 @@ struct Touched {
 }
 
 impl Inventory {
-    /// Reads a performance's places. Its counts are written with every change of its seats: if they are missing or do not
-    /// agree, a row is not found where it was written, and seats that are taken would be sold as free.
+    /// Loads a performance's seats and areas.
+    ///
+    /// The counts are written with every seat change. Missing or mismatched counts mean that a row was lost,
+    /// and taken seats could be sold again, so loading fails.
     pub(crate) fn load(
         tables: &Tables<'_>,
         performance: PerformanceId,
@@ -107,7 +110,7 @@ impl Inventory {
         Ok(inventory)
     }
 
-    /// What the ticket costs, if it is sold.
+    /// Returns the ticket price, or `None` if this category and concession are not sold together.
     pub(crate) fn price(&self, category: u8, concession: u8) -> Option<i64> {
         let concessions = self.offer.terms.concessions.len();
         if usize::from(concession) >= concessions {
@@ -124,7 +127,8 @@ impl Inventory {
         self.owners.get(seat as usize).copied()
     }
 
-    /// Free, and for everybody: offered to those who do not ask for an accessible place.
+    /// Returns whether the seat is free and standard, so that it can be offered without an accessibility
+    /// request.
     pub(crate) fn is_vacant(&self, seat: SeatIndex) -> bool {
         let seat = seat as usize;
         self.statuses[seat] == SeatStatus::Free && self.plan.seats[seat].kind == SeatKind::Standard
@@ -134,7 +138,7 @@ impl Inventory {
         self.statuses[seat as usize] == SeatStatus::Free
     }
 
-    /// Free places of an area.
+    /// Returns the remaining capacity of an area.
     pub(crate) fn area_free(&self, area: u16) -> u32 {
         self.header.areas[usize::from(area)].free()
     }
@@ -143,7 +147,7 @@ impl Inventory {
         &self.header.areas
     }
 
-    /// Run lengths by row; see the field.
+    /// Returns the bit set of vacant run lengths for each row.
     pub(crate) fn runs(&self) -> &[u64] {
         &self.runs
     }
@@ -160,31 +164,31 @@ impl Inventory {
         self.first_vacant_row
     }
 
-    /// Seats that are not free, in order, with their owners.
+    /// Returns the seats that are not free, with status and owner, in index order.
     pub(crate) fn taken(&self) -> impl Iterator<Item = (SeatIndex, SeatStatus, Owner)> + '_ {
         let seats = (0..).zip(&self.statuses).zip(&self.owners);
         seats.filter(|((_seat, status), _owner)| **status != SeatStatus::Free).map(|((s, t), o)| (s, *t, *o))
     }
 
-    /// Notes that the terms, the status or the plan changed, so that views are numbered on.
+    /// Marks the performance as changed, so that its sequence number advances and views refresh.
     pub(crate) const fn touch(&mut self) {
         self.touched.any = true;
     }
 
-    /// Replaces the terms; prices follow.
+    /// Replaces the terms and status, and rebuilds the price list.
     pub(crate) fn set_offer(&mut self, offer: Offer) {
         self.prices = price_list(&offer, &self.plan);
         self.offer = offer;
         self.touch();
     }
 
-    /// Whether any place is held, booked or killed.
+    /// Returns whether any seat or area admission is held, booked or killed.
     pub(crate) fn is_in_use(&self) -> bool {
         self.taken().next().is_some() || self.header.areas.iter().any(|count| count.taken() > 0)
     }
 
-    /// Replaces the layout. Every place that is taken must be in it, at the same index. [`set_offer`](Self::set_offer)
-    /// follows.
+    /// Replaces the layout. Every taken seat and occupied area must keep its index in the new plan. Call
+    /// [`set_offer`](Self::set_offer) afterwards.
     pub(crate) fn set_plan(&mut self, plan: Arc<Plan>) {
         self.statuses.resize(plan.seats.len(), SeatStatus::Free);
         self.owners.resize(plan.seats.len(), NOBODY);
@@ -197,7 +201,7 @@ impl Inventory {
         (0..self.plan.rows.len()).for_each(|row| self.measure(row));
     }
 
-    /// Moves places from one owner to another. They must all be `from` the owner before.
+    /// Changes the status and owner of `places`. Fails if a seat is not currently in the `from` state.
     pub(crate) fn pass(
         &mut self,
         places: impl IntoIterator<Item = Place>,
@@ -218,7 +222,7 @@ impl Inventory {
                     self.header.seats[from.0 as usize] -= 1;
                     self.header.seats[to.0 as usize] += 1;
                     self.touched.seats.insert(seat);
-                    // Places come in order of seats, so a row's turn comes once.
+                    // Seats arrive sorted, so each row is recounted only once.
                     let of = self.plan.row_of[index] as usize;
                     if let Some(done) = row.replace(of).filter(|done| *done != of) {
                         self.measure(done);
@@ -237,7 +241,8 @@ impl Inventory {
         Ok(())
     }
 
-    /// Whether all these places are free. Counts places of an area together.
+    /// Returns whether all of `places` are available. Admissions to the same area must fit its remaining
+    /// capacity together.
     pub(crate) fn are_free(&self, places: &[PricedPlace]) -> bool {
         let seats_free = places.iter().all(|place| match place.place {
             Place::Seat(seat) => self.status(seat) == Some(SeatStatus::Free),
@@ -251,7 +256,7 @@ impl Inventory {
             })
     }
 
-    /// Writes what the entry changed, and tells it.
+    /// Writes the current entry's changes to the tables and returns the change event, if any.
     pub(crate) fn store(
         &mut self,
         tables: &mut Tables<'_>,
@@ -275,7 +280,7 @@ impl Inventory {
         Ok(Some(SeatChange {
             performance,
             seq: self.header.seq,
-            // A seat that was freed and taken out of the layout in one entry is written, but is no news.
+            // Omit seats that this entry both freed and removed from the layout.
             seats: touched.seats.iter().filter_map(|seat| Some((*seat, self.status(*seat)?))).collect(),
             areas: touched
                 .areas
@@ -297,7 +302,7 @@ impl Inventory {
         content
     }
 
-    /// Counts a row's vacant seats and the lengths of its runs anew.
+    /// Recomputes a row's vacant seat count and run lengths.
     fn measure(&mut self, position: usize) {
         let (lengths, vacant) = self.runs_of(position, |seat| self.is_vacant(seat));
         if self.plan.has_restricted {
@@ -315,7 +320,7 @@ impl Inventory {
         }
     }
 
-    /// The lengths of a row's runs of open seats as bits, and how many seats are open.
+    /// Returns the bit set of run lengths and the seat count for the seats in a row that satisfy `is_open`.
     fn runs_of(&self, position: usize, is_open: impl Fn(SeatIndex) -> bool) -> (u64, u16) {
         let row = self.plan.rows[position];
         let (mut lengths, mut run, mut open) = (0u64, 0u32, 0u16);
@@ -341,14 +346,14 @@ impl Inventory {
 }
 
 impl Header {
-    /// The counts of a plan's seats with these statuses, and of its areas without anybody in them.
+    /// Builds the counts for a plan with these seat statuses and empty areas.
     pub(crate) fn of(plan: &Plan, statuses: &[SeatStatus]) -> Self {
         let mut header = Self::default();
         header.fit(plan, statuses);
         header
     }
 
-    /// Takes capacities from a plan and counts the seats anew.
+    /// Copies the area capacities from `plan` and recounts the seats.
     fn fit(&mut self, plan: &Plan, statuses: &[SeatStatus]) {
         self.areas.resize(plan.areas.len(), AreaCount::default());
         for (count, area) in self.areas.iter_mut().zip(&plan.areas) {

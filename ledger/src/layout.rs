@@ -1,22 +1,22 @@
-//! What a hall offers for sale: its rows of seats and its general-admission areas.
+//! The sellable contents of a hall: rows of seats and general-admission areas.
 //!
-//! A layout is immutable; a changed hall gets another version. Seats are numbered densely in the order of the rows, so
-//! that a performance's seats fit an array, and neighbours in a row are neighbours in the array. Where seats stand and
-//! how they look is the catalog's business.
+//! A layout is immutable; changing a hall creates a new version. Seats are numbered consecutively in row
+//! order, so a performance's seats fit in an array and adjacent seats have adjacent indices. Seat coordinates
+//! and appearance belong to the catalog.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// A seat's place in its layout: rows in order, seats from one end of the row to the other.
+/// Index of a seat in its layout, counting row by row and from one end of each row to the other.
 pub type SeatIndex = u32;
 
-/// The most seats of a layout.
+/// Maximum number of seats in a layout.
 pub const SEATS_MAX: usize = 120_000;
 
-/// The most seats of a row.
+/// Maximum number of seats in a row.
 pub const ROW_SEATS_MAX: usize = 2_000;
 
-/// One version of a hall.
+/// One version of a hall's seating.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Layout {
@@ -24,64 +24,66 @@ pub struct Layout {
     pub sections: Vec<String>,
     /// Keys of the price categories; seats and areas refer to them by index.
     pub categories: Vec<String>,
-    /// The rows, each with its seats, in the order that numbers the seats.
+    /// The rows, in the order that determines seat indices.
     pub rows: Vec<Row>,
     /// The general-admission areas.
     pub areas: Vec<Area>,
-    /// What makes a seat better than its row's rank says. Records without it are shorter by this field.
+    /// View data that ranks seats more precisely than row rank does. Omitted from the encoding when absent.
     #[stored(since = 8)]
     #[serde(default)]
     pub sight: Option<Sight>,
 }
 
-/// How well one sees from each seat.
+/// Quality of the view from each seat.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Sight {
-    /// By seat, the square of its distance from the hall's focal point, in any one unit; empty if the hall has none.
+    /// Squared distance of each seat from the hall's focal point, in any consistent unit. Empty if the hall
+    /// has no focal point.
     pub remoteness: Vec<u32>,
     /// The seats with a restricted view.
     pub restricted: Vec<SeatIndex>,
 }
 
-/// A row: seats side by side.
+/// A row of adjacent seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Row {
     /// Index into [`Layout::sections`].
     pub section: u16,
-    /// What is written on the row.
+    /// Row label as shown to customers.
     pub label: String,
-    /// Lower is better. Rows of equal rank are taken in order. Where there is a focal point, it only breaks ties.
+    /// Preference order; lower is better. Rows of equal rank are offered in layout order. If the hall has a
+    /// focal point, rank only breaks ties.
     pub rank: u32,
     /// The seats, from one end to the other.
     pub seats: Vec<Seat>,
 }
 
-/// A seat.
+/// A numbered seat.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Seat {
-    /// What is written on the seat.
+    /// Seat label as shown to customers.
     pub label: String,
     /// Index into [`Layout::categories`].
     pub category: u8,
-    /// What is particular about it.
+    /// Accessibility role of the seat.
     pub kind: SeatKind,
-    /// Whether an aisle or a gap parts it from the seat before it in the row.
+    /// Whether an aisle or gap separates this seat from the previous seat in the row.
     pub apart: bool,
 }
 
-/// What is particular about a seat.
+/// Accessibility role of a seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum SeatKind {
     /// An ordinary seat.
     #[stored(since = 0)]
     Standard,
-    /// A place for a wheelchair; offered by best-available only to those who ask for it.
+    /// A wheelchair space. Best-available selection offers it only on request.
     #[stored(since = 0)]
     Accessible,
-    /// The seat beside an accessible place, kept for the companion of who takes that place.
+    /// A seat next to a wheelchair space, reserved for that customer's companion.
     #[stored(since = 0)]
     Companion,
 }
@@ -92,16 +94,16 @@ pub enum SeatKind {
 pub struct Area {
     /// Index into [`Layout::sections`].
     pub section: u16,
-    /// The name that is shown.
+    /// Display name.
     pub name: String,
     /// Index into [`Layout::categories`].
     pub category: u8,
-    /// How many people it admits.
+    /// Maximum number of admissions.
     pub capacity: u32,
 }
 
 impl Layout {
-    /// How many numbered seats there are.
+    /// Returns the number of numbered seats.
     #[must_use]
     pub fn seat_count(&self) -> usize {
         self.rows.iter().map(|row| row.seats.len()).sum()

@@ -1,36 +1,55 @@
-//! The rules of selling seats.
+//! The ticket sales ledger: a deterministic state machine for seats, holds, orders and money.
 //!
-//! The ledger is a pure function over redb tables: a [`Request`] comes in with the position of its log entry and the
-//! instant at which the home proposed it; an [`Answer`] comes out, and the tables say what is so. There is no clock, no
-//! network, no randomness and no async in this crate: two replicas that apply the same entries hold the same bytes.
+//! The ledger is a pure function over redb tables. Its input is a [`Request`], the index of the Raft log
+//! entry that carries it, and the time at which the leader proposed that entry. Its output is an [`Answer`]
+//! and the updated tables. The crate uses no clock, network, randomness or async code, so replicas that apply
+//! the same entries store the same bytes.
 //!
-//! What is sold is a [`performance`](terms::Terms): one dated showing in one hall. The hall's [`Layout`] numbers its
-//! seats densely; a performance's seats are `free`, `held`, `booked` or `killed`, each with exactly one owner. A buyer
-//! *holds* seats until an instant, *orders* what the hold keeps, and the order is *booked* when its payment is captured.
-//! What must happen outside (charge a card, pay money back) is written to the outbox in the same commit, and its result
-//! comes back as another command. A lapsed hold frees its seats; a payment that arrives later takes the same seats again
-//! if they are free, and is otherwise refunded by itself.
+//! # Model
 //!
-//! **How it is used**: a [`Ledger`] is opened over the tables and applies one log entry after another:
-//! [`begin`](Ledger::begin), [`apply`](LedgerEntry::apply) per command, [`finish`](LedgerEntry::finish), all in the
-//! caller's write transaction. What changed comes back as a list of [`Change`]s, for live views and workers. A
-//! [`read::Reader`] answers questions from a snapshot.
+//! The unit of sale is a [`performance`](terms::Terms): one showing of an event in one hall. The hall's
+//! [`Layout`] numbers its seats consecutively. Each seat of a performance is `free`, `held`, `booked` or
+//! `killed` (taken off sale), and a seat that is not free has exactly one owner. General-admission areas have
+//! no numbered seats, so the ledger only counts their admissions. Holds, orders and limits treat one
+//! admission like one seat.
 //!
-//! A venue can pass from one group's ledger to another's while it sells: see [`migration`]. Its tills, its doors and the seats
-//! that others sell for it are in [`office`].
+//! A buyer *holds* seats until an expiry time and then *orders* them. The order is *booked* when its payment
+//! is captured. An expired hold frees its seats. A payment that arrives after the hold expired books the same
+//! seats if they are still free, and is refunded automatically otherwise.
 //!
-//! Reading order: [`ids`], [`money`], [`layout`], [`terms`]; [`command`], [`refusal`], [`hold`], [`order`], [`change`],
-//! [`limits`], [`turnover`], [`calls`]: what the others see. Then the tables and their [`record`]s, the [`journal`], the plan of a hall, the inventory of a
-//! performance and how the best seats are chosen. Last, `apply`, which has the rules, and the
-//! [`audit`], which trusts none of it.
+//! Side effects, such as charging a card or issuing a refund, are written to the outbox in the same commit.
+//! Their results come back as further commands.
 //!
-//! **Invariants**, checked by [`audit`] over any copy of the tables:
-//! 1. a seat of a performance has at most one live owner, and at most one ledger sells a venue;
-//! 2. free + held + booked + killed = capacity, per performance and per area;
-//! 3. every order's postings sum to zero, and what is captured less what is refunded is what its live tickets, kept fees
-//!    and open refunds account for;
-//! 4. the same key gives the same answer;
-//! 5. the hash chain over the journal is whole.
+//! A venue can migrate to another Raft group's ledger while sales continue: see [`migration`]. Tills, door
+//! scanning and seats allotted to resellers are in [`office`].
+//!
+//! # Usage
+//!
+//! Open a [`Ledger`] over the tables and apply log entries in order. For each entry, call
+//! [`begin`](Ledger::begin), then [`apply`](LedgerEntry::apply) for each command, then
+//! [`finish`](LedgerEntry::finish), all in one write transaction that the caller owns. `finish` reports the
+//! [`Change`]s that live views and background workers consume. A [`read::Reader`] runs queries against a
+//! snapshot.
+//!
+//! # Reading order
+//!
+//! 1. Basic types: [`ids`], [`money`], [`layout`], [`terms`].
+//! 2. The public interface: [`command`], [`refusal`], [`hold`], [`order`], [`change`], [`limits`],
+//!    [`turnover`], [`calls`].
+//! 3. Storage: `tables`, the [`record`] encoding and the [`journal`].
+//! 4. Seat selection: `plan` (a compiled layout), `inventory` (a performance's seats in memory) and `best`.
+//! 5. The business rules in `apply`, and the [`audit`], which verifies their results independently.
+//!
+//! # Invariants
+//!
+//! The [`audit`] checks these on any copy of the tables, except the fourth, which the [`journal`] enforces:
+//!
+//! 1. A seat of a performance has at most one owner, and at most one ledger sells a given venue.
+//! 2. free + held + booked + killed = capacity, for each performance and each area.
+//! 3. Every order's postings sum to zero. The captured amount minus refunds is fully accounted for by its
+//!    valid tickets, retained fees and pending refunds.
+//! 4. The same idempotency key always gets the same response.
+//! 5. The journal's hash chain is unbroken.
 
 mod apply;
 pub mod audit;

@@ -1,8 +1,8 @@
-//! What a group allows, and how much it remembers.
+//! Per-group limits on holds and on remembered idempotency keys.
 //!
-//! They decide what is answered, so they are part of the state: a command sets them, and every replica has the same. A
-//! group to which that never happened goes by the [`Options`] that its ledger was opened with, as groups of the first
-//! level do; those had better be the same on all replicas, and at every start.
+//! Limits affect responses, so they are replicated state and are set by a command. Until then, as at the
+//! first feature level, a group uses the [`Options`] that its ledger was opened with. Those options must be
+//! identical on all replicas and across restarts.
 
 use marquee_schema::Stored;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, TableHandle, WriteTransaction};
@@ -13,18 +13,20 @@ use crate::broken::Broken;
 use crate::ids::TICKETS_PER_ORDER_MAX;
 use crate::record;
 
-/// What a group allows, and how much it remembers.
+/// Replicated limits of a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 1, fields = 3)]
 pub struct Limits {
-    /// How many places one hold can have, from 1 to 1,000; more than [`TICKETS_PER_ORDER_MAX`] are never allowed.
+    /// Maximum number of seats per hold, from 1 to 1,000. The effective limit is capped at
+    /// [`TICKETS_PER_ORDER_MAX`].
     pub places_per_hold_max: u32,
-    /// How many open holds one holder can have, over all performances; 0 for no limit.
+    /// Maximum number of open holds per holder across all performances, or 0 for no limit.
     pub holds_per_holder_max: u32,
-    /// How many idempotency keys are remembered at the most, at least 2; at least half as many always are.
+    /// Maximum number of idempotency keys remembered; at least 2. At least half this many are always
+    /// retained.
     pub keys_max: u64,
-    /// How far the log's time is ahead of the right one, in milliseconds. It never runs backwards, so what a wrong clock did to
-    /// it is undone here: the rules go by the log's time less this.
+    /// Clock correction: how far log time is ahead of real time, in milliseconds. Log time never decreases,
+    /// so a jump caused by a wrong clock is undone by subtracting this value before the rules are applied.
     #[stored(since = 3)]
     #[serde(default)]
     pub ahead_ms: u64,
@@ -33,7 +35,7 @@ pub struct Limits {
 const PLACES: std::ops::RangeInclusive<u32> = 1..=1_000;
 
 impl Limits {
-    /// Why they cannot be set.
+    /// Returns the validation error, if the limits are invalid.
     pub(crate) fn mistake(self) -> Option<String> {
         if !PLACES.contains(&self.places_per_hold_max) {
             return Some("a hold can have from 1 to 1000 places".to_owned());
@@ -57,12 +59,13 @@ impl From<Options> for Limits {
     }
 }
 
-/// One row: `()` → the limits.
+/// Returns the definition of the single-row table that stores the limits.
 pub(crate) const fn definition(table: &str) -> TableDefinition<'_, (), &'static [u8]> {
     TableDefinition::new(table)
 }
 
-/// The limits that were set. The table is not there before.
+/// Reads the stored limits in a write transaction. The table does not exist until limits are first set, and
+/// this does not create it.
 pub(crate) fn set_in(state: &WriteTransaction, table: &str) -> Result<Option<Limits>, Broken> {
     if !state.list_tables()?.any(|known| known.name() == table) {
         return Ok(None);
@@ -70,7 +73,7 @@ pub(crate) fn set_in(state: &WriteTransaction, table: &str) -> Result<Option<Lim
     only_row(&state.open_table(definition(table))?)
 }
 
-/// The limits that were set, as of a moment.
+/// Reads the stored limits from a snapshot.
 pub(crate) fn set_at(state: &ReadTransaction, table: &str) -> Result<Option<Limits>, Broken> {
     match state.open_table(definition(table)) {
         Err(TableError::TableDoesNotExist(_)) => Ok(None),

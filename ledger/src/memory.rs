@@ -1,4 +1,5 @@
-//! What the ledger keeps in memory. All of it follows from the tables; none of it is decided by when a process started.
+//! The ledger's in-memory caches and indexes. All of them derive from the tables, so a restart cannot change
+//! any result.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,29 +20,29 @@ use crate::tables::{self, Offer, Tables};
 use crate::terms::PerformanceStatus;
 use crate::turnover::Turnover;
 
-/// What an inventory takes beside its seats, counted in seats.
+/// Fixed memory overhead of an inventory, expressed as a number of seats.
 const INVENTORY_BASE_SEATS: usize = 256;
 
 #[derive(Default)]
 pub(crate) struct Memory {
     inventories: BTreeMap<PerformanceId, Inventory>,
-    /// Performances that the entry under way has changed.
+    /// Performances changed by the current entry.
     touched: BTreeSet<PerformanceId>,
     plans: BTreeMap<(HallId, u32), Weak<Plan>>,
-    /// When each open hold lapses.
+    /// Open holds, ordered by expiry time.
     pub(crate) expiries: BTreeSet<(u64, HoldId)>,
-    /// How many open holds each holder has; none has 0.
+    /// Number of open holds per holder. Holders without holds have no entry.
     holders: BTreeMap<Holder, u32>,
-    /// Where the venues stand that ever moved; all others are sold here.
+    /// Migration state by venue. A venue without an entry never migrated and counts as sold here.
     standings: BTreeMap<u32, Standing>,
-    /// When halls are taken; read when it is first asked for.
+    /// Hall schedules, loaded on first use.
     halls: Option<HallTimes<HallId, PerformanceId>>,
-    /// Of the performances that the entry under way sells: what they sold, if it is counted.
+    /// Turnovers used by the current entry. `None` means that the performance has no turnover.
     turnovers: BTreeMap<PerformanceId, Option<Turnover>>,
 }
 
 impl Memory {
-    /// Reads when the open holds lapse, and forgets everything else.
+    /// Resets all caches, and loads the migration states and open holds from the tables.
     pub(crate) fn open(&mut self, tables: &Tables<'_>) -> Result<(), Broken> {
         *self = Self { standings: tables::standings(&tables.standings)?, ..Self::default() };
         for row in tables.holds.iter()? {
@@ -55,12 +56,12 @@ impl Memory {
         Ok(())
     }
 
-    /// Where a venue stands.
+    /// Returns the venue's migration state, or `None` if it never migrated.
     pub(crate) fn standing(&self, venue: u32) -> Option<Standing> {
         self.standings.get(&venue).copied()
     }
 
-    /// Whether the venue is sold here.
+    /// Returns whether this group sells the venue.
     pub(crate) fn sells(&self, venue: u32) -> bool {
         self.standings.get(&venue).is_none_or(|standing| standing.sells())
     }
@@ -69,19 +70,19 @@ impl Memory {
         self.standings.insert(venue, standing);
     }
 
-    /// The venues whose changes are noted.
+    /// Returns the venues whose row changes are tracked for a migration.
     pub(crate) fn noted(&self) -> BTreeSet<u32> {
         let noted = self.standings.iter().filter(|(_venue, standing)| standing.is_noted());
         noted.map(|(venue, _standing)| *venue).collect()
     }
 
-    /// Counts a hold that is open from then on.
+    /// Adds a hold to the expiry index and to its holder's count.
     pub(crate) fn know_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.insert((hold.expires_at_ms, id));
         *self.holders.entry(hold.holder).or_default() += 1;
     }
 
-    /// Counts a hold no more.
+    /// Removes a hold from the expiry index and from its holder's count.
     pub(crate) fn forget_hold(&mut self, id: HoldId, hold: &Hold) {
         self.expiries.remove(&(hold.expires_at_ms, id));
         if let Entry::Occupied(mut count) = self.holders.entry(hold.holder) {
@@ -92,17 +93,18 @@ impl Memory {
         }
     }
 
-    /// How many open holds somebody has, over all performances.
+    /// Returns the holder's number of open holds across all performances.
     pub(crate) fn holds_of(&self, holder: Holder) -> u32 {
         self.holders.get(&holder).copied().unwrap_or(0)
     }
 
-    /// When the first hold lapses; `u64::MAX` if there is none.
+    /// Returns the earliest hold expiry, or `u64::MAX` if no hold is open.
     pub(crate) fn next_expiry_ms(&self) -> u64 {
         self.expiries.first().map_or(u64::MAX, |(at_ms, _hold)| *at_ms)
     }
 
-    /// A performance's places, if there is such a performance.
+    /// Returns a performance's inventory, loading it if necessary, or `None` if the performance does not
+    /// exist.
     pub(crate) fn inventory(
         &mut self,
         tables: &Tables<'_>,
@@ -128,7 +130,7 @@ impl Memory {
         Ok(Some(inventory))
     }
 
-    /// A compiled layout, if there is such a layout.
+    /// Returns a compiled layout, or `None` if the layout does not exist.
     pub(crate) fn plan(
         &mut self,
         tables: &Tables<'_>,
@@ -144,7 +146,7 @@ impl Memory {
         Ok(Some(plan))
     }
 
-    /// When halls are taken by performances that take place.
+    /// Returns the hall schedules, which exclude cancelled performances.
     pub(crate) fn halls(&mut self, tables: &Tables<'_>) -> Result<&HallTimes<HallId, PerformanceId>, Broken> {
         let halls = match self.halls.take() {
             Some(known) => known,
@@ -161,24 +163,24 @@ impl Memory {
         Ok(self.halls.insert(halls))
     }
 
-    /// Takes note of what a performance is sold on now.
+    /// Updates the hall schedules after a performance's terms or status changed.
     pub(crate) fn know_offer(&mut self, performance: PerformanceId, offer: &Offer) {
         if let Some(halls) = &mut self.halls {
             place(halls, performance, offer);
         }
     }
 
-    /// Has halls looked up anew: performances have arrived.
+    /// Invalidates the hall schedules after a migration imported performances.
     pub(crate) fn forget_halls(&mut self) {
         self.halls = None;
     }
 
-    /// Has the performance written at the end of the entry.
+    /// Marks a performance for write-back at the end of the entry.
     pub(crate) fn touch(&mut self, performance: PerformanceId) {
         self.touched.insert(performance);
     }
 
-    /// What a performance sold, to be changed; none if it is not counted.
+    /// Returns a performance's turnover for updating. The slot is `None` if counting has not started.
     pub(crate) fn turnover(
         &mut self,
         tables: &Tables<'_>,
@@ -192,13 +194,13 @@ impl Memory {
         }
     }
 
-    /// The turnovers to be written, in order; there are none after it.
+    /// Drains the turnovers to write back, in id order.
     pub(crate) fn take_turnovers(&mut self) -> impl Iterator<Item = (PerformanceId, Turnover)> + use<> {
         let turnovers = std::mem::take(&mut self.turnovers).into_iter();
         turnovers.filter_map(|(performance, turnover)| Some((performance, turnover?)))
     }
 
-    /// The performances to be written, in order; there are none after it.
+    /// Drains the set of performances to write back.
     pub(crate) fn take_touched(&mut self) -> BTreeSet<PerformanceId> {
         std::mem::take(&mut self.touched)
     }
@@ -207,7 +209,7 @@ impl Memory {
         self.inventories.get_mut(&performance)
     }
 
-    /// Drops a performance that is withdrawn.
+    /// Evicts a deleted performance from all caches.
     pub(crate) fn forget(&mut self, performance: PerformanceId) {
         self.inventories.remove(&performance);
         self.touched.remove(&performance);
@@ -217,8 +219,8 @@ impl Memory {
         }
     }
 
-    /// Drops the inventories that were not used for longest, until the others have at most so many seats. Only
-    /// between entries, when all of them stand in the tables.
+    /// Evicts the least recently used inventories if the cache holds more than `seats_max` seats. Call it
+    /// only between entries, when all inventories have been written back.
     pub(crate) fn shrink(&mut self, seats_max: usize) {
         let cost = |inventory: &Inventory| inventory.plan.seats.len() + INVENTORY_BASE_SEATS;
         let mut seats: usize = self.inventories.values().map(cost).sum();
@@ -227,7 +229,7 @@ impl Memory {
         }
         let by_age: BTreeSet<_> = self.inventories.iter().map(|(id, it)| (it.used_at, *id)).collect();
         for (_used_at, id) in by_age {
-            // Down to seven eighths, so that not every entry has to do it; and never the last.
+            // Shrink to 7/8 of the limit so that not every entry evicts, and always keep one inventory.
             if seats <= seats_max / 8 * 7 || self.inventories.len() == 1 {
                 break;
             }

@@ -1,4 +1,5 @@
-//! Money: an integer of minor units (cents) with its ISO 4217 currency. Never a float.
+//! Money as an integer number of minor units (such as cents) with an ISO 4217 currency. Floating point is
+//! never used.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,20 +7,21 @@ use std::str::FromStr;
 use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// An ISO 4217 code: three capital letters. Whether the code is in use is checked where it enters the system.
+/// An ISO 4217 currency code of three uppercase ASCII characters. This type checks only the format; input
+/// validation checks that the currency exists.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Currency([u8; 3]);
 
 impl Currency {
-    /// The code, for example `USD`.
+    /// Returns the code, for example `USD`.
     #[must_use]
     pub fn code(&self) -> &str {
-        // The bytes are ASCII letters: `from_str` is the only way to make one.
+        // The bytes are always ASCII, because `from_str` is the only constructor.
         std::str::from_utf8(&self.0).unwrap_or("XXX")
     }
 }
 
-/// Text that is not a currency code.
+/// Error for text that is not a currency code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a currency code: write three capital letters, such as USD")]
 pub struct NotACurrency;
@@ -73,28 +75,28 @@ impl<'de> Deserialize<'de> for Currency {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Money {
-    /// Minor units: cents for USD, yen for JPY.
+    /// Amount in minor units: cents for USD, yen for JPY.
     pub amount: i64,
-    /// The currency.
+    /// Currency of the amount.
     pub currency: Currency,
 }
 
-/// The accounts between which an order's money moves. A posting's amounts sum to zero.
+/// The accounts of an order's double-entry bookkeeping. Debits are positive, and each posting sums to zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Account {
-    /// What the payment gateway holds for us (debit positive).
+    /// Funds that the payment gateway holds for the seller.
     #[stored(since = 0)]
     Gateway,
-    /// What tickets were sold for: minus the price of the live tickets of a paid order.
+    /// Ticket revenue. The balance is the negated price of a paid order's valid tickets.
     #[stored(since = 0)]
     Sales,
-    /// What was kept of a cancelled ticket's price under the refund policy.
+    /// The part of cancelled tickets' prices retained under the refund policy.
     #[stored(since = 0)]
     Fees,
-    /// What was given back while the ticket stays valid, less what could not be given back because a refund failed.
+    /// Refunds granted without cancelling tickets, minus refunds that failed.
     #[stored(since = 0)]
     Goodwill,
-    /// What is owed to the buyer: requested and not settled refunds.
+    /// Money owed to the buyer: refunds that are requested but not yet settled.
     #[stored(since = 0)]
     Owed,
 }

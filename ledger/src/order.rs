@@ -1,7 +1,7 @@
-//! An order: what a customer buys, how it is paid, and every movement of its money.
+//! Orders with their tickets, payment, refunds and accounting postings.
 //!
-//! Order, payment, ticket and refund each have their own status: "cancelled" says nothing of the money, and "refunded"
-//! says nothing of the seat.
+//! Orders, payments, tickets and refunds have separate statuses. A cancelled ticket does not imply a refund,
+//! and a refund does not imply that a seat was released.
 
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
@@ -14,71 +14,75 @@ use crate::money::{Account, Currency};
 use crate::office::till::COUNTER;
 use crate::terms::RefundPolicy;
 
-/// Who buys, or has a ticket.
+/// A buyer or ticket holder.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Buyer {
-    /// The account, if they have one.
+    /// The person's account, or `None` for a guest.
     pub account: Option<AccountId>,
-    /// Where they get their tickets. Empty once anonymised.
+    /// E-mail address for ticket delivery. Empty after anonymization.
     pub email: String,
-    /// Their name, as it stands on the ticket. May be empty.
+    /// Name printed on the ticket. May be empty.
     pub name: String,
-    /// The language in which they are written to, as a BCP 47 tag; nobody writes to them if it is empty. Of level 4.
+    /// Language for notifications, as a BCP 47 tag. If it is empty, the person gets no notifications.
+    /// Requires feature level 4.
     #[stored(since = 4)]
     #[serde(default)]
     pub language: String,
 }
 
-/// An order.
+/// A purchase of tickets for one performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 21)]
 pub struct Order {
-    /// Its id.
+    /// Unique id of the order.
     pub id: OrderId,
-    /// The performance.
+    /// The performance that the tickets are for.
     pub performance: PerformanceId,
-    /// The event, for lists.
+    /// The performance's event, copied here for listings.
     pub event: EventId,
-    /// The hold it was made from.
+    /// The hold that the order was placed from.
     pub hold: HoldId,
-    /// Who buys.
+    /// The buyer's account and contact details.
     pub buyer: Buyer,
-    /// Proves a guest's right to the order.
+    /// Secret that gives a guest access to the order.
     pub secret: Secret,
-    /// When it was placed, in milliseconds since 1970.
+    /// Time the order was placed, in Unix milliseconds.
     pub placed_at_ms: u64,
-    /// Where it stands.
+    /// Current status of the order.
     pub status: OrderStatus,
-    /// How it is paid.
+    /// The gateway and payment method.
     #[stored(level = level_of_counter_payment)]
     pub choice: PaymentChoice,
-    /// Where its payment stands.
+    /// Current status of the payment.
     pub payment: PaymentStatus,
-    /// The gateway's name for the payment, once known.
+    /// The gateway's id for the payment, once known.
     pub intent: Option<String>,
-    /// The currency of all its amounts.
+    /// Currency of all amounts in the order.
     pub currency: Currency,
-    /// What it costs: the sum of its tickets' prices when it was placed.
+    /// Sum of the ticket prices when the order was placed, in minor units.
     pub total: i64,
-    /// Its tickets; the ticket at index i has the id `id.ticket(i)`.
+    /// The order's tickets. The ticket at index `i` has the id `id.ticket(i)`.
     pub tickets: Vec<Ticket>,
-    /// What was agreed about cancelling, with the start at the time of purchase.
+    /// The refund policy in effect at the time of purchase.
     pub refund_policy: RefundPolicy,
-    /// The instant until which the buyer can cancel; moves when the performance is rescheduled to a later time.
+    /// The buyer's cancellation deadline, in Unix milliseconds. It moves later if the performance is
+    /// postponed.
     pub cancel_until_ms: u64,
-    /// Its refunds; the refund at index i has the id i.
+    /// The order's refunds. The refund at index `i` has the id `i`.
     pub refunds: Vec<Refund>,
-    /// Every movement of its money; each sums to zero.
+    /// Double-entry postings for all money movements. Each posting sums to zero.
     pub postings: Vec<Posting>,
-    /// Under which customers its live tickets count towards the ticket limit. Empty if there was none, or once anonymised.
+    /// Customers whose ticket limit the live tickets count toward. Empty if there was no limit, and after
+    /// anonymization.
     pub customers: Vec<CustomerKey>,
-    /// The outbox's task that asks for the payment, while it does.
+    /// Number of the pending outbox task that charges the order.
     pub charge_task: Option<u64>,
-    /// The log index of the entry that changed it last: with the journal's chain it proves what was so.
+    /// Log index of the entry that last changed the order. The journal's chain link at that index serves as
+    /// proof.
     pub changed_at_index: u64,
-    /// Until when the whole price comes back because the start was moved. Told by the reader from the performance's terms, not
-    /// kept; 0 if it was not moved.
+    /// Deadline for a full refund after the performance was rescheduled, or 0 if it was not. The reader
+    /// derives it from the performance's terms; it is never stored.
     #[stored(since = 2)]
     #[serde(default)]
     pub whole_until_ms: u64,
@@ -89,22 +93,22 @@ fn level_of_counter_payment(choice: &PaymentChoice) -> Level {
     if choice.gateway == COUNTER { levels::OFFICES } else { Level::FIRST }
 }
 
-/// Where an order stands.
+/// Lifecycle status of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum OrderStatus {
-    /// The seats are held and the payment is under way.
+    /// The seats are held and the payment is pending.
     #[stored(since = 0)]
     AwaitingPayment,
-    /// The hold lapsed while the payment was under way. A payment that still comes books the same seats or is refunded.
+    /// The hold expired while the payment was pending. A late payment books the same seats or is refunded.
     #[stored(since = 0)]
     Lapsed,
     /// Paid; the tickets are valid.
     #[stored(since = 0)]
     Booked,
-    /// The payment was declined. The hold can be ordered again while it lasts.
+    /// The payment was declined. The hold can be ordered again until it expires.
     #[stored(since = 0)]
     Declined,
-    /// Paid too late, and the seats were gone: the money goes back.
+    /// The payment arrived but the seats could not be booked, so it is refunded.
     #[stored(since = 0)]
     Unfulfilled,
     /// Every ticket was cancelled.
@@ -112,81 +116,82 @@ pub enum OrderStatus {
     Cancelled,
 }
 
-/// Where a payment stands.
+/// Status of an order's payment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PaymentStatus {
-    /// The order costs nothing.
+    /// The total is zero, so no payment is needed.
     #[stored(since = 0)]
     Free,
-    /// The gateway has not said yet.
+    /// The gateway has not reported a final result.
     #[stored(since = 0)]
     Pending,
-    /// The customer must do something at this address.
+    /// The customer must complete an extra step, such as authentication.
     #[stored(since = 0, fields = 1)]
     ActionRequired {
-        /// Where.
+        /// URL at which the customer completes the step.
         url: String,
     },
-    /// The money came.
+    /// The payment succeeded.
     #[stored(since = 0, fields = 1)]
     Captured {
-        /// When, in milliseconds since 1970.
+        /// Time of capture, in Unix milliseconds.
         at_ms: u64,
     },
-    /// It will not come.
+    /// The payment failed.
     #[stored(since = 0, fields = 2)]
     Declined {
-        /// A stable word for the cause.
+        /// Stable, machine-readable decline code.
         code: String,
-        /// For the customer.
+        /// Explanation for the customer.
         message: String,
     },
 }
 
-/// One admission.
+/// A ticket for one admission.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Ticket {
-    /// What it admits to, and its price.
+    /// The seat or area, with its price.
     pub place: PricedPlace,
-    /// Where it stands.
+    /// Current status of the ticket.
     pub status: TicketStatus,
-    /// Counts how often it was offered, accepted and called back; a code with another serial admits nobody.
+    /// Version of the ticket's code. It increments when a transfer is offered, accepted or cancelled, and
+    /// when the buyer changes. A code with any other serial is invalid.
     pub serial: u32,
-    /// To whom it is offered. Until they accept, or it is called back, nobody has its code.
+    /// Recipient of a pending transfer. Nobody has a valid code until the transfer is accepted or cancelled.
     pub offered: Option<Buyer>,
-    /// How it came to who has it, if that is not the buyer.
+    /// The completed transfer, if the current holder is not the buyer.
     #[serde(default)]
     pub gift: Option<Gift>,
-    /// After which move of the start its buyer said that they come all the same, by its `bought_before_ms`; 0 if they did not.
-    /// Of level 6.
+    /// The rescheduling for which the buyer confirmed attendance, identified by its `bought_before_ms`, or 0
+    /// if the buyer has not confirmed. Requires feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub comes_ms: u64,
 }
 
-/// A ticket that somebody accepted from who had it before.
+/// A completed ticket transfer.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Gift {
-    /// Who has it.
+    /// The current ticket holder.
     pub holder: Buyer,
-    /// Proves a guest's right to it.
+    /// Secret that gives a guest holder access to the ticket.
     pub secret: Secret,
-    /// Who gave it: account and name, no address.
+    /// The sender's account and name, without the e-mail address.
     pub from: Buyer,
 }
 
-/// Where a ticket stands.
+/// Status of a ticket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum TicketStatus {
-    /// Not paid.
+    /// Not paid yet.
     #[stored(since = 0)]
     Pending,
-    /// It admits.
+    /// Valid for admission.
     #[stored(since = 0)]
     Valid,
-    /// It was given back, or its order was never fulfilled.
+    /// Cancelled, or part of an order that was never fulfilled.
     #[stored(since = 0)]
     Cancelled,
 }
@@ -196,53 +201,54 @@ pub enum TicketStatus {
 #[stored(since = 0)]
 pub struct RefundId(pub u16);
 
-/// Money that goes back.
+/// A refund, or a dispute recorded by the gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Refund {
-    /// Minor units.
+    /// Amount in minor units.
     pub amount: i64,
-    /// Why.
+    /// Free-text reason for the refund.
     pub reason: String,
-    /// When it was asked for, in milliseconds since 1970.
+    /// Time the refund was requested, in Unix milliseconds.
     pub requested_at_ms: u64,
-    /// Where it stands.
+    /// Current status of the refund.
     pub status: RefundStatus,
-    /// The outbox's task that asks for it, while it does.
+    /// Number of the pending outbox task that requests the refund.
     pub task: Option<u64>,
-    /// Who had it paid, if it was a person other than the buyer.
+    /// The account that issued the refund, if it was a user other than the buyer.
     #[stored(since = 2)]
     #[serde(default)]
     pub by: Option<AccountId>,
 }
 
-/// Where a refund stands.
+/// Status of a refund.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum RefundStatus {
-    /// The gateway is to be asked, or has not said yet.
+    /// The refund has not been sent to the gateway yet, or the gateway has not reported a result.
     #[stored(since = 0)]
     Requested,
-    /// The money is back.
+    /// The buyer has been refunded.
     #[stored(since = 0)]
     Settled,
-    /// The gateway refused; a person must look at it.
+    /// The gateway rejected the refund. It needs manual attention.
     #[stored(since = 0, fields = 1)]
     Failed {
-        /// The gateway's words.
+        /// The gateway's error message.
         message: String,
     },
-    /// Nobody here asked for it: a person paid money back at the gateway, or the buyer went to their bank. Of level 5.
+    /// A refund issued directly at the gateway, or a dispute that the buyer raised with their bank. Requires
+    /// feature level 5.
     #[stored(since = 5, fields = 2)]
     AtGateway {
-        /// The gateway's name for it.
+        /// The gateway's id for the refund or dispute.
         name: String,
-        /// How it stands.
+        /// Current state of the refund or dispute.
         act: GatewayAct,
     },
 }
 
 impl RefundStatus {
-    /// Whether the money is with the buyer.
+    /// Returns whether the buyer has received the money.
     #[must_use]
     pub const fn is_paid_back(&self) -> bool {
         match self {
@@ -252,84 +258,86 @@ impl RefundStatus {
         }
     }
 
-    /// Whether it is a dispute that the buyer did not lose.
+    /// Returns whether this is an open dispute or one that the seller lost.
     #[must_use]
     pub const fn is_dispute(&self) -> bool {
         matches!(self, Self::AtGateway { act: GatewayAct::Disputed | GatewayAct::DisputeLost, .. })
     }
 }
 
-/// What became of money at the gateway itself.
+/// State of a refund or dispute that originated at the gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum GatewayAct {
-    /// It was paid back.
+    /// The refund succeeded.
     #[stored(since = 5)]
     Refunded,
-    /// It was paid back, and the buyer's bank sent it here again.
+    /// The refund was issued, but the buyer's bank returned the money.
     #[stored(since = 5)]
     RefundFailed,
-    /// The buyer told their bank that the payment is not right. The tickets admit nobody meanwhile.
+    /// The buyer disputes the payment. The tickets are blocked while the dispute is open.
     #[stored(since = 5)]
     Disputed,
-    /// The bank found that it is.
+    /// The bank decided the dispute in the seller's favor.
     #[stored(since = 5)]
     DisputeWon,
-    /// The bank gave the money back to the buyer. The tickets admit nobody any more.
+    /// The bank charged the payment back. The tickets stay blocked permanently.
     #[stored(since = 5)]
     DisputeLost,
 }
 
-/// A movement of money between accounts, or something that was done and moved none.
+/// A double-entry posting, or an audit remark that moves no money.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Posting {
-    /// When, in milliseconds since 1970.
+    /// Time of the posting, in Unix milliseconds.
     pub at_ms: u64,
-    /// By how much each account changes, in minor units; the sum is zero.
+    /// Change to each account, in minor units. The lines sum to zero.
     pub lines: Vec<(Account, i64)>,
-    /// What was done that moved no money: then there are no lines. Of level 6.
+    /// Audit remark for an action that moved no money. If it is set, `lines` is empty. Requires feature level
+    /// 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub remark: Option<Remark>,
 }
 
-/// What was done to an order, why, and who did it.
+/// An audit remark: an action taken on an order, with its reason and actor.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Remark {
-    /// What.
+    /// The action taken.
     pub deed: Deed,
-    /// Why, in words.
+    /// Free-text reason for the action.
     pub reason: String,
-    /// Who did it, if it was a person other than the buyer.
+    /// The acting account, if it was a user other than the buyer.
     pub by: Option<AccountId>,
 }
 
-/// Something that is done to an order and moves no money.
+/// An action on an order that moves no money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Deed {
-    /// Tickets were cancelled for which nothing comes back.
+    /// Tickets were cancelled without a refund.
     #[stored(since = 6, fields = 1)]
     Cancelled {
-        /// How many.
+        /// Number of cancelled tickets.
         tickets: u16,
     },
-    /// The order got another name or address.
+    /// The buyer's name or e-mail address was changed.
     #[stored(since = 6, fields = 1)]
     BuyerChanged {
-        /// What proved a guest's right to it until then.
+        /// The order's secret before the change.
         former: Secret,
     },
 }
 
 impl Order {
-    /// Whether a box office took its money, so that only a till pays any back.
+    /// Returns whether the order was paid at a box office, so that only a till can refund it.
     #[must_use]
     pub fn is_paid_at_counter(&self) -> bool {
         self.choice.gateway == COUNTER
     }
 
-    /// What a till pays out if it takes back tickets of this price, with what is owed already; in minor units.
+    /// Returns the amount in minor units that a till pays out for returned tickets worth `price`, including
+    /// any refund already owed. Returns 0 for an order paid online.
     #[must_use]
     pub fn back_at_counter(&self, price: i64) -> i64 {
         if self.is_paid_at_counter() {
@@ -339,13 +347,13 @@ impl Order {
         }
     }
 
-    /// Whether its tickets admit nobody because the buyer disputes the payment, or did so with success.
+    /// Returns whether the tickets are blocked by an open dispute or a chargeback.
     #[must_use]
     pub fn is_blocked(&self) -> bool {
         self.refunds.iter().any(|refund| refund.status.is_dispute())
     }
 
-    /// Whether the buyer's bank took the money back for good.
+    /// Returns whether a lost dispute resulted in a chargeback.
     #[must_use]
     pub fn is_charged_back(&self) -> bool {
         let is_lost = |refund: &Refund| {
@@ -354,12 +362,13 @@ impl Order {
         self.refunds.iter().any(is_lost)
     }
 
-    /// What was done to it that moved no money, each with its instant.
+    /// Returns the order's audit remarks with their timestamps.
     pub fn remarks(&self) -> impl Iterator<Item = (u64, &Remark)> {
         self.postings.iter().filter_map(|posting| Some((posting.at_ms, posting.remark.as_ref()?)))
     }
 
-    /// The secret with which it was placed. It tells a purchase, whatever its number and whoever has it since.
+    /// Returns the secret that the order was placed with. It identifies the purchase even if the order id or
+    /// the buyer has changed.
     #[must_use]
     pub fn first_secret(&self) -> Secret {
         let former = self.remarks().find_map(|(_at_ms, remark)| match remark.deed {
@@ -369,13 +378,14 @@ impl Order {
         former.unwrap_or(self.secret)
     }
 
-    /// Whether two records are of the same purchase.
+    /// Returns whether two records describe the same purchase.
     #[must_use]
     pub fn is_same_purchase(&self, other: &Self) -> bool {
         self.secret == other.secret || self.first_secret() == other.first_secret()
     }
 
-    /// Whether its hold is over by it: what is declined or lapses leaves the seats to whoever comes next.
+    /// Returns whether this order claims or has consumed its hold. A declined or expired order gives up that
+    /// claim.
     #[must_use]
     pub const fn has_its_hold(&self) -> bool {
         match self.status {
@@ -387,26 +397,28 @@ impl Order {
         }
     }
 
-    /// Who has a ticket, or offers it: who accepted it last, or else the buyer.
+    /// Returns the ticket's current holder: the last recipient who accepted it, or else the buyer. A pending
+    /// transfer does not change the holder.
     #[must_use]
     pub fn holder<'t>(&'t self, ticket: &'t Ticket) -> &'t Buyer {
         ticket.gift.as_ref().map_or(&self.buyer, |gift| &gift.holder)
     }
 
-    /// The tickets that an account has, with their indices: those that it bought and did not give away, and those that it
-    /// was given. One that is on offer is still had by who offers it.
+    /// Returns the tickets that `account` holds, with their indices: those it bought and has not transferred,
+    /// and those it received. A ticket with a pending transfer still belongs to the sender.
     pub fn tickets_of(&self, account: AccountId) -> impl Iterator<Item = (usize, &Ticket)> {
         let tickets = self.tickets.iter().enumerate();
         tickets.filter(move |(_index, ticket)| self.holder(ticket).account == Some(account))
     }
 
-    /// The first movement of money, which is the capture. A restored order may have remarks before it.
+    /// Returns the capture posting, which is the first one that moves money. In a restored order, remarks may
+    /// precede it.
     #[must_use]
     pub fn capture(&self) -> Option<&Posting> {
         self.postings.iter().find(|posting| posting.remark.is_none())
     }
 
-    /// The balance of an account over all postings, in minor units.
+    /// Returns the balance of `account` over all postings, in minor units.
     #[must_use]
     pub fn balance(&self, account: Account) -> i64 {
         self.postings
@@ -417,31 +429,32 @@ impl Order {
             .sum()
     }
 
-    /// What can still be paid back: what came, less what went back or is on its way. In minor units.
+    /// Returns the amount that can still be refunded, in minor units: the captured amount minus settled and
+    /// pending refunds.
     #[must_use]
     pub fn refundable(&self) -> i64 {
         self.balance(Account::Gateway) + self.balance(Account::Owed)
     }
 
-    /// The share of the price that a buyer is shown to get back at that instant, in hundredths of a percent. What is paid back is
-    /// decided where refunds are applied.
+    /// Returns the refund share to show the buyer at `now_ms`, in basis points. The actual refund is computed
+    /// when the cancellation is applied.
     #[must_use]
     pub const fn share_at(&self, now_ms: u64) -> u16 {
         if now_ms < self.whole_until_ms { 10_000 } else { self.refund_policy.share_basis_points }
     }
 
-    /// What the buyer gets back of a price at that instant.
+    /// Returns the part of `price` that the buyer would be refunded at `now_ms`.
     #[must_use]
     pub fn back_of(&self, price: i64, now_ms: u64) -> i64 {
         RefundPolicy { share_basis_points: self.share_at(now_ms), ..self.refund_policy }.share_of(price)
     }
 
-    /// Its tickets that admit, with their indices.
+    /// Returns the valid tickets with their indices.
     pub fn valid_tickets(&self) -> impl Iterator<Item = (usize, &Ticket)> {
         self.tickets.iter().enumerate().filter(|(_index, ticket)| ticket.status == TicketStatus::Valid)
     }
 
-    /// Whether its places are taken, so that its tickets count towards the ticket limit.
+    /// Returns whether the order occupies its seats, so that its tickets count toward the ticket limit.
     #[must_use]
     pub const fn is_live(&self) -> bool {
         match self.status {
@@ -460,7 +473,7 @@ mod tests {
     use crate::command::Place;
     use crate::record;
 
-    /// A ticket as it was kept when giving it away took no acceptance.
+    /// The old ticket encoding, from when transfers needed no acceptance.
     #[derive(serde::Serialize)]
     struct Before {
         place: PricedPlace,

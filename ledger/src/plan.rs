@@ -1,30 +1,30 @@
-//! A layout, compiled for selling: flat arrays by seat, and rows in the order in which they are offered.
+//! Layouts compiled for seat selection: flat per-seat arrays, and rows sorted from best to worst.
 
 use crate::layout::{Layout, ROW_SEATS_MAX, SEATS_MAX, SeatIndex, SeatKind};
 use crate::refusal::Refusal;
 
-/// The most areas of a layout.
+/// Maximum number of areas in a layout.
 const AREAS_MAX: usize = 1_000;
-/// The most people an area admits.
+/// Maximum capacity of an area.
 const AREA_CAPACITY_MAX: u32 = 1_000_000;
 
 /// A compiled layout. Shared by all performances that use it.
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) seats: Vec<PlanSeat>,
-    /// The best first: by their seat nearest to the focal point, if there is one; then by rank; then in the order of the layout.
+    /// Rows, best first: sorted by distance to the focal point (if any), then by rank, then by layout order.
     pub(crate) rows: Vec<PlanRow>,
-    /// Position in `rows` by seat.
+    /// For each seat, the position of its row in `rows`.
     pub(crate) row_of: Vec<u32>,
-    /// Positions of the rows that have accessible places.
+    /// Positions of the rows that have wheelchair spaces.
     pub(crate) accessible_rows: Vec<u32>,
-    /// As [`Sight::remoteness`](crate::layout::Sight::remoteness).
+    /// Copy of [`Sight::remoteness`](crate::layout::Sight::remoteness).
     pub(crate) remoteness: Vec<u32>,
     pub(crate) has_restricted: bool,
     pub(crate) areas: Vec<PlanArea>,
     pub(crate) sections: u16,
     pub(crate) categories: u16,
-    /// The keys of the price categories, by which the rules of doors name them.
+    /// Keys of the price categories. Door rules refer to categories by key.
     pub(crate) category_keys: Vec<String>,
 }
 
@@ -32,7 +32,8 @@ pub(crate) struct Plan {
 pub(crate) struct PlanSeat {
     pub(crate) category: u8,
     pub(crate) kind: SeatKind,
-    /// Whether it has no neighbour before it. True of a row's first seat, so that runs of seats never cross rows.
+    /// Whether the seat is not adjacent to the previous one. Always true for a row's first seat, so runs
+    /// never span rows.
     pub(crate) apart: bool,
     pub(crate) is_restricted: bool,
 }
@@ -42,9 +43,9 @@ pub(crate) struct PlanRow {
     pub(crate) first: SeatIndex,
     pub(crate) len: u32,
     pub(crate) section: u16,
-    /// The category of all its seats, unless they differ.
+    /// The category shared by all seats in the row, or `None` if they differ.
     pub(crate) category: Option<u8>,
-    /// The least remoteness of its seats; 0 without a focal point.
+    /// Smallest `remoteness` of the row's seats, or 0 without a focal point.
     pub(crate) nearest: u32,
 }
 
@@ -55,20 +56,20 @@ pub(crate) struct PlanArea {
 }
 
 impl PlanRow {
-    /// The indices of its seats.
+    /// Returns the index range of the row's seats.
     pub(crate) const fn seats(&self) -> std::ops::Range<SeatIndex> {
         self.first..self.first + self.len
     }
 }
 
 impl Plan {
-    /// Compiles a layout, which [`check`] has found to be sound.
+    /// Compiles a layout that has passed [`check`].
     pub(crate) fn new(layout: &Layout) -> Self {
         let mut seats = Vec::with_capacity(layout.seat_count());
         let mut ranked = Vec::with_capacity(layout.rows.len());
         let remoteness = layout.sight.as_ref().map(|sight| sight.remoteness.clone()).unwrap_or_default();
         for row in &layout.rows {
-            // At most `SEATS_MAX`.
+            // The cast is safe: there are at most `SEATS_MAX` seats.
             let first = seats.len() as SeatIndex;
             for (nth, seat) in row.seats.iter().enumerate() {
                 let apart = seat.apart || nth == 0;
@@ -91,7 +92,7 @@ impl Plan {
         for seat in layout.sight.iter().flat_map(|sight| &sight.restricted) {
             seats[*seat as usize].is_restricted = true;
         }
-        // The sort is stable: rows of equal rank stay in order.
+        // The sort is stable, so tied rows stay in layout order.
         ranked.sort_by_key(|(rank, row)| (row.nearest, *rank));
         let rows: Vec<PlanRow> = ranked.into_iter().map(|(_rank, row)| row).collect();
         let mut row_of = vec![0; seats.len()];
@@ -119,7 +120,7 @@ impl Plan {
     }
 }
 
-/// Refuses a layout that cannot be sold.
+/// Validates a layout's size limits and internal references.
 pub(crate) fn check(layout: &Layout) -> Result<(), Refusal> {
     let wrong = |what: String| Err(Refusal::Invalid(what));
     if layout.sections.len() > usize::from(u16::MAX) || layout.categories.len() > 1 + usize::from(u8::MAX) {

@@ -1,10 +1,10 @@
-//! Where in the log, and when, a command is applied.
+//! The log position and time at which a command is applied.
 
-/// A log entry's place and time.
+/// Index and timestamp of a log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Position {
-    /// Its log index.
+    /// Index in the Raft log.
     pub index: u64,
-    /// The instant at which the home proposed it, in milliseconds since 1970.
+    /// Time at which the leader proposed the entry, in Unix milliseconds.
     pub now_ms: u64,
 }

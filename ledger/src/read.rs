@@ -1,8 +1,8 @@
-//! Reading the ledger in a snapshot.
+//! Read-only queries against a snapshot of the ledger.
 //!
-//! A [`Reader`] costs nothing to make: each question opens the table that it needs. That of turnovers stays open, since thousands are
-//! asked for at a time. What it answers is what was true after
-//! the snapshot's last entry.
+//! A [`Reader`] is cheap to create, because each query opens only the tables it needs. The turnover table
+//! stays open after first use, since callers read thousands of turnovers at a time. Results reflect the state
+//! after the last entry in the snapshot.
 
 use std::cmp::Ordering;
 use std::sync::OnceLock;
@@ -26,12 +26,12 @@ use crate::tables::{
 use crate::terms::{PerformanceStatus, Terms};
 use crate::turnover::{self, Turnover};
 
-/// Among how many tasks the first is looked for that is no notice.
+/// Maximum number of outbox tasks scanned to find one that is not a notification.
 const TASKS_LOOKED: usize = 100;
-/// Among how many orders one is looked for that does not stand where its number says.
+/// Maximum number of orders scanned when the binary search for a booking number fails.
 const NUMBERS_LOOKED: usize = 100_000;
 
-/// The tables of a ledger in a snapshot.
+/// A read-only view of a ledger's tables in one snapshot.
 pub struct Reader<'t> {
     pub(crate) state: &'t ReadTransaction,
     pub(crate) names: Names,
@@ -40,110 +40,110 @@ pub struct Reader<'t> {
 
 type Turnovers = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 
-/// A performance as it is sold just now.
+/// Current sales state of a performance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Performance {
-    /// Its terms.
+    /// The current sales terms.
     pub terms: Terms,
-    /// Whether it takes place.
+    /// Whether the performance is scheduled or cancelled.
     pub status: PerformanceStatus,
-    /// Why it was cancelled, if it was.
+    /// The cancellation reason, if the performance was cancelled.
     pub cancelled_because: Option<String>,
-    /// Its sequence number: it grows with every change.
+    /// Sequence number, which increases with every change.
     pub seq: u64,
-    /// Its numbered seats.
+    /// Counts of numbered seats by status.
     pub seats: SeatCounts,
-    /// Its areas, by index.
+    /// Counts for each area, by area index.
     pub areas: Vec<AreaCounts>,
-    /// Whether it ever had an order, so that it can be cancelled but not withdrawn.
+    /// Whether the performance ever had an order. If so, it can be cancelled but not withdrawn.
     pub has_orders: bool,
-    /// How many tickets' buyers said that they come to the start that it was moved to last.
+    /// Number of tickets whose buyers confirmed attendance after the latest rescheduling.
     pub coming: u32,
 }
 
-/// How much a ledger has.
+/// Record counts of a ledger.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Open holds.
     pub holds: u64,
-    /// Orders, whatever became of them.
+    /// Orders of any status.
     pub orders: u64,
-    /// Tasks of the outbox.
+    /// Pending outbox tasks.
     pub tasks: u64,
 }
 
-/// How many numbered seats are free, held, booked and killed; together they are the capacity.
+/// Counts of numbered seats by status. They sum to the capacity.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SeatCounts {
     /// For sale.
     pub free: u32,
-    /// Kept for somebody.
+    /// Held for a customer.
     pub held: u32,
     /// Sold.
     pub booked: u32,
-    /// Taken out of sale.
+    /// Taken off sale.
     pub killed: u32,
 }
 
-/// How many places of an area are free, held and booked; together they are the capacity.
+/// Counts of an area's admissions by status. They sum to the capacity.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AreaCounts {
     /// For sale.
     pub free: u32,
-    /// Kept for somebody.
+    /// Held for a customer.
     pub held: u32,
     /// Sold.
     pub booked: u32,
 }
 
-/// Every seat of a performance at one moment.
+/// A snapshot of all seats and areas of a performance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Availability {
     /// The performance's sequence number.
     pub seq: u64,
-    /// The status by seat index.
+    /// Status of each seat, by seat index.
     pub statuses: Vec<SeatStatus>,
-    /// Free places by area index.
+    /// Remaining capacity of each area, by area index.
     pub areas: Vec<u32>,
 }
 
-/// Seats that were taken out of sale together.
+/// Seats that were taken off sale by one kill.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KilledSeats {
-    /// Which are still out of sale, in order.
+    /// The seats that are still off sale, sorted by index.
     pub seats: Vec<SeatIndex>,
-    /// Why.
+    /// Reason given for the kill.
     pub reason: String,
-    /// Since when, in milliseconds since 1970.
+    /// Time of the kill, in Unix milliseconds.
     pub at_ms: u64,
 }
 
 impl SeatCounts {
-    /// All seats.
+    /// Returns the total number of seats.
     #[must_use]
     pub const fn capacity(self) -> u32 {
         self.free + self.held + self.booked + self.killed
     }
 }
 
-/// Among how many orders that of a hold is looked for: some milliseconds.
+/// Maximum number of orders scanned to find a hold's order. A full scan takes a few milliseconds.
 const ORDERS_LOOKED_MAX: usize = 3_000;
 
 impl<'t> Reader<'t> {
-    /// Reads the ledger whose tables have names under `namespace`.
+    /// Opens the ledger whose tables are in `namespace`.
     ///
     /// # Errors
-    /// When the storage failed, or no ledger was ever opened there.
+    /// Fails on a storage error or if no ledger exists in that namespace.
     pub fn open(state: &'t ReadTransaction, namespace: &str) -> Result<Self, Broken> {
         let names = Names::new(namespace);
         state.open_table(names.offers())?;
         Ok(Self { state, names, turnovers: OnceLock::new() })
     }
 
-    /// Reads a ledger whose tables were given other names.
+    /// Opens a ledger whose tables were renamed. `name` maps each original table name to its new name.
     ///
     /// # Errors
-    /// When the storage failed, or there is no such ledger.
+    /// Fails on a storage error or if the ledger does not exist.
     pub fn open_renamed(
         state: &'t ReadTransaction,
         namespace: &str,
@@ -154,10 +154,10 @@ impl<'t> Reader<'t> {
         Ok(Self { state, names, turnovers: OnceLock::new() })
     }
 
-    /// The orders that were placed or changed by an entry or a later one. Reads all orders.
+    /// Returns the orders placed or changed at log index `index` or later. Scans all orders.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn orders_since(&self, index: u64) -> Result<Vec<Order>, Broken> {
         let table = self.state.open_table(self.names.orders())?;
         let mut orders = Vec::new();
@@ -170,35 +170,36 @@ impl<'t> Reader<'t> {
         Ok(orders)
     }
 
-    /// What the group allows, if a command has set it.
+    /// Returns the group's limits, or `None` if no command has set them.
     ///
     /// # Errors
-    /// When the storage failed or the record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn limits(&self) -> Result<Option<Limits>, Broken> {
         limits::set_at(self.state, &self.names.limits)
     }
 
-    /// An order. Its `cancel_until_ms` and `whole_until_ms` say what the buyer gets back by the performance's present start.
+    /// Returns an order. Its `cancel_until_ms` and `whole_until_ms` reflect the performance's current start
+    /// time.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn order(&self, id: OrderId) -> Result<Option<Order>, Broken> {
         let order = tables::order_of(&self.state.open_table(self.names.orders())?, id)?;
         order.map(|order| self.rescheduled(order)).transpose()
     }
 
-    /// Those of the orders that exist, in the order asked for.
+    /// Returns the orders with these ids, in the same sequence, skipping ids that do not exist.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn orders(&self, ids: &[OrderId]) -> Result<Vec<Order>, Broken> {
         ids.iter().filter_map(|id| self.order(*id).transpose()).collect()
     }
 
-    /// The orders of a performance after one of them, in the order in which they were placed.
+    /// Returns up to `limit` orders of a performance, oldest first, starting after the cursor `after`.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn orders_of(
         &self,
         performance: PerformanceId,
@@ -220,11 +221,14 @@ impl<'t> Reader<'t> {
         Ok(orders)
     }
 
-    /// The order that a booking number names: looked for in each performance of its venue, whose orders have ascending counters. Those
-    /// that were restored, or made while a clock was wrong, may not: they are looked for among the first hundred thousand.
+    /// Finds the order with this booking number.
+    ///
+    /// Runs a binary search in each performance of the venue, because order counters normally ascend with
+    /// order ids. Restored orders, and orders placed while a clock was wrong, can break that ordering. The
+    /// fallback is a linear scan of the venue's first 100,000 orders.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn order_by_number(&self, number: BookingNumber) -> Result<Option<OrderId>, Broken> {
         let offers = self.state.open_table(self.names.offers())?;
         let index = self.state.open_table(self.names.performance_orders())?;
@@ -236,7 +240,7 @@ impl<'t> Reader<'t> {
             }
         }
         for performance in performances.iter().copied() {
-            // The first order, or the last, of those whose ids lie between two.
+            // Returns the first or last order whose id is in `from..=to`.
             let end_of = |from: u128, to: u128, is_first: bool| {
                 let (from, to) = (order_key(performance, OrderId(from)), order_key(performance, OrderId(to)));
                 let mut rows = index.range::<&PairKey>(&from..=&to)?;
@@ -244,14 +248,15 @@ impl<'t> Reader<'t> {
                 Ok::<_, Broken>(row.map(|row| OrderId(split_pair(row.0.value()).1)))
             };
             let mut ends = (end_of(0, u128::MAX, true)?, end_of(0, u128::MAX, false)?);
-            // Most dates were sold at another time: they cost the two ends only.
+            // Most performances sold in a different counter range, so they cost only the two boundary
+            // lookups.
             while let (Some(first), Some(last)) = ends
                 && (first.counter()..=last.counter()).contains(&number.counter())
             {
                 if let Some(found) = [first, last].into_iter().find(|end| end.counter() == number.counter()) {
                     return Ok(Some(found));
                 }
-                // Both are orders, and neither is the one.
+                // Neither boundary matches, so bisect the range.
                 let middle = first.0 + (last.0 - first.0) / 2;
                 let next = end_of(middle + 1, last.0, true)?.unwrap_or(last);
                 ends = match next.counter().cmp(&number.counter()) {
@@ -278,14 +283,14 @@ impl<'t> Reader<'t> {
         Ok(None)
     }
 
-    /// The order by which a hold ended: looked for among those that were placed next after the hold was made. In the middle of a
-    /// rush it may not be found.
+    /// Finds the order that was placed from a hold. Scans only a bounded number of orders placed after the
+    /// hold, so the lookup can miss during a sales rush.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn order_of_hold(&self, hold: HoldId) -> Result<Option<Order>, Broken> {
         let table = self.state.open_table(self.names.orders())?;
-        // Ids begin with the instant at which they were made.
+        // Ids sort by creation time, so the order comes after the hold's id.
         for row in table.range::<&IdKey>(&id_key(hold.0)..)?.take(ORDERS_LOOKED_MAX) {
             let order: Order = record::decode(row?.1.value())?;
             if order.hold == hold && order.has_its_hold() {
@@ -295,18 +300,18 @@ impl<'t> Reader<'t> {
         Ok(None)
     }
 
-    /// A hold that is open. It may have lapsed by the clock: compare its `expires_at_ms`.
+    /// Returns an open hold. It may be past its expiry time but not yet removed, so check `expires_at_ms`.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn hold(&self, id: HoldId) -> Result<Option<Hold>, Broken> {
         tables::hold_of(&self.state.open_table(self.names.holds())?, id.0)
     }
 
-    /// A performance with its counts.
+    /// Returns a performance with its seat counts.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn performance(&self, id: PerformanceId) -> Result<Option<Performance>, Broken> {
         let Some((offer, header)) = self.offer(id)? else { return Ok(None) };
         let [free, held, booked, killed] = header.seats;
@@ -325,18 +330,18 @@ impl<'t> Reader<'t> {
         }))
     }
 
-    /// A version of a hall's layout.
+    /// Returns one version of a hall's layout.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn layout(&self, hall: HallId, version: u32) -> Result<Option<Layout>, Broken> {
         tables::layout_of(&self.state.open_table(self.names.layouts())?, hall, version)
     }
 
-    /// Every seat of a performance.
+    /// Returns the status of every seat and area of a performance.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn availability(&self, performance: PerformanceId) -> Result<Option<Availability>, Broken> {
         let Some((_offer, header)) = self.offer(performance)? else { return Ok(None) };
         let mut statuses = vec![SeatStatus::Free; header.seats.iter().sum::<u32>() as usize];
@@ -350,10 +355,11 @@ impl<'t> Reader<'t> {
         Ok(Some(Availability { seq: header.seq, statuses, areas }))
     }
 
-    /// Who has a seat that is not free: its status, and the id of its hold, order or kill.
+    /// Returns a seat's status and the id of the hold, order or kill that owns it, or `None` if the seat is
+    /// free.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn seat_owner(
         &self,
         performance: PerformanceId,
@@ -367,10 +373,11 @@ impl<'t> Reader<'t> {
         Ok(Some(owned).filter(|(status, _owner)| *status != SeatStatus::Free))
     }
 
-    /// The seats of a performance that are out of sale and not allotted, and why. Reads the kills of all performances.
+    /// Returns a performance's killed seats with their reasons, excluding allotments. Scans the kills of all
+    /// performances.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn killed(&self, performance: PerformanceId) -> Result<Vec<KilledSeats>, Broken> {
         let mut killed = Vec::new();
         for row in self.state.open_table(self.names.kills())?.iter()? {
@@ -385,19 +392,20 @@ impl<'t> Reader<'t> {
         Ok(killed)
     }
 
-    /// The outbox's tasks after a number, in order.
+    /// Returns up to `limit` outbox tasks numbered above `after`, in ascending order.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn tasks(&self, after: u64, limit: usize) -> Result<Vec<(u64, Task)>, Broken> {
         tables::tasks_after(&self.state.open_table(self.names.outbox())?, after, limit)
     }
 
-    /// Since when the first of the outbox's tasks waits, in milliseconds since 1970; none if nothing does. Notices do not count:
-    /// orders do not say when they came up.
+    /// Returns the creation time of the oldest pending outbox task, in Unix milliseconds, or `None` if there
+    /// is none or its time is unknown. The time comes from the task's order, which does not record it for
+    /// notifications, so those are skipped.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn waiting_since_ms(&self) -> Result<Option<u64>, Broken> {
         let is_notice =
             |task: &Task| matches!(task, Task::Notify { .. } | Task::Announce { .. } | Task::Report { .. });
@@ -417,10 +425,10 @@ impl<'t> Reader<'t> {
         }))
     }
 
-    /// What a performance sold; none if that is not counted.
+    /// Returns a performance's sales totals, or `None` if counting has not started.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn turnover(&self, id: PerformanceId) -> Result<Option<Turnover>, Broken> {
         let table = match self.turnovers.get() {
             Some(table) => table,
@@ -433,10 +441,10 @@ impl<'t> Reader<'t> {
         table.get(&id_key(id.0))?.map(|bytes| turnover::read(bytes.value())).transpose()
     }
 
-    /// The performances after one of them, in order, at most so many.
+    /// Returns up to `limit` performance ids in ascending order, starting after the cursor `after`.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn performances(
         &self,
         after: Option<PerformanceId>,
@@ -448,10 +456,10 @@ impl<'t> Reader<'t> {
         rows.map(|row| Ok(PerformanceId(u128::from_be_bytes(*row?.0.value())))).collect()
     }
 
-    /// Whether a performance ever had an order.
+    /// Returns whether a performance ever had an order.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn has_orders(&self, id: PerformanceId) -> Result<bool, Broken> {
         let (first, last) = (order_key(id, OrderId(0)), order_key(id, OrderId(u128::MAX)));
         let index = self.state.open_table(self.names.performance_orders())?;
@@ -459,19 +467,19 @@ impl<'t> Reader<'t> {
         Ok(first_order.transpose()?.is_some())
     }
 
-    /// What gateways said of an order's money beyond what the order says itself, the oldest first.
+    /// Returns the logged gateway calls and events of an order, oldest first.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn calls(&self, id: OrderId) -> Result<Vec<Call>, Broken> {
         let known = self.calls_table()?.map_or(Ok(None), |table| tables::record_of(&table, id.0))?;
         Ok(known.unwrap_or_default())
     }
 
-    /// At most so many orders that were placed after one, of all performances, in the order in which they were placed.
+    /// Returns up to `limit` orders of all performances, oldest first, starting after the cursor `after`.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn orders_after(&self, after: OrderId, limit: usize) -> Result<Vec<Order>, Broken> {
         let first = id_key(after.0.saturating_add(1));
         let orders = self.state.open_table(self.names.orders())?;
@@ -479,7 +487,7 @@ impl<'t> Reader<'t> {
         rows.map(|row| record::decode(row?.1.value())).collect()
     }
 
-    /// The table of calls; none in a state that was written before there were any.
+    /// Opens the table of gateway calls. Returns `None` if the database predates that table.
     pub(crate) fn calls_table(&self) -> Result<Option<ReadOnlyTable<&'static IdKey, &'static [u8]>>, Broken> {
         match self.state.open_table(self.names.calls()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
@@ -487,7 +495,7 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// The table of turnovers; none in a state that was written before there were any.
+    /// Opens the turnover table. Returns `None` if the database predates that table.
     pub(crate) fn turnovers(&self) -> Result<Option<Turnovers>, Broken> {
         match self.state.open_table(self.names.turnovers()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
@@ -495,10 +503,10 @@ impl<'t> Reader<'t> {
         }
     }
 
-    /// How many open holds, orders and tasks there are.
+    /// Returns the number of open holds, orders and outbox tasks.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn counts(&self) -> Result<Counts, Broken> {
         Ok(Counts {
             holds: self.state.open_table(self.names.holds())?.len()?,
@@ -507,11 +515,11 @@ impl<'t> Reader<'t> {
         })
     }
 
-    /// When the first hold lapses, in milliseconds since 1970. Reads every open hold: ask once, at the start, and follow
-    /// [`Change::NextExpiry`](crate::Change::NextExpiry) from then on.
+    /// Returns the earliest hold expiry, in Unix milliseconds. Scans every open hold, so call it once at
+    /// startup and then follow [`Change::NextExpiry`](crate::Change::NextExpiry).
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn next_expiry(&self) -> Result<Option<u64>, Broken> {
         let mut next = None;
         for row in self.state.open_table(self.names.holds())?.iter()? {
@@ -521,26 +529,27 @@ impl<'t> Reader<'t> {
         Ok(next)
     }
 
-    /// The last link of the hash chain; none before the first entry.
+    /// Returns the last link of the hash chain, or `None` if the journal is empty.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn chain_head(&self) -> Result<Option<ChainLink>, Broken> {
         journal::head(self.state, &self.names.journal)
     }
 
-    /// The receipt of an entry: the chain's link at its log index. Whoever has it can later prove what was so.
+    /// Returns the chain link at exactly this log index. A client can save it as a receipt to prove later
+    /// what the ledger recorded.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn receipt(&self, index: u64) -> Result<Option<ChainLink>, Broken> {
         journal::link_at(self.state, &self.names.journal, index)
     }
 
-    /// The last link of the hash chain at or before this log index; none before the first entry.
+    /// Returns the last link of the hash chain at or before this log index, if any.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn chain_upto(&self, index: u64) -> Result<Option<ChainLink>, Broken> {
         journal::link_upto(self.state, &self.names.journal, index)
     }
@@ -552,11 +561,11 @@ impl<'t> Reader<'t> {
         if header.is_none() && self.standing(id.partition())?.sells() {
             return Err(Broken::contradiction(format!("the counts of {id} are missing")));
         }
-        // Of a venue that arrives, they may still be on their way.
+        // While a venue is migrating here, its counts may not have arrived yet.
         Ok(Some((offer, header.unwrap_or_default())))
     }
 
-    /// The performance may have been moved since the order was placed; then the buyer can cancel for longer.
+    /// Extends the order's cancellation deadlines if the performance was rescheduled after the purchase.
     fn rescheduled(&self, mut order: Order) -> Result<Order, Broken> {
         let offers = self.state.open_table(self.names.offers())?;
         if let Some(offer) = tables::record_of::<Offer>(&offers, order.performance.0)? {

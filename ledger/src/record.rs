@@ -1,13 +1,14 @@
-//! How values stand in the tables: `MessagePack` by position, and a CRC-32C of it behind.
+//! Record encoding: positional `MessagePack` followed by a CRC-32C.
 //!
-//! The storage does not verify what it reads; the checksum makes a flipped bit an error instead of another seat.
+//! The storage engine does not verify data on read. The checksum turns a flipped bit into an error instead of
+//! a wrong seat or amount.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::Broken;
 
-/// How long a checksum is.
+/// Length of the checksum in bytes.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
 
 /// Encodes a value with its checksum.
@@ -18,18 +19,18 @@ pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     record
 }
 
-/// Decodes a value after checking it.
+/// Verifies the checksum and decodes the value.
 ///
 /// # Errors
-/// [`Broken::Damaged`] when the bytes are not what [`encode`] wrote for a value of this shape.
+/// Returns [`Broken::Damaged`] if the bytes were not produced by [`encode`] for a value of this type.
 pub fn decode<T: DeserializeOwned>(record: &[u8]) -> Result<T, Broken> {
     decode_bare(unseal(record)?)
 }
 
-/// Encodes without a checksum, for what becomes part of a larger record.
+/// Encodes without a checksum, for values that are embedded in a larger record.
 pub(crate) fn encode_bare<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(128);
-    // Memory takes every byte, and our records have no maps of unknown length: there is nothing that could fail.
+    // Cannot fail: writing to a `Vec` always succeeds, and no record contains a map of unknown length.
     #[expect(clippy::expect_used, reason = "see above")]
     rmp_serde::encode::write(&mut bytes, value).expect("a record encodes");
     bytes
@@ -39,13 +40,13 @@ pub(crate) fn decode_bare<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Broken
     rmp_serde::from_slice(bytes).map_err(|error| Broken::damaged(error.to_string()))
 }
 
-/// Appends the checksum of all that is there.
+/// Appends the checksum of `bytes`.
 pub(crate) fn seal(bytes: &mut Vec<u8>) {
     let checksum = crc32c::crc32c(bytes);
     bytes.extend_from_slice(&checksum.to_le_bytes());
 }
 
-/// Takes the checksum off after verifying it.
+/// Verifies and strips the checksum.
 pub(crate) fn unseal(record: &[u8]) -> Result<&[u8], Broken> {
     let (content, checksum) = record
         .split_last_chunk::<CHECKSUM_BYTES>()

@@ -1,4 +1,4 @@
-//! Why a command was not carried out. A refusal never touches seats, holds, orders or money.
+//! Reasons for rejecting a command. A rejected command never changes seats, holds, orders or money.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -7,11 +7,11 @@ use crate::ids::{OrderId, PerformanceId};
 use crate::layout::SeatIndex;
 use crate::office::OfficeRefusal;
 
-/// A refusal. Journals keep it as it is encoded, so every variant has to stay readable. Clients read a word that is made of it where
-/// HTTP is spoken.
+/// The reason a command was rejected. Journals store the encoded value, so every variant must remain
+/// decodable. The HTTP layer maps each variant to a problem code for clients.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// The key was used for another request. Use a fresh key; a retry is useless.
+    /// The idempotency key was already used for a different request. Use a new key; retrying does not help.
     #[error("this idempotency key was used for another request")]
     #[stored(since = 0)]
     KeyReused,
@@ -19,55 +19,55 @@ pub enum Refusal {
     #[error("there is no such performance")]
     #[stored(since = 0)]
     UnknownPerformance,
-    /// No such hall or version of it.
+    /// No such hall or layout version.
     #[error("there is no such layout")]
     #[stored(since = 0)]
     UnknownLayout,
-    /// The version exists with another content, or the performance does.
+    /// The layout version, performance or name already exists with different content.
     #[error("it exists already, with another content")]
     #[stored(since = 0)]
     AlreadyExists,
-    /// A layout or terms that cannot be sold; the words say what is wrong.
+    /// The input is invalid, for example a malformed layout or terms. The text describes the problem.
     #[error("{0}")]
     #[stored(since = 0)]
     Invalid(String),
-    /// Some of the seats are in use: the change would take them away.
+    /// The change would remove or move seats that are in use.
     #[error("{count} seats are in use, the first is {first}")]
     #[stored(since = 0, fields = 2)]
     SeatsInUse {
-        /// The first of them.
+        /// The first affected seat.
         first: SeatIndex,
-        /// How many.
+        /// Number of affected seats.
         count: u32,
     },
-    /// The performance has orders, so that it can be cancelled but not withdrawn.
+    /// The performance has orders, so it can be cancelled but not withdrawn.
     #[error("the performance has orders")]
     #[stored(since = 0)]
     HasOrders,
-    /// The performance was called off.
+    /// The performance was cancelled.
     #[error("the performance was cancelled")]
     #[stored(since = 0)]
     PerformanceCancelled,
-    /// The sale begins later. A retry is useful from then on.
+    /// Sales have not started. Retry at `from_ms`.
     #[error("the sale has not begun")]
     #[stored(since = 0, fields = 1)]
     NotOnSaleYet {
-        /// When it begins, in milliseconds since 1970.
+        /// Start of sales, in Unix milliseconds.
         from_ms: u64,
     },
-    /// The sale is over.
+    /// Sales have ended.
     #[error("the sale is over")]
     #[stored(since = 0)]
     SaleOver,
-    /// Nothing was asked for, or the same seat twice.
+    /// The selection is empty or lists a seat twice.
     #[error("choose at least one place, and none of them twice")]
     #[stored(since = 0)]
     EmptySelection,
-    /// More places than one hold can have.
+    /// The selection has more seats than one hold allows.
     #[error("at most {max} places at once")]
     #[stored(since = 0, fields = 1)]
     TooManyPlaces {
-        /// The limit.
+        /// Maximum number of seats per hold.
         max: u32,
     },
     /// No such seat in this hall.
@@ -86,65 +86,65 @@ pub enum Refusal {
     #[error("there is no price for this category and concession")]
     #[stored(since = 0)]
     UnknownPrice,
-    /// Somebody else has some of the seats. Choose others; a retry may help when their hold lapses.
+    /// Some of the seats are taken. Choose others, or retry in case another customer's hold expires.
     #[error("{} of the seats are taken", seats.len())]
     #[stored(since = 0, fields = 1)]
     SeatsTaken {
-        /// Which.
+        /// The seats that are taken.
         seats: Vec<SeatIndex>,
     },
-    /// Not that many places are free in the area.
+    /// The area does not have enough remaining capacity.
     #[error("only {free} places are free in this area")]
     #[stored(since = 0, fields = 2)]
     AreaFull {
         /// Index of the area.
         area: u16,
-        /// How many are free.
+        /// Remaining capacity of the area.
         free: u32,
     },
-    /// No free seats side by side fit the wish. Ask for fewer, or with fewer conditions.
+    /// No adjacent free seats match the request. Request fewer seats or relax the filters.
     #[error("no {quantity} seats side by side are free")]
     #[stored(since = 0, fields = 2)]
     NoneSideBySide {
-        /// How many were wanted.
+        /// Number of seats requested.
         quantity: u32,
-        /// How many fitting seats are free, wherever they are.
+        /// Number of matching free seats, adjacent or not.
         free: u32,
     },
-    /// The customer would have more tickets of this performance than allowed.
+    /// The customer would exceed the performance's ticket limit.
     #[error("at most {limit} tickets per customer")]
     #[stored(since = 0, fields = 1)]
     TicketLimit {
-        /// The limit.
+        /// Maximum number of tickets per customer.
         limit: u16,
     },
-    /// The customer has as many open holds as allowed. A retry is useful when one was ordered, released or has lapsed.
+    /// The customer has reached the limit of open holds. Retry after one is booked, released or expired.
     #[error("at most {max} holds at a time")]
     #[stored(since = 0, fields = 1)]
     TooManyHolds {
-        /// The limit.
+        /// Maximum number of open holds.
         max: u32,
     },
-    /// No such hold, or it lapsed, or the secret is another's.
+    /// The hold does not exist or has expired, or the secret is wrong.
     #[error("there is no such hold, or it has lapsed")]
     #[stored(since = 0)]
     UnknownHold,
-    /// The hold was extended before.
+    /// The hold was already extended or cannot be extended.
     #[error("the hold was extended before, or cannot be")]
     #[stored(since = 0)]
     NotExtendable,
-    /// The hold has an order whose payment is under way.
+    /// The hold already has an order with a pending payment.
     #[error("the hold has been ordered")]
     #[stored(since = 0, fields = 1)]
     HoldOrdered {
-        /// The order.
+        /// The existing order.
         order: OrderId,
     },
     /// No such order.
     #[error("there is no such order")]
     #[stored(since = 0)]
     UnknownOrder,
-    /// No such ticket in the order, or it is not valid any more.
+    /// The order has no such ticket, or the ticket is no longer valid.
     #[error("there is no such live ticket")]
     #[stored(since = 0)]
     UnknownTicket,
@@ -152,78 +152,81 @@ pub enum Refusal {
     #[error("the order is not booked")]
     #[stored(since = 0)]
     NotBooked,
-    /// The time to cancel under the order's refund policy is over.
+    /// The cancellation deadline of the order's refund policy has passed.
     #[error("the time to cancel is over")]
     #[stored(since = 0, fields = 1)]
     TooLateToCancel {
-        /// When it ended, in milliseconds since 1970.
+        /// The deadline, in Unix milliseconds.
         until_ms: u64,
     },
-    /// More than what was captured and not refunded.
+    /// The refund exceeds the captured amount minus earlier refunds.
     #[error("at most {max} can be refunded")]
     #[stored(since = 0, fields = 1)]
     RefundTooHigh {
-        /// Minor units.
+        /// The refundable amount, in minor units.
         max: i64,
     },
     /// No such refund in the order.
     #[error("there is no such refund")]
     #[stored(since = 0)]
     UnknownRefund,
-    /// Nothing was captured, or the order costs nothing. (Another amount than the order's total is no refusal: it is paid
-    /// back.) A retry is useless.
+    /// The gateway's report does not match the order: the amount is not positive, the order is free, or no
+    /// such payment was captured. Retrying does not help. A capture that merely differs from the order's
+    /// total is accepted and then refunded.
     #[error("the amount is not what the order costs")]
     #[stored(since = 0)]
     AmountMismatch,
-    /// Nobody offers the ticket, or not with this serial: it was accepted, called back, or offered to somebody else since. A
-    /// retry is useless.
+    /// The ticket has no pending transfer with this serial: the offer was accepted, cancelled or replaced.
+    /// Retrying does not help.
     #[error("the ticket is not on offer, or not any more")]
     #[stored(since = 0)]
     NotOffered,
-    /// The venue is on its way to another group, or belongs to one. Nothing of this is kept: the same request with the same
-    /// key is answered there, or here if the venue stays.
+    /// The venue is migrating to another group or already belongs to one. This rejection is not journaled, so
+    /// the request can be retried with the same key at the new owner, or here if the migration is aborted.
     #[error("the venue moves, or has moved, to another group")]
     #[stored(since = 0)]
     Moved,
-    /// A step of a move that is overtaken: by a later attempt, by another move, or by the end of this one. Look again.
+    /// The migration step is stale: a later attempt or migration superseded it, or this migration has ended.
+    /// Reread the venue's state.
     #[error("this step of the move is overtaken")]
     #[stored(since = 0)]
     StaleStep,
-    /// Not all of the venue is here, or it is not what the source has. Nothing was settled; send what is missing.
+    /// The received data is incomplete or differs from the source. Nothing was finalized; send the missing
+    /// data.
     #[error("the venue is not here whole")]
     #[stored(since = 0)]
     Incomplete,
-    /// Rows of the venue are left here from before, or it is owned here. They must go first.
+    /// This group still owns the venue or has leftover rows of it. They must be removed first.
     #[error("rows of the venue are here already")]
     #[stored(since = 0)]
     LeftOver,
-    /// The order is not in conflict here, or not any more. A retry is useless.
+    /// The order has no open conflict in this group. Retrying does not help.
     #[error("the order is not in conflict")]
     #[stored(since = 0)]
     NoConflict,
-    /// Something else was said before of what becomes of the order. A retry is useless.
+    /// The conflict already has a different verdict. Retrying does not help.
     #[error("something else was decided about the order before")]
     #[stored(since = 0)]
     Judged,
-    /// Orders of the venue are in conflict still: its rows stay. Useful when all are settled.
+    /// The venue still has open order conflicts, so its rows cannot be removed. Retry when all are resolved.
     #[error("orders of the venue are in conflict still")]
     #[stored(since = 0)]
     InConflict,
-    /// Another performance has the hall at that time. Useful at another time, or where both are meant to be there.
+    /// Another performance occupies the hall at that time. Choose another time or mark the hall as shared.
     #[error("{by} has the hall at that time")]
     #[stored(since = 2, fields = 1)]
     HallTaken {
-        /// Which.
+        /// The overlapping performance.
         by: PerformanceId,
     },
-    /// A rule of tills, doors or allotments speaks against it.
+    /// A till, door or allotment rule rejected the command.
     #[error(transparent)]
     #[stored(since = 7)]
     Office(OfficeRefusal),
 }
 
 impl Refusal {
-    /// The stable number. Never reused: a refusal that goes leaves its number behind.
+    /// Returns the stable numeric code. The code of a removed variant is never reused.
     #[must_use]
     pub const fn code(&self) -> u16 {
         match self {
@@ -271,7 +274,7 @@ impl Refusal {
         }
     }
 
-    /// Whether the same request may be answered otherwise a moment later, so that the refusal is no answer to keep.
+    /// Returns whether a retry may soon get a different response, so that this rejection must not be stored.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::Moved)

@@ -1,30 +1,32 @@
-//! The tables, their keys and their records.
+//! The ledger's tables, keys and record types.
 //!
 //! | table | key | record |
 //! |---|---|---|
-//! | `ledger_journal` | log index u64, chunk u32 | what was answered; see [`journal`](crate::journal) |
+//! | `ledger_journal` | log index u64, chunk u32 | command responses; see [`journal`](crate::journal) |
 //! | `ledger_layouts` | hall u128, version u32 | [`Layout`] |
 //! | `ledger_performances` | performance u128 | [`Offer`]: terms and status |
 //! | `ledger_inventories` | performance u128 | [`Header`]: sequence number and counts |
 //! | `ledger_seats` | performance u128, block u32 | [`SeatBlock`]: statuses and owners of 32 seats |
-//! | `ledger_kills` | kill u128 | [`Kill`]: which seats were taken out of sale, and why |
+//! | `ledger_kills` | kill u128 | [`Kill`]: seats taken off sale, with the reason |
 //! | `ledger_holds` | hold u128 | [`Hold`], while it is open |
 //! | `ledger_orders` | order u128 | [`Order`] |
-//! | `ledger_performance_orders` | performance u128, order u128 | nothing: the index of a performance's orders |
-//! | `ledger_customers` | performance u128, customer u128 | live tickets u32, where there is a ticket limit |
-//! | `ledger_turnovers` | performance u128 | [`Turnover`](crate::turnover::Turnover), once it was begun |
+//! | `ledger_performance_orders` | performance u128, order u128 | none; this is the index of orders by performance |
+//! | `ledger_customers` | performance u128, customer u128 | live ticket count u32, if there is a ticket limit |
+//! | `ledger_turnovers` | performance u128 | [`Turnover`](crate::turnover::Turnover), once counting has started |
 //! | `ledger_outbox` | task number u64 | [`Task`] |
-//! | `ledger_calls` | order u128 | [`Call`](crate::calls::Call)s: what gateways said of its money |
+//! | `ledger_calls` | order u128 | [`Call`](crate::calls::Call)s: the order's gateway call log |
 //! | `ledger_offices` | scope and kind u128, item u128 | tills, doors and allotments: see `office/rows.rs` |
-//! | `ledger_standings` | venue u32 | [`Standing`]: where a venue stands that moves or has moved |
-//! | `ledger_notes` | venue u32, log index u64 | names of rows that an entry wrote while the venue is copied |
-//! | `ledger_conflicts` | venue u32, order u128 | [`Conflict`](crate::migration::Conflict) of a venue that was yielded |
-//! | `ledger_arriving` | venue u32, task number u64 | [`Task`] of a venue that has not settled; the number is the source's |
+//! | `ledger_standings` | venue u32 | [`Standing`]: migration state of a venue |
+//! | `ledger_notes` | venue u32, log index u64 | keys of the rows that an entry wrote during a migration |
+//! | `ledger_conflicts` | venue u32, order u128 | [`Conflict`](crate::migration::Conflict) left by a forced takeover |
+//! | `ledger_arriving` | venue u32, task number u64 | [`Task`] staged by an incoming migration, under the source's number |
 //!
-//! Keys are big-endian, so that their bytes sort like their numbers. Ids are ordered by time: holds, orders, tasks and the
-//! journal grow at the end of their tables, which keeps the pages that one commit touches few. Records end in their
-//! checksum. A seat that was never touched has no block; seats lie in blocks because a commit of a rush touches
-//! neighbouring seats, and because a block is replaced in place.
+//! Keys are big-endian, so byte order matches numeric order. Ids are time-ordered, so holds, orders, tasks
+//! and the journal are appended at the end of their tables, and a commit touches few pages. Every record ends
+//! with a checksum.
+//!
+//! Seats are stored in fixed-size blocks, because a commit during a sales rush touches neighboring seats and
+//! a block can be overwritten in place. A block is not stored until one of its seats changes.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -52,7 +54,7 @@ pub(crate) type SeatsKey = [u8; 20];
 pub(crate) type PairKey = [u8; 32];
 type Bytes = &'static [u8];
 
-/// The names of a ledger's tables, under its namespace.
+/// The namespaced names of a ledger's tables.
 pub(crate) struct Names {
     pub(crate) journal: String,
     layouts: String,
@@ -101,7 +103,7 @@ impl Names {
         }
     }
 
-    /// The same tables under other names.
+    /// Returns the names with `name` applied to each.
     pub(crate) fn renamed(self, name: impl Fn(&str) -> String) -> Self {
         Self {
             journal: name(&self.journal),
@@ -126,7 +128,7 @@ impl Names {
         }
     }
 
-    /// Shows all tables.
+    /// Passes every table to `visitor`.
     pub(crate) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table(journal::definition(&self.journal))?;
         visitor.table(self.layouts())?;
@@ -218,8 +220,8 @@ impl Names {
     }
 }
 
-/// The tables that an entry may write, opened once per entry. What is written to most of them is noted for venues that
-/// are being copied; the list of orders follows from the orders.
+/// The tables that an entry may write, opened once per entry. Most of them track changed rows for venues that
+/// are migrating. The order index needs no tracking, because the destination rebuilds it from the orders.
 pub(crate) struct Tables<'t> {
     pub(crate) layouts: NotedRows<'t, 20>,
     pub(crate) offers: NotedRows<'t, 16>,
@@ -267,7 +269,7 @@ impl<'t> Tables<'t> {
         })
     }
 
-    /// Writes down which rows of copied venues the entry has written.
+    /// Stores the keys of the rows that this entry wrote for migrating venues.
     pub(crate) fn write_notes(&mut self, notebook: &Notebook, index: u64) -> Result<(), Broken> {
         for (venue, names) in notebook.take() {
             self.notes.insert((venue, index), record::encode(&names).as_slice())?;
@@ -284,42 +286,42 @@ fn noted<'t, const N: usize>(
     NotedRows::new(rows, shelf, Rc::clone(notebook))
 }
 
-/// A performance as it is sold.
+/// The stored terms and status of a performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct Offer {
     pub(crate) terms: Terms,
     pub(crate) status: PerformanceStatus,
     pub(crate) called_off: Option<CalledOff>,
-    /// How many tickets' buyers said that they come to the start that it was moved to last.
+    /// Number of tickets whose buyers confirmed attendance after the latest rescheduling.
     #[stored(since = 6)]
     #[serde(default)]
     pub(crate) coming: u32,
 }
 
-/// How far the orders of a cancelled performance have been cancelled.
+/// Progress of cancelling the orders of a cancelled performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct CalledOff {
     pub(crate) reason: String,
-    /// The last order that was treated.
+    /// The last order processed.
     pub(crate) through: OrderId,
-    /// The task in the outbox, until all are treated.
+    /// Number of the outbox task, until all orders are processed.
     pub(crate) task: Option<u64>,
 }
 
-/// What is counted per performance.
+/// Sequence number and seat counts of a performance.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct Header {
-    /// Grows by one with every entry that touches the performance.
+    /// Incremented by every entry that touches the performance.
     pub(crate) seq: u64,
-    /// Seats by [`SeatStatus`].
+    /// Seat counts, indexed by [`SeatStatus`].
     pub(crate) seats: [u32; 4],
     pub(crate) areas: Vec<AreaCount>,
 }
 
-/// The places of an area.
+/// Capacity and occupancy of a general-admission area.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub(crate) struct AreaCount {
@@ -338,21 +340,22 @@ impl AreaCount {
     }
 }
 
-/// Seats that were taken out of sale together.
+/// Seats that were taken off sale together.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub(crate) struct Kill {
     pub(crate) performance: PerformanceId,
     pub(crate) reason: String,
     pub(crate) at_ms: u64,
-    /// Those that are still out of sale, in order.
+    /// The seats that are still off sale, sorted by index.
     pub(crate) seats: Vec<SeatIndex>,
 }
 
-/// How many seats a block has.
+/// Number of seats per block.
 pub(crate) const BLOCK_SEATS: usize = 32;
 
-/// The statuses and owners of neighbouring seats. A seat's owner is the id of its hold, order or kill; 0 if it is free.
+/// Statuses and owners of consecutive seats. The owner is the id of a hold, order or kill, or 0 for a free
+/// seat.
 pub(crate) struct SeatBlock {
     pub(crate) seats: [(SeatStatus, u128); BLOCK_SEATS],
 }
@@ -360,7 +363,8 @@ pub(crate) struct SeatBlock {
 impl SeatBlock {
     pub(crate) const FREE: Self = Self { seats: [(SeatStatus::Free, 0); BLOCK_SEATS] };
 
-    /// A byte of status per seat, then sixteen of owner per seat, then the checksum: always the same length.
+    /// Encodes the block at a fixed length: one status byte per seat, 16 owner bytes per seat, then the
+    /// checksum.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(BLOCK_SEATS * 17 + record::CHECKSUM_BYTES);
         bytes.extend(self.seats.iter().map(|(status, _owner)| *status as u8));
@@ -415,7 +419,7 @@ pub(crate) fn customer_key(performance: PerformanceId, customer: CustomerKey) ->
     pair_key(performance.0, customer.0)
 }
 
-/// The first and the second half of a key.
+/// Splits a key into its two 128-bit halves.
 pub(crate) fn split_pair(key: &PairKey) -> (u128, u128) {
     let (mut first, mut second) = ([0; 16], [0; 16]);
     first.copy_from_slice(&key[..16]);
@@ -474,7 +478,7 @@ pub(crate) fn layout_of(
     table.get(&layout_key(hall, version))?.map(|bytes| record::decode(bytes.value())).transpose()
 }
 
-/// The tasks after a number, in order.
+/// Returns up to `limit` tasks numbered above `after`, in ascending order.
 pub(crate) fn tasks_after(
     table: &impl ReadableTable<u64, Bytes>,
     after: u64,
@@ -488,7 +492,7 @@ pub(crate) fn tasks_after(
     .collect()
 }
 
-/// Where the venues stand that have a standing.
+/// Reads all stored migration states, keyed by venue number.
 pub(crate) fn standings(table: &impl ReadableTable<u32, Bytes>) -> Result<BTreeMap<u32, Standing>, Broken> {
     let rows = table.range::<u32>(..)?.map(|row| {
         let (venue, bytes) = row?;
@@ -497,7 +501,7 @@ pub(crate) fn standings(table: &impl ReadableTable<u32, Bytes>) -> Result<BTreeM
     rows.collect()
 }
 
-/// Hands every block of a performance that has one to `take`, in order.
+/// Calls `take` for each stored seat block of a performance, in block order.
 pub(crate) fn for_each_block(
     table: &impl ReadableTable<&'static SeatsKey, Bytes>,
     performance: PerformanceId,

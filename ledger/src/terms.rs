@@ -1,4 +1,4 @@
-//! The terms on which a performance is sold.
+//! Sales terms of a performance: times, prices, limits and refund policy.
 
 use std::collections::BTreeSet;
 
@@ -9,81 +9,88 @@ use crate::ids::{EventId, HallId};
 use crate::money::Currency;
 use crate::refusal::Refusal;
 
-/// What is fixed before a performance goes on sale. All instants are milliseconds since 1970, UTC.
+/// The terms under which a performance is sold. Timestamps are Unix milliseconds (UTC).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 14)]
 pub struct Terms {
-    /// What is shown.
+    /// The event being shown.
     pub event: EventId,
-    /// Where.
+    /// The hall in which the performance takes place.
     pub hall: HallId,
-    /// Which version of the hall's layout.
+    /// Version of the hall's layout.
     pub layout_version: u32,
-    /// When it starts.
+    /// Start time of the performance.
     pub starts_at_ms: u64,
-    /// No hold before this instant.
+    /// Start of sales. Holds are rejected before this time.
     pub on_sale_from_ms: u64,
-    /// No hold from this instant on.
+    /// End of sales. Holds are rejected from this time on.
     pub on_sale_until_ms: u64,
     /// The currency of all prices.
     pub currency: Currency,
-    /// Keys of the concessions, the first being the default: `adult`, `child`, ....
+    /// Concession keys, such as `adult` and `child`. The first is the default.
     pub concessions: Vec<String>,
-    /// What a ticket costs, by category of the layout and concession. A pair that is not listed is not sold.
+    /// Ticket prices by layout category and concession. Combinations that are not listed are not for sale.
     pub prices: Vec<Price>,
-    /// Under which conditions a buyer gets money back.
+    /// The refund policy for new orders.
     pub refund: RefundPolicy,
-    /// The most live tickets (held and booked) one customer may have; 0 for no limit.
+    /// Maximum number of live (held or booked) tickets per customer, or 0 for no limit.
     pub ticket_limit: u16,
-    /// How long a hold lasts.
+    /// Lifetime of a hold, in milliseconds.
     pub hold_ms: u64,
-    /// By how much a hold can be extended, once; 0 for not at all.
+    /// Length of a hold's single extension, in milliseconds. 0 disables extensions.
     pub extension_ms: u64,
-    /// The least time that an order's hold still lasts from the moment it is placed, for the payment to be made.
+    /// Minimum time allowed for payment, in milliseconds. Placing an order extends its hold to at least this
+    /// long.
     pub payment_ms: u64,
-    /// How long it has its hall: nobody else can have it then. Of level 2. Without it that is not looked at, and neither is what
-    /// came with it: sales end with the performance, halves of a minor unit are rounded up, whoever bought before it was moved
-    /// gets the price back for a while, and an account's ticket limit is not used up by others who name its address.
+    /// The period during which the performance occupies its hall. Requires feature level 2.
+    ///
+    /// If this is `None`, the hall is not checked for overlaps, and these other rules of the same feature
+    /// level are off too:
+    ///
+    /// - Sales end when the performance ends.
+    /// - Refunds round half a minor unit up.
+    /// - After a rescheduling, earlier buyers can get a full refund for a limited time.
+    /// - Other buyers cannot use up an account's ticket limit by entering its e-mail address.
     #[stored(since = 2)]
     #[serde(default)]
     pub occupancy: Option<Occupancy>,
 }
 
-/// How long a performance has its hall.
+/// The period during which a performance occupies its hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 3)]
 pub struct Occupancy {
-    /// From its start until then.
+    /// End of the period, which begins at the performance's start.
     pub until_ms: u64,
-    /// Whether it is meant to be there at the same time as others.
+    /// Whether the performance may overlap with others in the same hall.
     pub is_shared: bool,
-    /// Whether the sale ends with it. It does not where the end is guessed.
+    /// Whether sales end at `until_ms`. False if the end time is only an estimate.
     pub ends_sale: bool,
-    /// The last time that its start was moved.
+    /// The most recent rescheduling, if any.
     #[stored(since = 2)]
     #[serde(default)]
     pub moved: Option<Moved>,
 }
 
 impl Occupancy {
-    /// From when on nobody can buy, whatever else is said of the sale.
+    /// Returns the time at which sales end regardless of the sales window, or `u64::MAX` if there is none.
     #[must_use]
     pub const fn sold_until_ms(&self) -> u64 {
         if self.ends_sale { self.until_ms } else { u64::MAX }
     }
 }
 
-/// A start that was moved: whoever had bought before may be unable to come.
+/// A rescheduling. Existing buyers may be unable to attend, so they can get a full refund.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 2, fields = 2)]
 pub struct Moved {
-    /// Who bought before then had the earlier start in mind.
+    /// Time of the rescheduling. Orders placed earlier were made for the previous start time.
     pub bought_before_ms: u64,
-    /// Until when they get the whole price back.
+    /// Deadline until which those orders get a full refund.
     pub whole_until_ms: u64,
 }
 
-/// How long a performance has its hall if nobody has said how long it is.
+/// Default time that a performance occupies its hall if no duration is given.
 pub const LENGTH_USUAL_MS: u64 = 2 * 60 * 60 * 1_000;
 
 /// The price of a ticket.
@@ -94,54 +101,57 @@ pub struct Price {
     pub category: u8,
     /// Index into [`Terms::concessions`].
     pub concession: u8,
-    /// Minor units of [`Terms::currency`], not negative.
+    /// Price in minor units of [`Terms::currency`]. Never negative.
     pub amount: i64,
 }
 
-/// Until when a buyer may cancel, and what comes back. An order keeps the policy that it was bought under. Unless the organizer says
-/// otherwise, everything comes back until a day before the start; what the seller cancels is always paid back whole.
+/// The cancellation deadline and refund share for buyers. An order keeps the policy it was bought under. The
+/// default is a full refund until one day before the start. Cancellations by the seller are always refunded
+/// in full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct RefundPolicy {
-    /// How long before the start a buyer can last cancel.
+    /// Cancellation deadline, in milliseconds before the start.
     pub until_ms_before: u64,
-    /// The share of the price that comes back, in hundredths of a percent: 10,000 is everything.
+    /// Refunded share of the price, in basis points. 10,000 is a full refund.
     pub share_basis_points: u16,
-    /// Whether half a minor unit is the buyer's. Orders say so from level 2 on.
+    /// Whether to round half a minor unit up, in the buyer's favor. Set on orders from feature level 2 on.
     #[stored(since = 2)]
     #[serde(default)]
     pub halves_up: bool,
 }
 
-/// The most that a ticket can cost, in minor units: sums of an order's tickets stay far from overflowing.
+/// Maximum ticket price in minor units, low enough that order totals cannot overflow.
 pub const PRICE_MAX: i64 = 1_000_000_000_000;
 
 impl Terms {
-    /// Until when a buyer can cancel under a policy, if the performance starts when these terms say.
+    /// Returns the buyer's cancellation deadline under `policy`, based on the start time in these terms.
     #[must_use]
     pub const fn cancel_until_ms(&self, policy: RefundPolicy) -> u64 {
         self.starts_at_ms.saturating_sub(policy.until_ms_before)
     }
 
-    /// From when on nobody can buy: the sale is over, or the performance is.
+    /// Returns the time at which sales end: the end of the sales window or of the performance, whichever is
+    /// earlier.
     #[must_use]
     pub fn sold_until_ms(&self) -> u64 {
         self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sold_until_ms()).min(self.on_sale_until_ms)
     }
 
-    /// Whether the performance is over, as far as that is known.
+    /// Returns whether the performance has ended. Always false if the end time is unknown or estimated.
     #[must_use]
     pub fn is_over(&self, now_ms: u64) -> bool {
         self.occupancy.is_some_and(|occupancy| now_ms >= occupancy.sold_until_ms())
     }
 
-    /// The last time that its start was moved.
+    /// Returns the most recent rescheduling, if any.
     #[must_use]
     pub fn moved(&self) -> Option<Moved> {
         self.occupancy.and_then(|occupancy| occupancy.moved)
     }
 
-    /// Until when the whole price comes back of what was bought then, because the start was moved afterwards; 0 if it was not.
+    /// Returns the full-refund deadline for an order placed at `placed_at_ms`, or 0 if the performance was
+    /// not rescheduled after that.
     #[must_use]
     pub fn whole_until_ms(&self, placed_at_ms: u64) -> u64 {
         self.moved()
@@ -149,14 +159,14 @@ impl Terms {
             .map_or(0, |moved| moved.whole_until_ms)
     }
 
-    /// Until when it has its hall.
+    /// Returns the time until which the performance occupies its hall.
     #[must_use]
     pub fn hall_until_ms(&self) -> u64 {
         let usual_ms = self.starts_at_ms.saturating_add(LENGTH_USUAL_MS);
         self.occupancy.map_or(usual_ms, |occupancy| occupancy.until_ms)
     }
 
-    /// Refuses terms that cannot be sold under, for a layout of so many categories.
+    /// Validates the terms against a layout with `categories` price categories.
     pub(crate) fn check(&self, categories: u16) -> Result<(), Refusal> {
         let wrong = |what: &str| Err(Refusal::Invalid(what.to_owned()));
         if self.concessions.is_empty() || self.concessions.len() > 1 + usize::from(u8::MAX) {
@@ -193,22 +203,22 @@ impl Terms {
 }
 
 impl RefundPolicy {
-    /// What comes back of a price, in whole minor units.
+    /// Returns the refunded share of `amount`, in whole minor units.
     #[must_use]
     pub fn share_of(&self, amount: i64) -> i64 {
-        // Widened, so that no amount overflows.
+        // Compute in `i128` to avoid overflow.
         let share = i128::from(amount) * i128::from(self.share_basis_points.min(10_000));
         (if self.halves_up { share + 5_000 } else { share } / 10_000) as i64
     }
 }
 
-/// Whether a performance is for sale.
+/// Whether a performance is scheduled or cancelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum PerformanceStatus {
-    /// It will take place.
+    /// The performance will take place.
     #[stored(since = 0)]
     Scheduled,
-    /// It was called off; everyone is refunded.
+    /// The performance was cancelled and all buyers are refunded.
     #[stored(since = 0)]
     Cancelled,
 }

@@ -1,12 +1,15 @@
-//! What a performance sold: by day, by price category and concession, and what went back.
+//! Sales and refund totals of a performance, by day and by price category and concession.
 //!
-//! A [`Turnover`] is the sum of what each order adds to it ([`add`](Turnover::add)), and nothing else but the views and
-//! holds that there were: whoever changes an order takes out what it was and adds what it is. So a turnover can be begun at any time,
-//! some orders at a step, while the performance sells on; and the [audit](crate::audit) can count it again.
+//! Apart from the view and hold counters, a [`Turnover`] is the sum of each order's contribution
+//! ([`add`](Turnover::add)). Changing an order subtracts its old contribution and adds the new one. Counting
+//! can therefore start at any time and proceed in batches while sales continue, and the [audit](crate::audit)
+//! can recompute the totals.
 //!
-//! It has an entry for each day on which something was sold or given back, and for each price type: some kilobytes for a year.
+//! A turnover has one entry per day with a sale or refund, and one per price type. A year of sales takes a
+//! few kilobytes.
 //!
-//! Amounts are minor units. All numbers can be negative on their way: an order is taken out before it is added again.
+//! Amounts are in minor units. All values are signed, because an order is subtracted before it is added
+//! again.
 
 mod reading;
 
@@ -21,92 +24,93 @@ use crate::ids::{COUNTER_MAX, HoldId, OrderId};
 use crate::money::Currency;
 use crate::order::{Order, OrderStatus, PaymentStatus, RefundStatus, TicketStatus};
 
-/// How often a [`Clock`] can be set.
+/// Maximum number of UTC offsets in a [`Clock`].
 pub const CLOCK_CHANGES_MAX: usize = 64;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// A day by its number: how many days it is after the first of 1970, where the venue is.
+/// A calendar day in the venue's time zone, as the number of days since 1970-01-01.
 pub type Day = u32;
 
-/// What a venue's clocks show: by how many seconds they are ahead of UTC, from each instant on (milliseconds since 1970).
+/// A venue's time zone, as pairs of a start time (in Unix milliseconds) and the UTC offset in seconds that
+/// applies from then on.
 ///
-/// Nodes may know different rules about time zones. Whoever begins a turnover says what the clocks show, and all replicas
-/// go by that.
+/// Nodes may have different time zone databases. The command that starts a turnover therefore carries the
+/// offsets, and all replicas use those.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5)]
 pub struct Clock(pub Vec<(u64, i32)>);
 
-/// What a performance sold.
+/// Sales totals of one performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 11)]
 pub struct Turnover {
-    /// The last order that is counted; all are if it is [`EVERY_ORDER`].
+    /// The last order counted so far, or [`EVERY_ORDER`] once all are counted.
     pub through: OrderId,
-    /// Which day it is when.
+    /// The UTC offsets that assign timestamps to days.
     pub clock: Clock,
-    /// The counter of the group's ids when holds began to be counted.
+    /// Value of the group's id counter when counting of holds started.
     pub holds_after: u64,
-    /// Holds that were made since.
+    /// Number of holds placed since then.
     pub holds: i64,
-    /// Those of them whose places were bought.
+    /// Number of those holds that led to a purchase.
     pub holds_bought: i64,
     /// Orders that are paid and have valid tickets.
     pub booked: i64,
-    /// Orders whose payment is under way, or may come yet.
+    /// Orders whose payment is pending or may still arrive.
     pub waiting: i64,
-    /// Orders of which every ticket was cancelled.
+    /// Orders whose tickets were all cancelled.
     pub cancelled: i64,
-    /// Refunds that the gateway has not carried out.
+    /// Refunds that are still pending.
     pub refunds_under_way: i64,
-    /// Refunds that the gateway refused.
+    /// Refunds that the gateway rejected.
     pub refunds_failed: i64,
-    /// What was sold in each currency: there may have been several, one after the other.
+    /// Sales by currency. A performance's currency can change over time.
     pub sales: BTreeMap<Currency, Sales>,
-    /// How often the seat map was seen. Of level 6.
+    /// Number of seat map views. Requires feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub views: Option<NonZeroU64>,
 }
 
-/// The [`through`](Turnover::through) of a turnover that is complete.
+/// Value of [`through`](Turnover::through) once all orders are counted.
 pub const EVERY_ORDER: OrderId = OrderId(u128::MAX);
 
-/// What was sold in one currency.
+/// Sales in one currency.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Sales {
-    /// What came and went.
+    /// Overall totals.
     pub sums: Sums,
-    /// What was sold and paid back on each day.
+    /// Sales and refunds by day.
     pub days: BTreeMap<Day, DaySales>,
-    /// Valid tickets by the indices of their category and concession.
+    /// Valid tickets, keyed by category index and concession index.
     pub types: BTreeMap<(u8, u8), TypeSales>,
 }
 
-/// What came and went.
+/// Overall money totals in one currency.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Sums {
-    /// What was captured, less what went back or is on its way.
+    /// Captured amount minus settled and pending refunds.
     pub net: i64,
-    /// What went back or is on its way.
+    /// Settled and pending refunds.
     pub refunded: i64,
-    /// What goes back if the seller cancels every valid ticket.
+    /// The amount that would be refunded if the seller cancelled every valid ticket.
     pub at_stake: i64,
 }
 
-/// What happened on a day.
+/// Sales and refunds on one day.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct DaySales {
-    /// Tickets that were sold.
+    /// Number of tickets sold that day.
     pub tickets: i64,
-    /// Those of them that were cancelled, then or later.
+    /// Number of those tickets that were cancelled, on any day.
     pub cancelled: i64,
-    /// What was paid for the tickets.
+    /// Amount paid for those tickets.
     pub sold: i64,
-    /// What was given back, for tickets of whatever day.
+    /// Amount refunded that day, regardless of when the tickets were sold.
     pub refunded: i64,
 }
 
@@ -114,32 +118,32 @@ pub struct DaySales {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct TypeSales {
-    /// How many.
+    /// Number of tickets.
     pub tickets: i64,
-    /// Their prices.
+    /// Sum of their prices.
     pub amount: i64,
 }
 
 impl Clock {
-    /// The day that it is at an instant.
+    /// Returns the local day that contains `at_ms`.
     #[must_use]
     pub fn day(&self, at_ms: u64) -> Day {
         let later = self.0.partition_point(|(from_ms, _ahead)| *from_ms <= at_ms);
-        // The first holds for what was before it, too.
+        // The first offset also applies to earlier times.
         let ahead_s = self.0.get(later.saturating_sub(1)).map_or(0, |(_from_ms, ahead_s)| *ahead_s);
         let at_ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
         let day = at_ms.saturating_add(i64::from(ahead_s) * 1_000).div_euclid(DAY_MS);
         Day::try_from(day.max(0)).unwrap_or(Day::MAX)
     }
 
-    /// Whether it runs forwards, and is set few times enough.
+    /// Returns whether the start times strictly increase and there are at most `CLOCK_CHANGES_MAX` of them.
     pub(crate) fn is_sound(&self) -> bool {
         self.0.len() <= CLOCK_CHANGES_MAX && self.0.is_sorted_by(|(before, _), (after, _)| before < after)
     }
 }
 
 impl Turnover {
-    /// One that has not counted anything.
+    /// Creates an empty turnover.
     #[must_use]
     pub fn new(clock: Clock, holds_after: u64) -> Self {
         Self {
@@ -158,35 +162,36 @@ impl Turnover {
         }
     }
 
-    /// The same before its first order was counted; views and holds cannot be counted again.
+    /// Returns a copy with the order totals reset for a recount. View and hold counts are kept, because they
+    /// cannot be recomputed.
     #[must_use]
     pub fn begun_again(&self, clock: Clock) -> Self {
         Self { holds: self.holds, views: self.views, ..Self::new(clock, self.holds_after) }
     }
 
-    /// How often the seat map was seen.
+    /// Returns the number of seat map views.
     #[must_use]
     pub fn views(&self) -> u64 {
         self.views.map_or(0, NonZeroU64::get)
     }
 
-    /// Whether all orders are counted.
+    /// Returns whether all orders are counted.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.through == EVERY_ORDER
     }
 
-    /// Whether a hold was made since holds are counted.
+    /// Returns whether `hold` was placed after counting of holds started.
     pub(crate) const fn has_seen(&self, hold: HoldId) -> bool {
         (hold.0 >> 8) as u64 & COUNTER_MAX > self.holds_after
     }
 
-    /// Adds what an order brought.
+    /// Adds an order's contribution.
     pub fn add(&mut self, order: &Order) {
         self.count(order, 1);
     }
 
-    /// Takes an order out that was added, as it was then.
+    /// Subtracts an order's contribution. Pass the order in the state in which it was added.
     pub fn take(&mut self, order: &Order) {
         self.count(order, -1);
     }
@@ -224,7 +229,8 @@ impl Turnover {
 }
 
 impl Sales {
-    /// `is_sale` is whether the order ever had tickets: if not, its money only came and went.
+    /// Adds or subtracts an order, depending on `sign`. `is_sale` is false if the order never had valid
+    /// tickets, so that its payment was only captured and refunded.
     fn count(&mut self, order: &Order, is_sale: bool, clock: &Clock, sign: i64) {
         let is_back = |status: &RefundStatus| status.is_paid_back() || *status == RefundStatus::Requested;
         let refunds = order.refunds.iter().filter(|refund| is_back(&refund.status));
@@ -241,7 +247,7 @@ impl Sales {
             let (valid, cancelled) = self.count_tickets(order, sign);
             self.sums.at_stake += sign * valid.min(net).max(0);
             change(&mut self.days, clock.day(sold_at_ms(order)), |day| {
-                // At most `TICKETS_PER_ORDER_MAX`.
+                // The cast is safe: an order has at most `TICKETS_PER_ORDER_MAX` tickets.
                 day.tickets += sign * order.tickets.len() as i64;
                 day.cancelled += sign * cancelled;
                 day.sold += sign * order.total;
@@ -249,7 +255,8 @@ impl Sales {
         }
     }
 
-    /// Gives the price of the valid tickets, and how many are cancelled.
+    /// Updates the totals by price type. Returns the total price of the valid tickets and the number of
+    /// cancelled ones.
     fn count_tickets(&mut self, order: &Order, sign: i64) -> (i64, i64) {
         let (mut valid, mut cancelled) = (0, 0);
         for ticket in &order.tickets {
@@ -257,7 +264,7 @@ impl Sales {
             match ticket.status {
                 TicketStatus::Valid => {
                     valid += place.price;
-                    // Nobody comes in with a ticket whose money the bank took back.
+                    // Disputed or charged-back tickets do not grant entry, so leave them out.
                     if !order.is_blocked() {
                         change(&mut self.types, (place.category, place.concession), |sales| {
                             sales.tickets += sign;
@@ -273,7 +280,8 @@ impl Sales {
     }
 }
 
-/// When an order's tickets became valid: with the payment, or at once.
+/// Returns the time at which an order's tickets became valid: the capture time, or the order time for a free
+/// order.
 const fn sold_at_ms(order: &Order) -> u64 {
     match order.payment {
         PaymentStatus::Captured { at_ms } => at_ms,
@@ -284,7 +292,7 @@ const fn sold_at_ms(order: &Order) -> u64 {
     }
 }
 
-/// Changes an entry. One that says nothing is not kept, so that equal sums have equal records.
+/// Updates a map entry and drops it if it is all zero, so that equal totals encode to identical records.
 fn change<K: Ord, V: Default + PartialEq>(entries: &mut BTreeMap<K, V>, key: K, change: impl FnOnce(&mut V)) {
     use std::collections::btree_map::Entry;
     match entries.entry(key) {
@@ -313,7 +321,7 @@ mod tests {
         const HOUR_MS: u64 = 3_600_000;
         let utc = Clock::default();
         assert_eq!((utc.day(0), utc.day(24 * HOUR_MS - 1), utc.day(24 * HOUR_MS)), (0, 0, 1));
-        // An hour ahead, and two from the hundredth hour on.
+        // UTC+1, then UTC+2 from hour 100 on.
         let berlin = Clock(vec![(10, 3_600), (100 * HOUR_MS, 7_200)]);
         assert_eq!(berlin.day(0), 0, "what was before the first time is as after it");
         assert_eq!((berlin.day(23 * HOUR_MS - 1), berlin.day(23 * HOUR_MS)), (0, 1));

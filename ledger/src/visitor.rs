@@ -1,16 +1,16 @@
-//! Who wants to see the tables.
+//! A visitor over table definitions.
 
 use redb::{Key, TableDefinition, Value};
 
-/// Is shown the tables of a ledger, or of a journal.
+/// Receives the definition of each table of a ledger or journal.
 pub trait TableVisitor {
-    /// Why it does not go on.
+    /// Error that stops the traversal.
     type Error;
 
-    /// A table.
+    /// Visits one table.
     ///
     /// # Errors
-    /// Whatever the visitor is there for.
+    /// Defined by the implementation.
     fn table<K: Key + 'static, V: Value + 'static>(
         &mut self,
         definition: TableDefinition<'_, K, V>,

@@ -1,4 +1,4 @@
-//! Orders forget who bought them, and tickets who has them.
+//! Removal of buyers' and ticket holders' personal data from orders.
 
 use super::{Decided, LedgerEntry};
 use crate::broken::Broken;
@@ -10,7 +10,8 @@ use crate::order::{Buyer, Order, OrderStatus, TicketStatus};
 use crate::tables;
 
 impl LedgerEntry<'_> {
-    /// Orders that do not exist are passed over: the list comes from another group and may be older.
+    /// Anonymizes the orders. Unknown ids are skipped, because the list comes from another group and may be
+    /// stale.
     pub(super) fn anonymise(&mut self, orders: &[OrderId], account: Option<AccountId>) -> Decided {
         let mut count = 0;
         for id in orders {
@@ -28,7 +29,7 @@ impl LedgerEntry<'_> {
 
     fn forget_buyer(&mut self, order: &mut Order) -> Result<(), Broken> {
         order.buyer = nobody();
-        // The limit's keys name the person too, if only to who knows the address already.
+        // Customer keys are personal data too: anyone who knows the e-mail address can match its hash.
         let customers = std::mem::take(&mut order.customers);
         if order.is_live() {
             let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
@@ -38,7 +39,8 @@ impl LedgerEntry<'_> {
         self.forget_charge_email(order)
     }
 
-    /// While the payment is under way, the hold must not count its places a second time.
+    /// Clears the hold's customer keys while the payment is pending, so that its seats are not subtracted
+    /// from the limit twice.
     fn forget_hold_customers(&mut self, order: &Order) -> Result<(), Broken> {
         if order.status != OrderStatus::AwaitingPayment {
             return Ok(());
@@ -60,8 +62,9 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Removes a person from an order's tickets, with the addresses to which the person offered them. What others were given
-/// they keep, and an offer can still be accepted by its link.
+/// Removes a person from an order's tickets, including the recipient details of that person's pending
+/// transfers. Recipients keep the tickets they accepted, and a pending transfer can still be accepted through
+/// its link.
 fn forget_in_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
     for ticket in &mut order.tickets {
         let offers = is_theirs(ticket.gift.as_ref().map_or(&order.buyer, |gift| &gift.holder));

@@ -1,16 +1,18 @@
-//! What is done with an order's money at the gateway itself: refunds that a person makes there, and disputes. Each is an entry among the
-//! order's refunds.
+//! Refunds and disputes that originate at the payment gateway. Each is stored as an entry in the order's
+//! refunds.
 //!
-//! The gateway is asked how each stands before the ledger hears of it, so news are of the present; but two may pass each other on the
-//! way. So every pair of what is known and what is told has an answer, and what has ended stays as it is:
+//! The node fetches the current state from the gateway before it submits the command, but two updates can
+//! still arrive out of order. Every combination of stored and reported state is therefore handled.
+//! Combinations not listed here are ignored, so a final state never changes:
 //!
-//! | known | told | what happens |
+//! | stored | reported | effect |
 //! |---|---|---|
-//! | nothing | refunded | the money is gone |
-//! | refunded | refund failed | the money came back |
-//! | nothing | disputed | the tickets are blocked |
-//! | nothing, disputed | won | the tickets are good again |
-//! | nothing, disputed | lost | the money is gone; the tickets stay blocked |
+//! | none | refunded | the amount leaves the gateway balance |
+//! | refunded | refund failed | the amount returns to the gateway balance |
+//! | none | refund failed | the failure is recorded; no money moves |
+//! | none | disputed | the tickets are blocked |
+//! | none, disputed | won | the tickets are unblocked |
+//! | none, disputed | lost | the amount leaves the gateway balance; the tickets stay blocked |
 
 use super::{Decided, LedgerEntry};
 use crate::change::{Notice, Report};
@@ -20,17 +22,18 @@ use crate::money::Account;
 use crate::order::{GatewayAct, PaymentStatus, Refund, RefundId, RefundStatus};
 use crate::refusal::Refusal;
 
-/// The most entries of one order. More are a mistake of the gateway's.
+/// Maximum number of gateway refunds and disputes per order. More would indicate a gateway fault.
 const ENTRIES_MAX: usize = 100;
 
-/// An act of the gateway's, as it tells it.
+/// A refund or dispute as reported by the gateway.
 #[derive(Clone, Copy)]
 pub(super) struct Told<'t> {
-    /// The payment. An order's number may have been another's before a replica was restored.
+    /// The gateway's id for the payment. It must match the order's, because an order id may have belonged to
+    /// a different purchase before a replica was restored.
     pub(super) intent: &'t str,
-    /// The gateway's name for the act.
+    /// The gateway's id for the refund or dispute.
     pub(super) name: &'t str,
-    /// Minor units.
+    /// Amount in minor units.
     pub(super) amount: i64,
     pub(super) act: GatewayAct,
 }
@@ -53,7 +56,8 @@ impl LedgerEntry<'_> {
         if known.is_none() && entries.len() >= ENTRIES_MAX {
             return Err(Refusal::Invalid(format!("an order has at most {ENTRIES_MAX} such entries")).into());
         }
-        // Nothing is refused from here on. Banks take fees and other courses of exchange, too: those are not the order's.
+        // All checks passed; no rejection past this point. Cap the amount at the order's balance: banks add
+        // fees and exchange rate differences, which do not belong to the order.
         let there = order.balance(Account::Gateway).max(0);
         let (amount, moved) = match (known.map(|(_place, act)| act), told.act) {
             (None, Refunded) | (None | Some(Disputed), DisputeLost) => {
@@ -75,7 +79,7 @@ impl LedgerEntry<'_> {
             Some((place, _act)) => {
                 (order.refunds[place].amount, order.refunds[place].status) = (amount, status);
                 if told.act == DisputeLost {
-                    // The money went now, not when the dispute began.
+                    // Date the chargeback now, not when the dispute was opened.
                     order.refunds[place].requested_at_ms = self.at.now_ms;
                 }
                 place
@@ -92,7 +96,8 @@ impl LedgerEntry<'_> {
                 order.refunds.len() - 1
             }
         };
-        // There are at most a thousand that people asked for, one a ticket, and these.
+        // The cast is safe: an order has at most 1,000 manual refunds, one per ticket, and `ENTRIES_MAX`
+        // gateway entries.
         let refund = RefundId(place as u16);
         match told.act {
             Refunded => self.notify(&order, Notice::Refunded { refund })?,

@@ -1,7 +1,7 @@
-//! Orders that get another name or address: somebody else comes, or the address was mistyped.
+//! Changing an order's buyer, because someone else will attend or the e-mail address was mistyped.
 //!
-//! A stranger may have had the letter with the tickets. So whatever was good until then is not any more: the order has another secret,
-//! and its tickets have other codes.
+//! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
+//! codes.
 
 use super::orders::{check_buyer, keys_of};
 use super::refunds::Why;
@@ -20,7 +20,7 @@ impl LedgerEntry<'_> {
             return Err(Refusal::NotBooked.into());
         }
         check_buyer(buyer)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.count_for(&mut order, buyer)?;
         if let Some(account) = buyer.account.filter(|_account| buyer.account != order.buyer.account) {
             self.add_task(Task::IndexOrder { account, order: order.id })?;
@@ -39,9 +39,10 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Has an order's live tickets count towards the limit of who gets it, and no more of who had it. The order is to be saved.
+    /// Moves the order's live tickets from the previous buyer's ticket limit to the new buyer's. The caller
+    /// must save the order.
     fn count_for(&mut self, order: &mut Order, buyer: &Buyer) -> Result<(), Broken> {
-        // Nobody counts where there is no limit.
+        // The order is not counted toward any ticket limit.
         if order.customers.is_empty() {
             return Ok(());
         }

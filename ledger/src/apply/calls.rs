@@ -1,4 +1,4 @@
-//! Keeping what gateways said.
+//! Writing and pruning the gateway call log.
 
 use redb::ReadableTable;
 
@@ -11,21 +11,21 @@ use crate::migration::venue_in;
 use crate::record;
 use crate::tables::{self, IdKey, id_key};
 
-/// How long calls are kept after their order was placed: two years, in milliseconds.
+/// Retention period for call logs, measured from the order's creation: two years, in milliseconds.
 const KEPT_MS: u64 = 2 * 365 * 24 * 60 * 60 * 1_000;
-/// Among how many of the oldest orders some lose their calls when something is kept: more than come in, so that none pile up.
+/// Maximum number of expired call logs deleted per write. A write adds at most one, so no backlog builds up.
 const LOOKED: usize = 8;
 
 impl LedgerEntry<'_> {
     pub(super) fn note_call(&mut self, id: OrderId, call: &Call) -> Decided {
         self.order(id)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.forget_old_calls()?;
         let mut calls: Vec<Call> = tables::record_of(&*self.tables.calls, id.0)?.unwrap_or_default();
         let cut = |text: &str| text[..text.floor_char_boundary(SAID_BYTES_MAX)].to_owned();
         let call = Call { event: cut(&call.event), said: cut(&call.said), ..call.clone() };
         match calls.iter_mut().find(|known| known.is_same(&call)) {
-            // What is told twice may come in another order.
+            // Updates can arrive out of order, so keep the one with the most attempts.
             Some(known) if known.tries <= call.tries => *known = call,
             Some(_later) => return Ok(Outcome::Done),
             None => calls.push(call),
@@ -35,7 +35,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Orders stand by the time at which they were placed, the oldest first.
+    /// Deletes a few expired call logs. They are at the start of the table, because order ids sort by time.
     fn forget_old_calls(&mut self) -> Result<(), Broken> {
         let before_ms = self.at.now_ms.saturating_sub(KEPT_MS);
         let end = id_key(OrderId::from_parts(before_ms, 0, 0).0);
@@ -43,7 +43,7 @@ impl LedgerEntry<'_> {
         for row in self.tables.calls.range::<&IdKey>(..&end)?.take(LOOKED) {
             old.push(*row?.0.value());
         }
-        // What is on its way to another group must not change.
+        // Rows of a venue that is not sold here must not change, because it may be frozen for migration.
         old.retain(|key| self.memory.sells(venue_in(key)));
         old.iter().try_for_each(|key| self.tables.calls.remove(key))
     }

@@ -1,7 +1,7 @@
-//! Who comes although the start was moved: counted by tickets, for the organizer.
+//! Attendance confirmations after a rescheduling, counted per ticket for the organizer.
 //!
-//! A ticket keeps of which move its buyer said so. Once the start is moved again, that counts no more. What was given away is not the
-//! buyer's to answer for.
+//! Each ticket records which rescheduling its buyer confirmed, so another rescheduling invalidates the
+//! confirmation. The buyer cannot confirm for tickets that were transferred.
 
 use super::{Decided, LedgerEntry};
 use crate::broken::Broken;
@@ -24,7 +24,7 @@ impl LedgerEntry<'_> {
         let Some(moved) = since else {
             return Err(Refusal::Invalid("the start was not moved since the order".to_owned()).into());
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let mut count = 0;
         for ticket in &mut order.tickets {
             if ticket.status == TicketStatus::Valid && ticket.gift.is_none() && !comes(ticket, &terms) {
@@ -39,14 +39,14 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count })
     }
 
-    /// Takes these tickets off the count: they are cancelled.
+    /// Subtracts tickets that are being cancelled from the confirmation count.
     pub(super) fn uncount_coming(&mut self, order: &Order, tickets: &[usize]) -> Result<(), Broken> {
         if tickets.iter().all(|index| order.tickets[*index].comes_ms == 0) {
             return Ok(());
         }
         let terms = &self.inventory_mut(order.performance)?.offer.terms;
         let count = tickets.iter().filter(|index| comes(&order.tickets[**index], terms)).count() as u32;
-        // An order that was restored from a replica that was parted was not counted here.
+        // Saturate, because an order restored from a diverged replica was never counted here.
         self.count_coming(order.performance, |coming| coming.saturating_sub(count))
     }
 
@@ -63,7 +63,7 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Whether its buyer said that they come to the present start.
+/// Returns whether the ticket's buyer confirmed attendance for the current start time.
 fn comes(ticket: &Ticket, terms: &Terms) -> bool {
     terms.moved().is_some_and(|moved| ticket.comes_ms == moved.bought_before_ms)
 }

@@ -1,4 +1,4 @@
-//! The writes that several commands share.
+//! State updates shared by several commands.
 
 use redb::ReadableTable;
 
@@ -16,7 +16,7 @@ use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, Offer, customer_key, id_key};
 
-/// A seat that nobody has.
+/// Status and owner of a free seat.
 pub(super) const FREE: (SeatStatus, Owner) = (SeatStatus::Free, NOBODY);
 
 pub(super) const fn held(hold: HoldId) -> (SeatStatus, Owner) {
@@ -32,13 +32,14 @@ pub(super) fn places_of(priced: &[PricedPlace]) -> impl Iterator<Item = Place> +
 }
 
 impl LedgerEntry<'_> {
-    /// The places of a performance, to look at.
+    /// Returns a performance's inventory for reading. Rejects the command if the performance is unknown.
     pub(super) fn inventory(&mut self, performance: PerformanceId) -> Result<&mut Inventory, Stop> {
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
         inventory.ok_or_else(|| Refusal::UnknownPerformance.into())
     }
 
-    /// The places of a performance that is known to exist, to change.
+    /// Returns a performance's inventory and marks it for write-back. A missing performance is a fatal
+    /// inconsistency.
     pub(super) fn inventory_mut(&mut self, performance: PerformanceId) -> Result<&mut Inventory, Broken> {
         self.memory.touch(performance);
         let inventory = self.memory.inventory(&self.tables, performance, self.at.index)?;
@@ -64,7 +65,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn save_order(&mut self, order: &mut Order) -> Result<(), Broken> {
-        // Told by the reader, never kept.
+        // The reader derives this field; it is never stored.
         order.whole_until_ms = 0;
         order.changed_at_index = self.at.index;
         self.count_order(order)?;
@@ -78,7 +79,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Ends a hold whose places went elsewhere.
+    /// Deletes a hold. The caller frees or reassigns its seats.
     pub(super) fn remove_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), Broken> {
         self.memory.forget_hold(id, hold);
         if hold.holder == RESERVED {
@@ -88,7 +89,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Moves the instant at which a hold lapses. The hold is to be saved.
+    /// Changes a hold's expiry time. The caller must save the hold.
     pub(super) fn set_expiry(&mut self, id: HoldId, hold: &mut Hold, expires_at_ms: u64) {
         self.memory.expiries.remove(&(hold.expires_at_ms, id));
         self.memory.expiries.insert((expires_at_ms, id));
@@ -99,7 +100,7 @@ impl LedgerEntry<'_> {
         self.put_task(task, false)
     }
 
-    /// Takes over a task that came with its venue.
+    /// Enqueues a task that migrated here with its venue.
     pub(super) fn adopt_task(&mut self, task: Task) -> Result<u64, Broken> {
         self.put_task(task, true)
     }
@@ -112,7 +113,8 @@ impl LedgerEntry<'_> {
         Ok(number)
     }
 
-    /// Has an order's buyer written to, if they said in which language, and the seller's programs told.
+    /// Enqueues a notification for the buyer, if they have a language set, and for the seller's webhook
+    /// endpoints.
     pub(super) fn notify(&mut self, order: &Order, notice: Notice) -> Result<(), Broken> {
         if self.tells_programs || !order.buyer.language.is_empty() {
             self.add_task(Task::Notify { order: order.id, notice, index: self.at.index })?;
@@ -120,7 +122,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Has the seller's programs told.
+    /// Enqueues an event for the seller's webhook endpoints.
     pub(super) fn report(&mut self, report: Report) -> Result<(), Broken> {
         if self.tells_programs {
             self.add_task(Task::Report { report, at_ms: self.at.now_ms, index: self.at.index })?;
@@ -128,7 +130,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Has somebody written to about a ticket that another bought.
+    /// Enqueues a notification for the recipient of a ticket transfer.
     pub(super) fn notify_holder(
         &mut self,
         order: OrderId,
@@ -136,7 +138,7 @@ impl LedgerEntry<'_> {
         what: TicketNotice,
     ) -> Result<(), Broken> {
         if self.writes_to_all {
-            // An order has at most 200 tickets.
+            // The cast is safe: an order has at most 200 tickets.
             let notice = Notice::Ticket { ticket: index as u8, what };
             self.add_task(Task::Notify { order, notice, index: self.at.index })?;
         }
@@ -150,7 +152,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// How many live tickets of a performance a customer has, as far as they are counted.
+    /// Returns the number of live tickets counted toward a customer's limit for a performance.
     pub(super) fn live_tickets(
         &self,
         performance: PerformanceId,

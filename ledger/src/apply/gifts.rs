@@ -1,7 +1,7 @@
-//! Tickets that go from one person to another: offered, accepted, called back.
+//! Ticket transfers: offering, accepting and cancelling.
 //!
-//! Each step gives the ticket another serial, and with it another code: the code of before the offer was seen by who
-//! offers it, the one of the offer is shown to nobody, and the one of afterwards only to who has the ticket then.
+//! Each step increments the ticket's serial and so changes its code. The sender has seen the original code,
+//! the code during the offer is shown to nobody, and the final code is shown only to the resulting holder.
 
 use super::orders::check_buyer;
 use super::{Decided, LedgerEntry, Stop};
@@ -16,7 +16,7 @@ impl LedgerEntry<'_> {
         let (mut order, index) = self.valid_ticket(id)?;
         check_buyer(to)?;
         self.check_unused(&order, &[index])?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         order.tickets[index].offered = Some(to.clone());
         if !to.language.is_empty() {
             self.notify_holder(order.id, index, TicketNotice::Offered)?;
@@ -37,7 +37,7 @@ impl LedgerEntry<'_> {
         if ticket.offered.is_none() || ticket.serial != serial {
             return Err(Refusal::NotOffered.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let giver = order.holder(ticket);
         let from = Buyer {
             account: giver.account,
@@ -57,7 +57,7 @@ impl LedgerEntry<'_> {
             }
             Some(Gift { holder: holder.clone(), secret, from })
         };
-        // An order has fewer tickets than a byte counts.
+        // The cast is safe: an order has at most 200 tickets.
         self.report(Report::Passed { order: order.id, ticket: index as u8 })?;
         let ticket = &mut order.tickets[index];
         ticket.offered = None;
@@ -70,12 +70,12 @@ impl LedgerEntry<'_> {
         if order.tickets[index].offered.is_none() {
             return Err(Refusal::NotOffered.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         order.tickets[index].offered = None;
         self.next_code(order, index)
     }
 
-    /// The order of a ticket that admits, and which of its tickets that is.
+    /// Returns the order and index of a valid ticket.
     fn valid_ticket(&self, id: TicketId) -> Result<(Order, usize), Stop> {
         let order = self.order(id.order())?;
         if order.status != OrderStatus::Booked {

@@ -1,4 +1,4 @@
-//! Holding places, and letting go of them.
+//! Placing, extending, releasing and expiring holds.
 
 use super::effects::{FREE, held, places_of};
 use super::office::RESERVED;
@@ -12,10 +12,10 @@ use crate::order::OrderStatus;
 use crate::refusal::Refusal;
 use crate::tables;
 
-/// What a hold request comes to, when nothing speaks against it.
+/// A validated hold request with its selected seats.
 pub(super) struct Granted {
     pub(super) places: Vec<PricedPlace>,
-    /// Under which customers the places will count; none without a ticket limit.
+    /// Customers whose ticket limit the seats will count toward. Empty if there is no limit.
     pub(super) customers: Vec<CustomerKey>,
     pub(super) ticket_limit: u16,
     pub(super) currency: Currency,
@@ -25,7 +25,7 @@ pub(super) struct Granted {
 impl LedgerEntry<'_> {
     pub(super) fn hold(&mut self, request: &HoldRequest) -> Decided {
         let granted = self.grant(request)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let currency = granted.currency;
         let (id, hold) = self.make_hold(request, granted)?;
         self.save_hold(id, &hold)?;
@@ -33,7 +33,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Held(Held { hold: id, expires_at_ms: hold.expires_at_ms, places: hold.places, total }))
     }
 
-    /// Checks a hold request and chooses its places.
+    /// Validates a hold request and selects its seats.
     pub(super) fn grant(&mut self, request: &HoldRequest) -> Result<Granted, Stop> {
         let (now_ms, places_max) = (self.at.now_ms, self.limits.places_max());
         let holds_max = self.limits.holds_per_holder_max;
@@ -59,7 +59,7 @@ impl LedgerEntry<'_> {
         Ok(granted)
     }
 
-    /// Refuses tickets beyond the limit of a customer. A limit of 0 is none.
+    /// Rejects the request if `tickets` more would exceed the customer's limit. A limit of 0 means unlimited.
     pub(super) fn check_limit(
         &self,
         performance: PerformanceId,
@@ -74,7 +74,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Takes the places. The hold is to be saved.
+    /// Creates the hold and marks its seats as held. The caller must save the hold.
     pub(super) fn make_hold(
         &mut self,
         request: &HoldRequest,
@@ -103,7 +103,7 @@ impl LedgerEntry<'_> {
         if let Some(order) = hold.order {
             return Err(Refusal::HoldOrdered { order }.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.let_go(id, &hold)?;
         Ok(Outcome::Done)
     }
@@ -117,7 +117,7 @@ impl LedgerEntry<'_> {
         if hold.extended || extension_ms == 0 {
             return Err(Refusal::NotExtendable.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let expires_at_ms = hold.expires_at_ms.saturating_add(extension_ms);
         self.set_expiry(id, &mut hold, expires_at_ms);
         hold.extended = true;
@@ -126,7 +126,7 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn await_turn(&mut self, id: OrderId) -> Decided {
-        /// By how much at a time, and until when after the order.
+        /// Length of each extension. `WAITED_MS_MAX` caps the expiry relative to the order's creation.
         const TURN_MS: u64 = 2 * 60_000;
         const WAITED_MS_MAX: u64 = 30 * 60_000;
 
@@ -137,7 +137,7 @@ impl LedgerEntry<'_> {
             hold.order == Some(id) && now_ms < hold.expires_at_ms && hold.expires_at_ms < until_ms
         };
         let mut hold = hold.filter(gains).ok_or(Refusal::NotExtendable)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.set_expiry(order.hold, &mut hold, until_ms);
         self.save_hold(order.hold, &hold)?;
         Ok(Outcome::Extended { expires_at_ms: until_ms })
@@ -158,14 +158,15 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count })
     }
 
-    /// The log's time is so far ahead of the right one. Open holds last as long as they would have; a reservation ends
-    /// by its performance's start, which no clock has moved.
+    /// Applies a new clock correction: log time is `ahead_ms` ahead of real time. Open holds are shifted so
+    /// that they keep their remaining lifetime. Reservations are not shifted if `guards_counter_sales` is
+    /// set, because they expire relative to the performance's start, which the wrong clock did not affect.
     pub(super) fn set_back(&mut self, ahead_ms: u64) -> Result<(), Broken> {
         let before_ms = self.next_limits.map_or(self.limits.ahead_ms, |next| next.ahead_ms);
         if before_ms == ahead_ms {
             return Ok(());
         }
-        // For the entry's later commands as well.
+        // Later commands in this entry must see the corrected time too.
         self.at.now_ms = self.at.now_ms.saturating_add(before_ms).saturating_sub(ahead_ms);
         let open: Vec<_> = self.memory.expiries.iter().copied().collect();
         for (at_ms, id) in open {
@@ -180,13 +181,13 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// An open hold that has not lapsed, for who knows its secret.
+    /// Returns the hold if `secret` matches and the hold has not expired.
     pub(super) fn open_hold(&self, id: HoldId, secret: Secret) -> Result<Hold, Stop> {
         let hold = self.hold_by(id, secret)?;
         if hold.expires_at_ms <= self.at.now_ms { Err(Refusal::UnknownHold.into()) } else { Ok(hold) }
     }
 
-    /// Frees a hold's places, and tells its order if it has one.
+    /// Frees a hold's seats and deletes it. If it has an order, marks that order as expired.
     pub(super) fn let_go(&mut self, id: HoldId, hold: &Hold) -> Result<(), Broken> {
         self.inventory_mut(hold.performance)?.pass(places_of(&hold.places), held(id), FREE)?;
         self.remove_hold(id, hold)?;
@@ -200,7 +201,7 @@ impl LedgerEntry<'_> {
         self.save_order(&mut order)
     }
 
-    /// A hold that may have lapsed but whose places are not free yet.
+    /// Returns the hold if `secret` matches, even if it is past its expiry time.
     fn hold_by(&self, id: HoldId, secret: Secret) -> Result<Hold, Stop> {
         let hold = tables::hold_of(&*self.tables.holds, id.0)?;
         hold.filter(|hold| hold.secret == secret).ok_or_else(|| Refusal::UnknownHold.into())

@@ -1,4 +1,4 @@
-//! What guests bought joins their account.
+//! Linking guest orders to an account.
 
 use super::{Decided, LedgerEntry};
 use crate::change::Task;
@@ -8,8 +8,9 @@ use crate::ids::{AccountId, OrderId};
 use crate::tables;
 
 impl LedgerEntry<'_> {
-    /// Orders that do not exist are passed over, as those that are somebody's already, or have another address: the list comes from another
-    /// group and may be older. Under whom their tickets count towards the limit stays: the address is the same.
+    /// Links the orders to `account`. Skips orders that do not exist, already have an account or have a
+    /// different e-mail address, because the list comes from another group and may be stale. Ticket limit
+    /// counts are unchanged, since the e-mail address is the same.
     pub(super) fn join_account(&mut self, orders: &[OrderId], email: &str, account: AccountId) -> Decided {
         let address = CustomerKey::of_email(email);
         let mut count = 0;
@@ -19,7 +20,7 @@ impl LedgerEntry<'_> {
                 continue;
             }
             order.buyer.account = Some(account);
-            // What the buyer gave to the own account was never given away.
+            // Tickets that the buyer transferred to their own account no longer count as transferred.
             for ticket in &mut order.tickets {
                 ticket.gift = ticket.gift.take().filter(|gift| gift.holder.account != Some(account));
             }

@@ -1,17 +1,31 @@
-//! Applying commands: who may have which seat, and whose money it is.
+//! The business rules: applying commands to seats, orders and money.
 //!
-//! A [`Ledger`] is opened once; every log entry is a [`LedgerEntry`]: [`begin`](Ledger::begin), one
-//! [`apply`](LedgerEntry::apply) per command, [`finish`](LedgerEntry::finish). Within an entry every command sees what
-//! those before it did.
+//! A [`Ledger`] is opened once. Each log entry is applied through a [`LedgerEntry`]:
+//! [`begin`](Ledger::begin), one [`apply`](LedgerEntry::apply) per command, then
+//! [`finish`](LedgerEntry::finish). Each command sees the effects of earlier commands in the same entry.
 //!
-//! Each command is a function that checks first and writes afterwards; a comment marks the point from which on nothing is
-//! refused. So a refusal never leaves anything half done, and needs no undo. The rooms:
-//! `performances` (what is sold), `selection` (which places), `holds`, `orders`, `payments`, `refunds`, `gifts` (tickets that pass to
-//! others), `buyers` (orders that do), `joining` (guests' orders become an account's), `coming` (who comes to a start that was moved), `anonymising`, `restoring`,
-//! `turnovers` (what was sold), `office` (tills, doors, allotments), `migration` (how venues come and go), and `effects`, the writes that several of them share.
+//! Every command handler validates first and writes afterwards. The comment "All checks passed" marks the
+//! boundary. A rejected command therefore leaves no partial changes and needs no rollback.
 //!
-//! **Invariant**: memory and tables say the same after `finish`. If anything returns [`Broken`], memory may be ahead of
-//! the tables, the transaction must be aborted, and the ledger opened again before it is used again.
+//! | module | responsibility |
+//! |---|---|
+//! | `performances` | layouts, performances, terms and kills |
+//! | `selection` | choosing and pricing seats |
+//! | `holds`, `orders`, `payments`, `refunds` | the purchase lifecycle |
+//! | `at_gateway`, `calls` | gateway-initiated refunds and disputes; the gateway call log |
+//! | `gifts` | ticket transfers |
+//! | `buyers`, `joining` | changing an order's buyer; linking guest orders to an account |
+//! | `coming` | attendance confirmations after a rescheduling |
+//! | `anonymising` | removing personal data |
+//! | `restoring` | recovering orders from a diverged replica |
+//! | `turnovers` | sales totals |
+//! | `office` | tills, doors and allotments |
+//! | `migration` | moving venues between groups |
+//! | `effects` | state updates shared by several commands |
+//!
+//! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`Broken`],
+//! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before
+//! using it again.
 
 mod anonymising;
 mod at_gateway;
@@ -53,26 +67,28 @@ use crate::refusal::Refusal;
 use crate::tables::{Names, Tables};
 use crate::visitor::TableVisitor;
 
-/// How much the ledger keeps in memory, and the [`Limits`] of a group for which no command has set any.
+/// Cache size, and the default [`Limits`] that apply until a command sets them.
 ///
-/// Until one does, all replicas of the group must have the same `keys_max`, `places_per_hold_max` and
-/// `holds_per_holder_max`, since they decide what is answered.
+/// Until then, all replicas of a group must use the same `keys_max`, `places_per_hold_max` and
+/// `holds_per_holder_max`, because these values affect responses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
-    /// How many idempotency keys are remembered at the most; at least half as many always are.
+    /// Maximum number of idempotency keys remembered. At least half this many are always retained.
     pub keys_max: usize,
-    /// How many seats the performances that are kept in memory have together; about 20 bytes each.
+    /// Maximum total number of seats in cached performances. Each takes about 20 bytes.
     pub seats_cached_max: usize,
-    /// How many places one hold can have; at most [`TICKETS_PER_ORDER_MAX`](crate::ids::TICKETS_PER_ORDER_MAX) are allowed whatever it says.
+    /// Maximum number of seats per hold. Capped at
+    /// [`TICKETS_PER_ORDER_MAX`](crate::ids::TICKETS_PER_ORDER_MAX).
     pub places_per_hold_max: u32,
-    /// How many open holds one holder can have, over all performances; 0 for no limit.
+    /// Maximum number of open holds per holder across all performances, or 0 for no limit.
     pub holds_per_holder_max: u32,
 }
 
 impl Default for Options {
-    /// 1.8 million keys (about 70 MB), 4 million seats (about 80 MB), 100 places a hold, any number of holds.
+    /// 1.8 million keys (about 70 MB), 4 million cached seats (about 80 MB), 100 seats per hold and unlimited
+    /// holds.
     fn default() -> Self {
-        // Two generations that each just fill a hash map of 2^20 buckets.
+        // Each of the two key generations exactly fills a hash map with 2^20 buckets.
         Self {
             keys_max: 2 * 7 * (1 << 20) / 8,
             seats_cached_max: 4_000_000,
@@ -82,7 +98,7 @@ impl Default for Options {
     }
 }
 
-/// The ledger of a group: the rules, and what of the tables is kept in memory.
+/// The ledger of one Raft group, with its in-memory caches and indexes.
 pub struct Ledger {
     names: Names,
     options: Options,
@@ -92,7 +108,7 @@ pub struct Ledger {
     numbers: Numbers,
 }
 
-/// One log entry, being applied.
+/// A log entry that is being applied.
 pub struct LedgerEntry<'a> {
     state: &'a WriteTransaction,
     tables: Tables<'a>,
@@ -101,7 +117,7 @@ pub struct LedgerEntry<'a> {
     options: Options,
     names: &'a Names,
     limits: &'a mut Limits,
-    /// What the entry's commands have set, for the entries to come.
+    /// Limits set by this entry. They take effect with the next entry.
     next_limits: Option<Limits>,
     journal: &'a mut Journal,
     memory: &'a mut Memory,
@@ -114,26 +130,26 @@ pub struct LedgerEntry<'a> {
     guards_counter_sales: bool,
 }
 
-/// The ledger's counters; the journal keeps them.
+/// The ledger's counters, persisted in the journal's memo.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Numbers {
-    /// Of the last id.
+    /// Counter of the last id issued.
     id: u64,
-    /// Of the last task.
+    /// Number of the last outbox task.
     task: u64,
 }
 
-/// Why a command ends early.
+/// Reason for an early return from a command: a rejection or a fatal error.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
 }
 
-/// What becomes of a command.
+/// Result of a command handler.
 type Decided = Result<Outcome, Stop>;
 
 impl Ledger {
-    /// A ledger whose tables have names under `namespace`. [`open`](Self::open) it before use.
+    /// Creates a ledger whose tables are in `namespace`. Call [`open`](Self::open) before use.
     #[must_use]
     pub fn new(namespace: &str, options: Options) -> Self {
         let names = Names::new(namespace);
@@ -142,12 +158,14 @@ impl Ledger {
         Self { names, options, limits, journal, memory, numbers }
     }
 
-    /// Creates missing tables and reads what is kept in memory: the counters, the last keys and when holds lapse.
+    /// Creates missing tables and loads the in-memory state: counters, recent idempotency keys and hold
+    /// expiry times.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
-        // The tables come last: redb aborts the process when it finds a damaged list of tables while some are open.
+        // Open the tables last: redb aborts the process if it finds a corrupt table list while tables are
+        // open.
         self.limits = limits::set_in(state, &self.names.limits)?.unwrap_or_else(|| self.options.into());
         self.journal.remember(self.limits.keys_max);
         self.journal.open(state)?;
@@ -155,10 +173,10 @@ impl Ledger {
         self.memory.open(&Tables::open(state, &self.names, &Rc::default())?)
     }
 
-    /// Shows all tables, in an order that does not change.
+    /// Passes every table to `visitor`, in a fixed order.
     ///
     /// # Errors
-    /// What the visitor says.
+    /// Returns the visitor's error.
     pub fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         self.names.visit(visitor)
     }
@@ -209,19 +227,19 @@ impl Ledger {
         })
     }
 
-    /// How far the log's time is ahead of the right one, in milliseconds.
+    /// Returns the clock correction: how far log time is ahead of real time, in milliseconds.
     #[must_use]
     pub const fn ahead_ms(&self) -> u64 {
         self.limits.ahead_ms
     }
 
-    /// The last link of the hash chain. Replicas that applied the same entries have the same.
+    /// Returns the last link of the hash chain. It is identical on replicas that applied the same entries.
     #[must_use]
     pub const fn chain_head(&self) -> ChainLink {
         self.journal.head()
     }
 
-    /// Where a venue stands with this group.
+    /// Returns the venue's migration state in this group.
     #[must_use]
     pub fn standing(&self, venue: u32) -> Standing {
         self.memory.standing(venue).unwrap_or(Standing::FIRST)
@@ -250,10 +268,10 @@ impl LedgerEntry<'_> {
         self.guards_counter_sales = guards;
     }
 
-    /// Applies a command, or repeats the answer that its key was given before.
+    /// Applies a command. If its idempotency key is known, returns the stored response instead.
     ///
     /// # Errors
-    /// When the storage failed or contradicts itself; see the module's invariant.
+    /// Fails on a storage error or inconsistent records. See the module's invariant for how to recover.
     pub fn apply(&mut self, request: &Request) -> Result<Answer, Broken> {
         let index = self.at.index;
         if let Some(key) = request.key {
@@ -278,17 +296,18 @@ impl LedgerEntry<'_> {
                 let owner = request.command.partition().unwrap_or(0);
                 self.journal.record(key, owner, &record::encode_bare(&result));
             }
-            // What has no key and was refused left no trace and will not be asked for.
+            // A rejected command without a key changed nothing and cannot be looked up, so it is not
+            // journaled.
             None if result.is_err() => {}
             None => self.journal.note(hash_of(&request.command), &record::encode_bare(&result)),
         }
         Ok(Answer { index, result })
     }
 
-    /// Writes what the entry's commands have in common, and adds what changed to `changes`.
+    /// Writes the entry's buffered state and journal record, and appends its change events to `changes`.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn finish(mut self, changes: &mut Vec<Change>) -> Result<(), Broken> {
         for performance in self.memory.take_touched() {
             if let Some(inventory) = self.memory.loaded(performance) {
@@ -307,7 +326,7 @@ impl LedgerEntry<'_> {
         if let Some(limits) = self.next_limits {
             limits::write(self.state, &self.names.limits, limits)?;
             if limits.keys_max != self.limits.keys_max {
-                // Which keys are known follows from the journal and this number alone.
+                // Rebuild the key index, so that its contents depend only on the journal and `keys_max`.
                 self.journal.remember(limits.keys_max);
                 self.journal.open(self.state)?;
             }
@@ -374,7 +393,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Whether all that the command is about is sold here.
+    /// Returns whether this group sells every venue that the command concerns.
     fn may_write(&self, command: &Command) -> bool {
         if let Command::Anonymise { orders, .. } | Command::JoinAccount { orders, .. } = command {
             return orders.iter().all(|order| self.memory.sells(order.partition()));
@@ -387,7 +406,7 @@ impl LedgerEntry<'_> {
         command.partition().is_none_or(|venue| self.memory.sells(venue))
     }
 
-    /// Where a venue stands with this group.
+    /// Returns the venue's migration state in this group.
     #[must_use]
     pub fn standing(&self, venue: u32) -> Standing {
         self.memory.standing(venue).unwrap_or(Standing::FIRST)
@@ -397,7 +416,7 @@ impl LedgerEntry<'_> {
         if let Some(mistake) = limits.mistake() {
             return Err(Refusal::Invalid(mistake).into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.set_back(limits.ahead_ms)?;
         self.next_limits = Some(limits);
         Ok(Outcome::Done)
@@ -423,7 +442,7 @@ impl Numbers {
     }
 }
 
-/// The counter of ids that a journal's memo keeps.
+/// Extracts the id counter from a journal memo.
 pub(crate) fn id_counter(memo: &[u8]) -> Result<u64, Broken> {
     Ok(Numbers::from_memo(memo)?.id)
 }
@@ -440,7 +459,7 @@ impl<E: Into<Broken>> From<E> for Stop {
     }
 }
 
-/// What a row of the journal says about a command that came without a key.
+/// Returns the hash that represents a command without an idempotency key in the journal.
 fn hash_of(command: &Command) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new().update(&record::encode_bare(command)).finalize_xof().fill(&mut hash);

@@ -1,4 +1,4 @@
-//! Ordering what is held, and the tasks that orders leave behind.
+//! Placing orders and completing their outbox tasks.
 
 use redb::ReadableTable;
 
@@ -34,7 +34,7 @@ impl LedgerEntry<'_> {
         }
         let limit = Limit::of(&offer.terms);
         let more = self.more_customers(&hold, limit, &request.buyer)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         Ok(self.make_order(request.hold, hold, &more, &request.buyer, &request.payment)?)
     }
 
@@ -46,12 +46,13 @@ impl LedgerEntry<'_> {
         for customer in limit.checked(buyer, &more) {
             self.check_limit(request.performance, limit.tickets, *customer, granted.places.len())?;
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
         Ok(self.make_order(id, hold, &more, buyer, payment)?)
     }
 
-    /// The customers under which an order counts beside those of its hold; refused if one would have too many tickets.
+    /// Returns the customer keys that the order adds to those of its hold. Rejects the order if one of them
+    /// would exceed the ticket limit.
     fn more_customers(&self, hold: &Hold, limit: Limit, buyer: &Buyer) -> Result<Vec<CustomerKey>, Stop> {
         let more = buyer_keys(buyer, limit, &hold.customers);
         for customer in limit.checked(buyer, &more) {
@@ -98,7 +99,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Ordered { order: id, status: order.status, total })
     }
 
-    /// Tasks of a venue that is not sold here are passed over: they belong to whoever sells it.
+    /// Removes completed tasks. Skips tasks of venues that are not sold here, because they belong to the
+    /// venue's owner.
     pub(super) fn finish_tasks(&mut self, tasks: &[u64]) -> Decided {
         let mut finished = Vec::with_capacity(tasks.len());
         for number in tasks {
@@ -117,7 +119,7 @@ impl LedgerEntry<'_> {
                 }
             }
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         for number in finished {
             self.remove_task(Some(number))?;
         }
@@ -125,7 +127,7 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Makes an order's tickets valid.
+/// Marks an order as booked and its tickets as valid.
 pub(super) fn set_booked(order: &mut Order) {
     order.status = OrderStatus::Booked;
     order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Valid);
@@ -174,12 +176,13 @@ fn new_order(
     }
 }
 
-/// How many tickets a customer may have, and who is a customer.
+/// The per-customer ticket limit and how it identifies customers.
 #[derive(Clone, Copy)]
 struct Limit {
     /// 0 for no limit.
     tickets: u16,
-    /// Whether an account has its limit for itself: anybody can name its address.
+    /// Whether a signed-in buyer is checked by account only. Anyone can enter the account's e-mail address,
+    /// so checking that too would let others use up the account's limit.
     is_accounts_own: bool,
 }
 
@@ -188,10 +191,10 @@ impl Limit {
         Self { tickets: terms.ticket_limit, is_accounts_own: terms.occupancy.is_some() }
     }
 
-    /// Whose tickets are looked at, of the customers that a buyer is. All of them are counted.
+    /// Returns the subset of `keys` to check against the limit. Tickets are still counted under all keys.
     fn checked<'k>(self, buyer: &Buyer, keys: &'k [CustomerKey]) -> &'k [CustomerKey] {
         match buyer.account {
-            // The address stands behind the account.
+            // Check only the account key, which comes before the e-mail key.
             Some(account) if self.is_accounts_own => {
                 let of_account = CustomerKey::of_holder(Holder::Account(account));
                 &keys[..usize::from(keys.first() == Some(&of_account))]
@@ -201,7 +204,7 @@ impl Limit {
     }
 }
 
-/// The customers that a buyer is, beside those that are counted already; none without a ticket limit.
+/// Returns the buyer's customer keys that are not in `counted`. Empty if there is no ticket limit.
 fn buyer_keys(buyer: &Buyer, limit: Limit, counted: &[CustomerKey]) -> Vec<CustomerKey> {
     if limit.tickets == 0 {
         return Vec::new();
@@ -209,7 +212,7 @@ fn buyer_keys(buyer: &Buyer, limit: Limit, counted: &[CustomerKey]) -> Vec<Custo
     keys_of(buyer).into_iter().filter(|key| !counted.contains(key)).collect()
 }
 
-/// The customers that a buyer is: an account first, and an address.
+/// Returns the buyer's customer keys: the account first, then the e-mail address.
 pub(super) fn keys_of(buyer: &Buyer) -> Vec<CustomerKey> {
     let account = buyer.account.map(|account| CustomerKey::of_holder(Holder::Account(account)));
     let email = (!buyer.email.is_empty()).then(|| CustomerKey::of_email(&buyer.email));

@@ -1,8 +1,9 @@
-//! What the gateway says of an order's payment.
+//! Applying payment results from the gateway.
 //!
-//! Webhooks, answers and polls say the same things early, late, twice or never, so every pair of an order's status and a
-//! payment's result has an answer, and none is an error. One order is asked for with one key, so it is paid at most once;
-//! a second capture is a repetition of the first.
+//! Webhooks, API responses and polls can report a result early, late, twice or never. Every combination of
+//! order status and payment result is therefore handled, and none is treated as an error. Each order is
+//! charged with a single idempotency key, so it is paid at most once and a second capture is a duplicate of
+//! the first.
 
 use super::effects::{FREE, booked, held, places_of};
 use super::orders::set_booked;
@@ -20,25 +21,27 @@ use crate::refusal::Refusal;
 use crate::tables;
 use crate::terms::PerformanceStatus;
 
-/// How long whoever has just ordered looks whether they are paid; later they are written to.
+/// Time for which a buyer is assumed to be watching the checkout page. A later decline triggers a
+/// notification.
 const LOOKS_MS: u64 = 60_000;
 
-/// When a payment came that the ledger hears of.
+/// Timing of a reported capture.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Came {
-    /// Just now.
+    /// The capture is being reported for the first time.
     Now,
-    /// Some time ago: its order was answered then, and is restored. It counts as paid at this instant, in milliseconds since 1970.
+    /// The capture belongs to a restored order that was already confirmed to the buyer. The value is the
+    /// capture time to record, in Unix milliseconds.
     Earlier(u64),
 }
 
-/// Where the places of an order that is being paid are.
+/// Availability of an order's seats when its payment is captured.
 enum Whereabouts {
-    /// The order's hold has them still.
+    /// The order's hold still has the seats.
     Held(Hold),
-    /// They are free.
+    /// The hold is gone, but the seats are free.
     Free,
-    /// They cannot be had; why.
+    /// The seats cannot be booked, for the given reason.
     Gone(&'static str),
 }
 
@@ -47,7 +50,7 @@ impl LedgerEntry<'_> {
         self.settle_payment_of(id, result, Came::Now)
     }
 
-    /// The same of a payment that may have come earlier than it is told.
+    /// Applies a payment result that may predate this command.
     pub(super) fn settle_payment_of(&mut self, id: OrderId, result: &PaymentResult, came: Came) -> Decided {
         use OrderStatus::{AwaitingPayment, Booked, Cancelled, Declined, Lapsed, Unfulfilled};
         let mut order = self.order(id)?;
@@ -79,7 +82,7 @@ impl LedgerEntry<'_> {
                     return Err(Refusal::AmountMismatch.into());
                 }
             }
-            // News that is older than what is known.
+            // Ignore a stale result.
             (
                 Booked | Declined | Unfulfilled | Cancelled,
                 PaymentResult::Processing { .. }
@@ -106,7 +109,7 @@ impl LedgerEntry<'_> {
         self.save_order(order)
     }
 
-    /// The hold can be ordered again while it lasts.
+    /// Marks the order as declined. Its hold can be ordered again until it expires.
     fn decline(&mut self, order: &mut Order, payment: PaymentStatus) -> Result<(), Broken> {
         let mut hold = tables::hold_of(&*self.tables.holds, order.hold.0)?
             .ok_or_else(|| Broken::contradiction(format!("{} awaits payment without a hold", order.id)))?;
@@ -121,7 +124,7 @@ impl LedgerEntry<'_> {
         self.save_order(order)
     }
 
-    /// Has a buyer written to whose payment failed, if that took so long that they may not have seen it.
+    /// Notifies the buyer of a failed payment if it failed so late that they may have missed it.
     fn notify_unpaid(&mut self, order: &Order) -> Result<(), Broken> {
         if self.writes_to_all && self.at.now_ms.saturating_sub(order.placed_at_ms) > LOOKS_MS {
             self.notify(order, Notice::Declined)?;
@@ -129,14 +132,14 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// The money is here: the places are the order's if they can be, all or none; else the money goes back.
+    /// Records a capture. Books all of the order's seats if possible, and otherwise refunds the payment.
     fn capture(&mut self, order: &mut Order, (intent, amount): (&str, i64), came: Came) -> Result<(), Stop> {
         if amount <= 0 {
             return Err(Refusal::AmountMismatch.into());
         }
         let places: Vec<PricedPlace> = order.tickets.iter().map(|ticket| ticket.place).collect();
         let whereabouts = self.whereabouts(order, &places, came)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.remove_task(order.charge_task.take())?;
         order.intent = Some(intent.to_owned());
         let at_ms = match came {
@@ -147,8 +150,8 @@ impl LedgerEntry<'_> {
         let refund_reason = if amount == order.total {
             match whereabouts {
                 Whereabouts::Held(hold) => {
-                    // What a hold without an order counts passes to the order, which counts otherwise: more, for its
-                    // buyer; or nothing, once it was anonymised.
+                    // If the hold has no order, its ticket limit counts move to this order. The order's keys
+                    // can differ: it may add the buyer's keys, or have none after anonymization.
                     let counted = if hold.order.is_some() { &order.customers } else { &hold.customers };
                     let (less, more) = (beside(counted, &order.customers), beside(&order.customers, counted));
                     self.take_live_tickets(order.performance, &less, places.len())?;
@@ -178,7 +181,8 @@ impl LedgerEntry<'_> {
             self.request_refund(order, amount, &Why { reason, by: None })?;
         }
         match (refund_reason, came) {
-            // Also who has had tickets, if only of a replica that was not the majority's.
+            // Also notify the buyer of a restored order, who already received tickets from the diverged
+            // replica.
             (Some(_reason), Came::Now | Came::Earlier(_)) => self.notify(order, Notice::Unfulfilled)?,
             (None, Came::Now) => self.notify(order, Notice::Booked)?,
             (None, Came::Earlier(_)) => {}
@@ -216,7 +220,7 @@ impl LedgerEntry<'_> {
             PerformanceStatus::Scheduled => {}
         }
         Ok(match hold {
-            // The hold is this order's, or was given back to the customer when the payment seemed declined.
+            // The hold belongs to this order, or was detached from it by an earlier decline.
             Some(hold) if hold.order.is_none_or(|by| by == order.id) => Whereabouts::Held(hold),
             Some(_) => Whereabouts::Gone("the places were ordered again"),
             None if came == Came::Now && inventory.offer.terms.is_over(now_ms) => {
@@ -228,7 +232,7 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// The customers that are not among the others.
+/// Returns the keys in `customers` that are not in `others`.
 fn beside(customers: &[CustomerKey], others: &[CustomerKey]) -> Vec<CustomerKey> {
     customers.iter().copied().filter(|key| !others.contains(key)).collect()
 }

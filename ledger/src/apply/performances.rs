@@ -1,4 +1,4 @@
-//! What is sold: halls' layouts, performances and their terms, and seats that are out of sale.
+//! Commands for hall layouts, performances, sales terms and killed seats.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ impl LedgerEntry<'_> {
             return if known == *layout { Ok(Outcome::Done) } else { Err(Refusal::AlreadyExists.into()) };
         }
         plan::check(layout)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.tables.layouts.insert(&layout_key(hall, version), record::encode(layout).as_slice())?;
         Ok(Outcome::Done)
     }
@@ -44,13 +44,13 @@ impl LedgerEntry<'_> {
         }
         let plan = self.check_terms(terms)?;
         self.check_hall(performance, terms)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let status = PerformanceStatus::Scheduled;
         let offer = Offer { terms: terms.clone(), status, called_off: None, coming: 0 };
         self.save_offer(performance, &offer)?;
         let header = Header::of(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
         self.tables.headers.insert(&id_key(performance.0), record::encode(&header).as_slice())?;
-        // Its first views are numbered like those of any change.
+        // Advance the sequence number, as for any other change.
         self.inventory_mut(performance)?.touch();
         self.report(Report::Opened(performance))?;
         Ok(Outcome::Done)
@@ -68,7 +68,8 @@ impl LedgerEntry<'_> {
         }
         self.check_terms(terms)?;
         self.check_amendable(performance, &offer.terms, terms)?;
-        // What shares its hall since before that was refused goes on selling, also at other prices.
+        // Check for overlaps only if the hall or start changes. Performances that overlapped before this
+        // check existed can still change their prices.
         if (terms.hall, terms.starts_at_ms) != (offer.terms.hall, offer.terms.starts_at_ms) {
             self.check_hall(performance, terms)?;
         }
@@ -84,7 +85,7 @@ impl LedgerEntry<'_> {
             renumbered = renumbered.or(categories.err());
             plan = self.memory.plan(&self.tables, hall, version)?;
         }
-        // Looking for holds reads all of them: only when it matters.
+        // Check holds last, because that scans all open holds.
         if let Some(refusal) = renumbered.filter(|_refusal| keeps_kinds)
             && (self.has_orders(performance)?
                 || self.is_allotted(performance)?
@@ -95,7 +96,7 @@ impl LedgerEntry<'_> {
         if terms.currency != offer.terms.currency && self.inventory(performance)?.is_in_use() {
             return Err(Refusal::Invalid("the currency stays while places are taken".to_owned()).into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if terms.starts_at_ms != offer.terms.starts_at_ms {
             self.move_reservations(performance, terms.starts_at_ms)?;
         }
@@ -119,7 +120,7 @@ impl LedgerEntry<'_> {
         if self.is_allotted(performance)? {
             return Err(OfficeRefusal::Allotted.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         for (id, hold) in self.holds_of(performance)? {
             self.remove_hold(id, &hold)?;
         }
@@ -127,7 +128,8 @@ impl LedgerEntry<'_> {
         self.tables.offices.discard_scope(performance.0)?;
         self.tables.offers.remove(&id_key(performance.0))?;
         self.tables.headers.remove(&id_key(performance.0))?;
-        // While its venue is copied, what is removed is told to the next group: it may not know of turnovers yet.
+        // Remove the row only if it exists. Removals are sent to a migration's destination, which may not
+        // support turnovers yet.
         if self.tables.turnovers.get(&id_key(performance.0))?.is_some() {
             self.tables.turnovers.remove(&id_key(performance.0))?;
         }
@@ -149,7 +151,7 @@ impl LedgerEntry<'_> {
             PerformanceStatus::Cancelled => return Ok(Outcome::Done),
             PerformanceStatus::Scheduled => {}
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         for (id, hold) in self.holds_of(performance)? {
             self.let_go(id, &hold)?;
         }
@@ -165,7 +167,7 @@ impl LedgerEntry<'_> {
 
     pub(super) fn kill(&mut self, performance: PerformanceId, seats: &[SeatIndex], reason: &str) -> Decided {
         let seats = free_seats(self.scheduled(performance)?, seats)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let id = self.next_id(performance);
         let places = seats.iter().map(|seat| Place::Seat(*seat));
         self.inventory_mut(performance)?.pass(places, FREE, killed(id))?;
@@ -174,7 +176,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Seats that are free already are passed over.
+    /// Puts killed seats back on sale. Seats that are already free are skipped.
     pub(super) fn revive(&mut self, performance: PerformanceId, seats: &[SeatIndex]) -> Decided {
         let inventory = self.scheduled(performance)?;
         let (mut taken, mut by_kill) = (Vec::new(), BTreeMap::<Owner, Vec<SeatIndex>>::new());
@@ -191,12 +193,12 @@ impl LedgerEntry<'_> {
         for kill in by_kill.keys() {
             self.check_revivable(performance, *kill)?;
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         for (id, revived) in by_kill {
             let mut kill: Kill = tables::record_of(&*self.tables.kills, id)?.ok_or_else(|| {
                 Broken::contradiction(format!("seats of {performance} are killed by nobody"))
             })?;
-            // Sorted, so that a hall that is revived whole does not cost the square of its seats.
+            // `revived` is sorted. Binary search avoids quadratic time when a whole hall is revived.
             kill.seats.retain(|seat| revived.binary_search(seat).is_err());
             self.save_kill(id, &kill)?;
             let places = revived.iter().map(|seat| Place::Seat(*seat));
@@ -205,7 +207,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// A kill without seats is removed.
+    /// Stores a kill, or deletes it if it has no seats left.
     pub(super) fn save_kill(&mut self, id: u128, kill: &Kill) -> Result<(), Broken> {
         match kill.seats.is_empty() {
             true => self.tables.kills.remove(&id_key(id)),
@@ -226,7 +228,7 @@ impl LedgerEntry<'_> {
         layout.ok_or_else(|| Refusal::UnknownLayout.into())
     }
 
-    /// Refuses terms that do not fit their layout, and gives its plan.
+    /// Validates the terms against their layout and returns the compiled plan.
     fn check_terms(&mut self, terms: &Terms) -> Result<Arc<Plan>, Stop> {
         let plan = self.memory.plan(&self.tables, terms.hall, terms.layout_version)?;
         let plan = plan.ok_or(Refusal::UnknownLayout)?;
@@ -234,7 +236,7 @@ impl LedgerEntry<'_> {
         Ok(plan)
     }
 
-    /// Refuses a performance while another one has its hall: each seat would be sold to two people.
+    /// Rejects a performance that overlaps another in the same hall, since each seat would be sold twice.
     fn check_hall(&mut self, performance: PerformanceId, terms: &Terms) -> Result<(), Stop> {
         let Some(occupancy) = terms.occupancy.filter(|occupancy| !occupancy.is_shared) else { return Ok(()) };
         let halls = self.memory.halls(&self.tables)?;
@@ -248,7 +250,7 @@ impl LedgerEntry<'_> {
         Ok(first_order.transpose()?.is_some())
     }
 
-    /// All open holds of a performance. Reads every open hold there is: for what happens rarely.
+    /// Returns all open holds of a performance. Scans every open hold, so use it only for rare operations.
     fn holds_of(&self, performance: PerformanceId) -> Result<Vec<(HoldId, Hold)>, Broken> {
         let rows = all_records::<Hold>(&*self.tables.holds)?.into_iter();
         Ok(rows
@@ -277,14 +279,14 @@ pub(super) const fn killed(kill: u128) -> (SeatStatus, Owner) {
     (SeatStatus::Killed, kill)
 }
 
-/// The seats in order; refused unless all are free.
+/// Returns the seats sorted, or rejects them unless all are free.
 pub(super) fn free_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<SeatIndex>, Refusal> {
     let seats = distinct_seats(inventory, seats)?;
     let taken: Vec<_> = seats.iter().copied().filter(|seat| !inventory.is_free(*seat)).collect();
     if taken.is_empty() { Ok(seats) } else { Err(Refusal::SeatsTaken { seats: taken }) }
 }
 
-/// The seats in order; refused if there are none, one is named twice or one does not exist.
+/// Returns the seats sorted. Rejects an empty list, duplicates and unknown seats.
 fn distinct_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<SeatIndex>, Refusal> {
     let mut seats = seats.to_vec();
     seats.sort_unstable();
@@ -297,8 +299,8 @@ fn distinct_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<Seat
     }
 }
 
-/// Refuses a layout in which a place that is taken would vanish or be another. A seat is the same if its index, its
-/// section's name, its row's label and its own label are.
+/// Rejects a new layout that would remove or change a taken seat or an occupied area. A seat is unchanged if
+/// its index, section name, row label and seat label all match.
 fn check_in_use(inventory: &Inventory, before: &Layout, after: &Layout) -> Result<(), Refusal> {
     let (names_before, names_after) = (seat_names(before), seat_names(after));
     let name_of = |names: &[_], seat: SeatIndex| names.get(seat as usize).copied();
@@ -308,7 +310,7 @@ fn check_in_use(inventory: &Inventory, before: &Layout, after: &Layout) -> Resul
         .filter(|seat| name_of(&names_before, *seat) != name_of(&names_after, *seat))
         .collect();
     if let Some(first) = lost.first() {
-        // At most `SEATS_MAX`.
+        // The cast is safe: there are at most `SEATS_MAX` seats.
         return Err(Refusal::SeatsInUse { first: *first, count: lost.len() as u32 });
     }
     for (index, count) in
@@ -323,7 +325,8 @@ fn check_in_use(inventory: &Inventory, before: &Layout, after: &Layout) -> Resul
     Ok(())
 }
 
-/// Refuses lists in which what was sold would become something else: new kinds come last.
+/// Rejects any change to a category or concession list other than appending, because sold tickets refer to
+/// entries by index.
 fn check_kinds(what: &str, before: &[String], after: &[String]) -> Result<(), Refusal> {
     if after.starts_with(before) {
         return Ok(());

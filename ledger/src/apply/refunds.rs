@@ -1,20 +1,21 @@
-//! Tickets that are given back, and money that goes back.
+//! Ticket cancellations and refunds.
 //!
-//! **Postings** (debits are positive, each line below sums to zero):
+//! **Postings** (debits are positive, and each row sums to zero):
 //!
-//! | what happens | Gateway | Sales | Fees | Goodwill | Owed |
+//! | event | Gateway | Sales | Fees | Goodwill | Owed |
 //! |---|---|---|---|---|---|
-//! | a payment is captured and books | +total | −total | | | |
-//! | a payment is captured and cannot book | +amount | | | | −amount |
-//! | tickets are cancelled | | +price | −(price − due) | −(due − back) | −back |
-//! | goodwill is granted | | | | +amount | −amount |
-//! | a refund is settled | −amount | | | | +amount |
-//! | a refund failed | | | | −amount | +amount |
-//! | a settled refund came back | +amount | | | −amount | |
-//! | a failed refund went through after all | −amount | | | +amount | |
+//! | payment captured, seats booked | +total | −total | | | |
+//! | payment captured, seats unavailable | +amount | | | | −amount |
+//! | tickets cancelled | | +price | −(price − due) | −(due − back) | −back |
+//! | goodwill refund requested | | | | +amount | −amount |
+//! | refund settled | −amount | | | | +amount |
+//! | refund failed | | | | −amount | +amount |
+//! | settled refund reversed | +amount | | | −amount | |
+//! | failed refund later succeeded | −amount | | | +amount | |
 //!
-//! `due` is what the policy (or the seller) grants of the price; `back` is what of it has not been given back before as
-//! goodwill. So nobody gets more back than they paid.
+//! `due` is the part of the price that the refund policy or the seller grants. `back` is `due` capped at the
+//! order's remaining refundable amount, which earlier goodwill refunds reduce. A buyer is therefore never
+//! refunded more than they paid.
 
 use redb::ReadableTable;
 
@@ -32,19 +33,20 @@ use crate::refusal::Refusal;
 use crate::tables::{PairKey, order_key, split_pair};
 use crate::{record, tables};
 
-/// The most refunds of one order that a person can ask for.
+/// Maximum number of refunds per order, beyond which manual refunds are rejected.
 const REFUNDS_MAX: usize = 1_000;
 
-/// Why money goes back.
+/// Reason and actor of a refund or cancellation.
 pub(super) struct Why<'r> {
-    /// In words.
+    /// Free-text reason.
     pub(super) reason: &'r str,
-    /// Who had it paid, if it was a person other than the buyer.
+    /// The acting account, if it was a user other than the buyer.
     pub(super) by: Option<AccountId>,
 }
 
 impl LedgerEntry<'_> {
-    /// `is_kept` says whether the order keeps why its tickets were cancelled also when there is no refund that says it.
+    /// Cancels tickets and requests the resulting refund. If `is_kept` is set and nothing is refunded, stores
+    /// the reason as a remark on the order.
     pub(super) fn cancel_tickets(
         &mut self,
         id: OrderId,
@@ -70,14 +72,14 @@ impl LedgerEntry<'_> {
                     return Err(Refusal::TooLateToCancel { until_ms }.into());
                 }
                 self.check_unused(&order, &chosen)?;
-                // It was the seller who moved it.
+                // The seller rescheduled the performance, so refund in full.
                 if now_ms < whole_until_ms { CancelGround::Seller } else { CancelGround::Buyer }
             }
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let (refund, amount) = self.cancel(&mut order, &chosen, ground, why)?;
         if is_kept && refund.is_none() {
-            // An order has at most 200 tickets.
+            // The cast is safe: an order has at most 200 tickets.
             self.remark(&mut order, Deed::Cancelled { tickets: chosen.len() as u16 }, why);
         }
         self.notify(&order, Notice::Cancelled { refund })?;
@@ -87,7 +89,7 @@ impl LedgerEntry<'_> {
 
     pub(super) fn announce(&mut self, performance: PerformanceId, from_ms: u64) -> Decided {
         self.inventory(performance)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if self.has_orders(performance)? {
             self.add_task(Task::Announce { performance, from_ms, index: self.at.index })?;
         }
@@ -99,7 +101,7 @@ impl LedgerEntry<'_> {
         let Some(mut called_off) = offer.called_off.take() else {
             return Err(Refusal::Invalid("the performance was not cancelled".to_owned()).into());
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let after = order_key(performance, OrderId(called_off.through.0.saturating_add(1)));
         let end = order_key(performance, OrderId(u128::MAX));
         let rows = self.tables.performance_orders.range::<&PairKey>(&after..=&end)?.take(limit as usize);
@@ -144,7 +146,7 @@ impl LedgerEntry<'_> {
         if order.refunds.len() >= REFUNDS_MAX {
             return Err(Refusal::Invalid(format!("an order has at most {REFUNDS_MAX} refunds")).into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.post(&mut order, &[(Account::Goodwill, amount), (Account::Owed, -amount)]);
         let refund = self.request_refund(&mut order, amount, why)?;
         if let Some(refund) = refund {
@@ -162,7 +164,7 @@ impl LedgerEntry<'_> {
     ) -> Decided {
         let mut order = self.order(id)?;
         let known = order.refunds.get_mut(usize::from(refund.0)).ok_or(Refusal::UnknownRefund)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let amount = known.amount;
         let lines = match (&known.status, result) {
             (RefundStatus::Requested, Ok(())) => [(Account::Gateway, -amount), (Account::Owed, amount)],
@@ -186,7 +188,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Cancels these tickets, which are valid, and asks for what comes back. The order is to be saved.
+    /// Cancels `tickets`, which must be valid, and requests the refund. Returns the refund's id and amount.
+    /// The caller must save the order.
     pub(super) fn cancel(
         &mut self,
         order: &mut Order,
@@ -226,7 +229,8 @@ impl LedgerEntry<'_> {
         Ok((self.request_refund(order, back, why)?, back))
     }
 
-    /// Adds a refund and the task that carries it out, unless a till does; none for nothing. The order is to be saved.
+    /// Adds a refund and enqueues its gateway task, unless a till must pay it out. Returns `None` for an
+    /// amount of zero. The caller must save the order.
     pub(super) fn request_refund(
         &mut self,
         order: &mut Order,
@@ -236,7 +240,7 @@ impl LedgerEntry<'_> {
         if amount == 0 {
             return Ok(None);
         }
-        // At most `REFUNDS_MAX` and one per ticket.
+        // The cast is safe: an order has about `REFUNDS_MAX` refunds at most, plus one per ticket.
         let id = RefundId(order.refunds.len() as u16);
         let task = Task::Refund {
             order: order.id,
@@ -257,7 +261,7 @@ impl LedgerEntry<'_> {
         Ok(Some(id))
     }
 
-    /// Posts a movement of money, without the lines that move nothing.
+    /// Appends a posting, omitting lines of zero.
     pub(super) fn post(&self, order: &mut Order, lines: &[(Account, i64)]) {
         debug_assert_eq!(lines.iter().map(|line| line.1).sum::<i64>(), 0);
         let lines: Vec<_> = lines.iter().copied().filter(|line| line.1 != 0).collect();
@@ -266,14 +270,14 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Keeps with an order what was done to it. The order is to be saved.
+    /// Appends an audit remark. The caller must save the order.
     pub(super) fn remark(&self, order: &mut Order, deed: Deed, why: &Why<'_>) {
         let remark = Remark { deed, reason: why.reason.to_owned(), by: why.by };
         order.postings.push(Posting { at_ms: self.at.now_ms, lines: Vec::new(), remark: Some(remark) });
     }
 }
 
-/// The indices of the tickets to cancel, in order; all live ones if none is named.
+/// Returns the sorted indices of the tickets to cancel. An empty list selects all valid tickets.
 pub(super) fn chosen_tickets(order: &Order, tickets: &[TicketId]) -> Result<Vec<usize>, Refusal> {
     if tickets.is_empty() {
         return Ok(order.valid_tickets().map(|(index, _ticket)| index).collect());

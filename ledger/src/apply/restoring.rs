@@ -1,7 +1,8 @@
-//! An order that only a replica had whose state was not the majority's.
+//! Restoring an order that existed only on a replica that diverged from the majority.
 //!
-//! Its buyer was told that it is so, and may have paid. It comes in as one whose hold has lapsed, and what was paid for it
-//! as a payment that comes late: it takes the same places if they are free, or the money goes back.
+//! The buyer received a confirmation and may have paid. The order is imported as if its hold had expired, and
+//! its payment is applied as a late payment. It books the same seats if they are free and is refunded
+//! otherwise.
 
 use super::effects::{FREE, booked, places_of};
 use super::orders::set_booked;
@@ -32,7 +33,8 @@ impl LedgerEntry<'_> {
         if known.as_ref().is_some_and(|known| known.is_same_purchase(&lost.order)) {
             return Err(Refusal::AlreadyExists.into());
         }
-        // Nothing is refused from here on. Somebody else's order may have got the number meanwhile.
+        // All checks passed; no rejection past this point. Assign a new id if another order has taken this
+        // one.
         let id = match known {
             Some(_other) => OrderId(self.next_id(lost.order.performance)),
             None => lost.order.id,
@@ -53,7 +55,7 @@ impl LedgerEntry<'_> {
                 self.settle_payment_of(id, &paid, Came::Earlier(paid_ms))?;
             }
             (PaymentStatus::Free, _) => self.book_free(&mut order)?,
-            // What the gateway says later finds the order.
+            // Leave the order expired. A later result from the gateway will still find it.
             (
                 PaymentStatus::Captured { .. }
                 | PaymentStatus::Pending
@@ -66,11 +68,12 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Ordered { order: id, status, total })
     }
 
-    /// The order as it is when its hold has lapsed and nothing was paid. Codes of its tickets stay good.
+    /// Returns a copy of the order in the expired, unpaid state. Ticket serials are preserved, so existing
+    /// codes work once it is booked.
     fn lapsed(&mut self, id: OrderId, lost: &Order) -> Order {
         let mut order = Order {
             id,
-            // One that there never was: another buyer's may have got the number of the order's own.
+            // Use an unused hold id, because another buyer's hold may have taken the original one.
             hold: HoldId(self.next_id(lost.performance)),
             status: OrderStatus::Lapsed,
             payment: PaymentStatus::Pending,

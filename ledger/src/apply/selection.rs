@@ -1,4 +1,4 @@
-//! From what a customer wants to the places they get, with prices. Nothing here changes anything.
+//! Resolving a customer's selection to priced seats. These functions do not modify state.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::refusal::Refusal;
 use crate::tables::Offer;
 use crate::terms::{PerformanceStatus, Terms};
 
-/// Refuses a performance that is not for sale at this instant.
+/// Rejects a performance that is not on sale at `now_ms`.
 pub(super) fn check_on_sale(offer: &Offer, now_ms: u64) -> Result<(), Refusal> {
     match offer.status {
         PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled),
@@ -29,7 +29,7 @@ pub(super) fn check_sale_times(terms: &Terms, now_ms: u64) -> Result<(), Refusal
     Ok(())
 }
 
-/// The places of a selection, in order of seat and area.
+/// Returns the priced seats for a selection, sorted by seat and then by area.
 pub(super) fn choose(
     inventory: &Inventory,
     selection: &Selection,
@@ -59,7 +59,7 @@ pub(super) fn check_quantity(selection: &Selection, places_max: u32) -> Result<(
     Ok(())
 }
 
-/// The seats in order; refused if one is named twice.
+/// Returns the seats sorted, or rejects them if one is listed twice.
 pub(super) fn in_order(seats: &[(SeatIndex, u8)]) -> Result<Vec<(SeatIndex, u8)>, Refusal> {
     let mut seats = seats.to_vec();
     seats.sort_unstable();
@@ -87,7 +87,7 @@ fn best_seats(inventory: &Inventory, wish: &BestAvailable) -> Result<Vec<PricedP
         return Err(Refusal::UnknownSection(section));
     }
     let fits = |category: u16| {
-        // There are at most 256 categories.
+        // The cast is safe: there are at most 256 categories.
         let category = category as u8;
         wish.category.is_none_or(|wanted| wanted == category)
             && wish.concessions.iter().all(|concession| inventory.price(category, *concession).is_some())

@@ -1,7 +1,7 @@
-//! Counting what performances sell, as they sell it.
+//! Incremental maintenance of sales totals.
 //!
-//! A performance is counted from the moment on that a command [begins](LedgerEntry::count_turnover) its turnover. Orders that
-//! were placed before are added some at a time; until its turn has come, an order can change without being counted.
+//! Counting starts when a command [creates](LedgerEntry::count_turnover) the performance's turnover. Existing
+//! orders are then added in batches. Changes to an order are ignored until the backfill has reached it.
 
 use std::num::NonZeroU64;
 
@@ -30,7 +30,7 @@ impl LedgerEntry<'_> {
         if !clock.is_sound() {
             return Err(Refusal::Invalid("the clock runs backwards, or is set too often".to_owned()).into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let holds_after = self.numbers.id;
         let known = self.memory.turnover(&self.tables, performance)?;
         let mut turnover = match known.take() {
@@ -67,7 +67,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count: views })
     }
 
-    /// Counts a hold that was made, or that an order from elsewhere had.
+    /// Counts a new hold, or the hold of an imported order.
     pub(super) fn count_hold(&mut self, performance: PerformanceId, hold: HoldId) -> Result<(), Broken> {
         if let Some(turnover) = self.memory.turnover(&self.tables, performance)?
             && turnover.has_seen(hold)
@@ -77,7 +77,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Counts what an order is, instead of what it was: to be called before it is written.
+    /// Replaces an order's stored contribution with its new one. Must be called before the order is written.
     pub(super) fn count_order(&mut self, order: &Order) -> Result<(), Broken> {
         if let Some(turnover) = self.memory.turnover(&self.tables, order.performance)?
             && order.id <= turnover.through

@@ -1,4 +1,4 @@
-//! Is the journal whole? Recomputes the hash chain from its rows.
+//! Verifies the journal by recomputing its hash chain.
 
 use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata};
 
@@ -8,7 +8,7 @@ use crate::journal::chunk::{self, Seal};
 use crate::journal::{self, ChainLink, GENESIS};
 use crate::tables::Names;
 
-/// An entry of which not all chunks have been read.
+/// An entry whose chunks have been read only in part.
 struct Partial {
     index: u64,
     chunks: Vec<Vec<u8>>,
@@ -60,7 +60,8 @@ pub(super) fn check(
     Ok(())
 }
 
-/// The chain's link at the entry, as its seal says, so that one broken link is told once.
+/// Verifies an entry's seal. Returns the stored link instead of the recomputed one, so that a break is
+/// reported only once.
 fn check_seal(
     entry: &Partial,
     seal: &Seal,
@@ -80,7 +81,7 @@ fn check_seal(
     ChainLink { index, now_ms: seal.now_ms, hash: seal.hash }
 }
 
-/// Counts the answers of a chunk into the report; returns how many of them are keyed.
+/// Adds a chunk's rows to the report's count and returns the number of keyed rows.
 fn count_rows(mut rows: &[u8], findings: &mut Findings<'_>, name: impl Fn() -> String) -> u64 {
     let mut keyed = 0;
     while !rows.is_empty() {

@@ -1,10 +1,17 @@
-//! The audit: is this copy of the ledger whole, and does it keep its promises?
+//! The audit: an independent integrity check of a copy of the ledger.
 //!
-//! It reads every record of every table once, and from what it reads derives anew what other records claim: the hash
-//! chain from the journal's rows (`chain`), the owner of every seat and the counts of every performance from holds,
-//! orders and kills (`places`), what each performance sold (`sold`), what may be here of venues that move (`transit`), every order's balances from its tickets
-//! and refunds (`money`). It changes nothing, runs on any snapshot, also of a node that sells meanwhile, and says in words
-//! what is wrong. A [`Patrol`] does a part of it in small steps.
+//! The audit reads every table except the gateway call log and the limits. It recomputes the derived data and
+//! compares it with the stored values:
+//!
+//! - `chain`: the journal's hash chain, from its rows.
+//! - `places`: seat owners and seat counts, from holds, orders and kills.
+//! - `sold`: the sales totals of each performance, from its orders.
+//! - `money`: each order's balances, from its tickets and refunds.
+//! - `transit`: the rows that may exist for migrating or migrated venues.
+//! - `offices`: till receipts, attendance counts and allotments.
+//!
+//! It is read-only and runs on any snapshot, including one from a node that is selling. Violations are
+//! reported as readable text. A [`Patrol`] runs a subset of the checks incrementally.
 
 mod chain;
 mod money;
@@ -24,51 +31,51 @@ use crate::journal::ChainLink;
 use crate::record;
 use crate::tables::Names;
 
-/// How many violations are told in words; the others are only counted.
+/// Maximum number of violations described in a report. Further violations are only counted.
 pub const VIOLATIONS_TOLD_MAX: usize = 1_000;
 
-/// What an audit found.
+/// The result of an audit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Entries of the journal.
+    /// Number of journal entries.
     pub entries: u64,
-    /// Answers in the journal.
+    /// Number of responses in the journal.
     pub answers: u64,
-    /// Performances on sale or sold.
+    /// Number of performances, past and upcoming.
     pub performances: u64,
-    /// Open holds.
+    /// Number of open holds.
     pub holds: u64,
-    /// Orders.
+    /// Number of orders.
     pub orders: u64,
-    /// Places that are sold: tickets that admit.
+    /// Number of valid tickets.
     pub tickets_valid: u64,
-    /// Tasks in the outbox.
+    /// Number of outbox tasks.
     pub tasks: u64,
     /// The venues that this ledger sells, each with the epoch of its placement.
     pub sold_here: BTreeMap<u32, u64>,
-    /// The chain's last link, as recomputed.
+    /// The last link of the hash chain.
     pub head: Option<ChainLink>,
-    /// What is wrong, in words; the first [`VIOLATIONS_TOLD_MAX`].
+    /// Descriptions of the first [`VIOLATIONS_TOLD_MAX`] violations.
     pub violations: Vec<String>,
-    /// How much is wrong.
+    /// Total number of violations.
     pub violations_count: u64,
 }
 
-/// How far an audit is.
+/// Progress of a running audit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
-    /// What it reads.
+    /// Name of the table being read.
     pub table: &'static str,
-    /// How many records of it were read.
+    /// Number of its records read so far.
     pub done: u64,
-    /// How many there are.
+    /// Total number of its records.
     pub total: u64,
 }
 
-/// Audits the ledger whose tables have names under `namespace`. `progress` is called every few thousand records.
+/// Audits the ledger whose tables are in `namespace`. Calls `progress` every few thousand records.
 ///
 /// # Errors
-/// When the storage failed. Records that are damaged or contradict each other are no errors but violations in the report.
+/// Fails on a storage error. Corrupt or inconsistent records are reported as violations, not as errors.
 pub fn audit(
     state: &ReadTransaction,
     namespace: &str,
@@ -82,8 +89,8 @@ pub fn audit(
     Ok(findings.report)
 }
 
-/// What is wrong with several groups' ledgers together, in words: a venue that more than one of them sells. The reports
-/// must be of one moment: a venue that settles between two of them would be told wrongly.
+/// Describes each venue that more than one group sells. The reports must be from the same point in time: a
+/// migration that completes between two of them causes a false positive.
 #[must_use]
 pub fn contested(reports: &[(String, &Report)]) -> Vec<String> {
     let mut sellers: BTreeMap<u32, Vec<String>> = BTreeMap::new();
@@ -99,14 +106,14 @@ pub fn contested(reports: &[(String, &Report)]) -> Vec<String> {
 }
 
 impl Report {
-    /// Whether nothing is wrong.
+    /// Returns whether the audit found no violations.
     #[must_use]
     pub const fn is_whole(&self) -> bool {
         self.violations_count == 0
     }
 }
 
-/// The report under way.
+/// The report being built.
 struct Findings<'p> {
     report: Report,
     progress: &'p mut dyn FnMut(Progress),
@@ -128,7 +135,7 @@ impl Findings<'_> {
         }
     }
 
-    /// The content of a record; none, and a violation, if it is damaged.
+    /// Decodes a record. If it is corrupt, reports a violation and returns `None`.
     fn decoded<T: serde::de::DeserializeOwned>(
         &mut self,
         bytes: &[u8],

@@ -1,9 +1,9 @@
-//! Is every order's money accounted for?
+//! Verifies that each order's postings match its payment, tickets and refunds.
 
 use crate::money::Account;
 use crate::order::{Order, OrderStatus, PaymentStatus, Refund, RefundStatus, TicketStatus};
 
-/// What is wrong with an order's money and statuses, in words.
+/// Describes each inconsistency in an order's balances and statuses.
 pub(super) fn faults(order: &Order) -> Vec<String> {
     let mut faults = Vec::new();
     let mut check = |holds: bool, what: &str| {
@@ -43,7 +43,8 @@ pub(super) fn faults(order: &Order) -> Vec<String> {
     );
     check(order.balance(Account::Sales) == -valid, "the sales are not the price of its live tickets");
     check(order.balance(Account::Fees) <= 0, "its fees are negative");
-    // What is done at the gateway crosses what we asked it for, which it refuses then.
+    // A refund or dispute at the gateway can race with a refund requested here, which the gateway then
+    // rejects. Exclude pending refunds in that case.
     let is_there = |refund: &Refund| matches!(refund.status, RefundStatus::AtGateway { .. });
     let crossed = if order.refunds.iter().any(is_there) { requested } else { 0 };
     check(settled + requested - crossed <= captured, "more goes back than came");

@@ -1,4 +1,4 @@
-//! Do tills, doors and allotments add up? See the invariants of [`office`](crate::office).
+//! Verifies the till, door and allotment invariants listed in [`office`](crate::office).
 
 use redb::ReadableTable;
 
@@ -20,7 +20,7 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
         let (scope, item) = split_pair(key.value());
         let (scope, kind) = (scope & !0xff, scope as u8);
         let fault = record::unseal(bytes.value()).and_then(|_content| match kind {
-            // Of a venue that comes or goes, some rows are missing.
+            // A venue that is not sold here may be mid-migration and missing some rows.
             Till::KIND | Visitors::KIND | Open::KIND if !ledger.standing(venue_in(key.value()))?.sells() => {
                 Ok(None)
             }

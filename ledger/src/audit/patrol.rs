@@ -1,7 +1,9 @@
-//! A part of the audit in small steps, for a node that sells: do a performance's index of orders, its orders and its seats agree?
+//! An incremental consistency check for live nodes. It verifies that a performance's order index, orders and
+//! seats agree.
 //!
-//! Each step reads a snapshot of its own and compares only what one commit changes together. So sales between the steps are no
-//! findings, and no snapshot lives long enough to make the file grow.
+//! Each step reads its own snapshot and compares only records that are changed in the same commit. Sales
+//! between steps therefore cause no false positives, and no snapshot lives long enough to make the database
+//! file grow.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +18,7 @@ use crate::order::Order;
 use crate::read::Reader;
 use crate::tables::{self, BLOCK_SEATS, IdKey, Names, PairKey, SeatBlock, SeatsKey, block_key, order_key};
 
-/// A walk through one performance.
+/// A resumable consistency check of one performance.
 #[derive(Debug, Clone)]
 pub struct Patrol {
     performance: PerformanceId,
@@ -25,23 +27,24 @@ pub struct Patrol {
 
 #[derive(Debug, Clone, Copy)]
 enum Next {
-    /// The index, from this order on: each is there, and has its seats.
+    /// Check, starting at this order, that each indexed order exists and owns its seats.
     Orders(OrderId),
-    /// The seats, from this block on: each that is booked has a ticket, of an order in the index.
+    /// Check, starting at this block, that each booked seat has a ticket in an indexed order.
     Seats(u32),
 }
 
 impl Patrol {
-    /// At its beginning.
+    /// Starts a check of `performance`.
     #[must_use]
     pub const fn of(performance: PerformanceId) -> Self {
         Self { performance, next: Some(Next::Orders(OrderId(0))) }
     }
 
-    /// Reads some `limit` orders, and tells what is wrong in words; none when the walk is over, or the venue is not sold here.
+    /// Checks the next `limit` or so orders or seats and returns descriptions of the violations. Returns
+    /// `None` if the check is complete or this group does not sell the venue.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn step(
         &mut self,
         state: &ReadTransaction,

@@ -1,10 +1,12 @@
-//! Does every place have at most one owner, and do the counts agree?
+//! Verifies that every seat has at most one owner and that all counts agree.
 //!
-//! Holds, orders and kills each *claim* places. A claim on a seat is right if the seat's block names the claimer; since a
-//! seat names one owner, no two can both be right. Then the claims are counted: if a performance's blocks and header have
-//! as many held, booked and killed places as are claimed, no place is taken without an owner either.
+//! Holds, orders and kills each *claim* seats. A claim is valid if the seat's block names the claimant as its
+//! owner. A seat has only one owner field, so two claims on it cannot both be valid. The claims are then
+//! counted. If a performance's blocks and header show as many held, booked and killed seats as were claimed,
+//! no seat is taken without an owner either.
 //!
-//! A venue that is not here whole (it arrives, or its rows are being removed) claims nothing: its rows are only read.
+//! A venue whose data is incomplete, because it is being received or deleted, makes no claims. Its rows are
+//! only decoded.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +29,7 @@ use crate::terms::PerformanceStatus;
 
 type Records = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 
-/// The tables, and what was derived of them so far.
+/// The open tables and the totals derived from them so far.
 struct Books {
     seats: ReadOnlyTable<&'static SeatsKey, &'static [u8]>,
     holds: Records,
@@ -35,24 +37,24 @@ struct Books {
     outbox: ReadOnlyTable<u64, &'static [u8]>,
     standings: BTreeMap<u32, Standing>,
     tallies: BTreeMap<PerformanceId, Tally>,
-    /// Live tickets by customer, as claimed.
+    /// Live ticket counts by customer, derived from holds and orders.
     customers: BTreeMap<(PerformanceId, CustomerKey), u32>,
     turnovers: sold::Turnovers,
-    /// The block that was looked at last: neighbours share it.
+    /// The most recently read block, cached because adjacent seats share it.
     last_block: Option<(SeatsKey, SeatBlock)>,
 }
 
-/// The counts of a performance, three times over.
+/// A performance's seat counts from three sources: its header, its seat blocks and the claims.
 struct Tally {
     status: PerformanceStatus,
     seat_count: usize,
     area_capacities: Vec<u32>,
     header: Header,
-    /// Seats by status, as the blocks say.
+    /// Seat counts by status, according to the blocks.
     stored: [u32; 4],
-    /// Seats by status, as holds, orders and kills say.
+    /// Seat counts by status, according to holds, orders and kills.
     claimed: [u32; 4],
-    /// Held and booked places by area, as holds and orders say.
+    /// Held and booked admissions per area, according to holds and orders.
     areas: Vec<(u32, u32)>,
 }
 
@@ -212,7 +214,8 @@ impl Books {
             match hold.order {
                 None => self.count_customers(hold.performance, &hold.customers, hold.places.len()),
                 Some(order_id) => {
-                    // Its order counts the places. Damaged orders are told where orders are checked.
+                    // The order counts these seats toward the ticket limit. `check_orders` reports corrupt
+                    // orders.
                     let order = tables::order_of(&self.orders, order_id).unwrap_or_default();
                     let fits =
                         |order: Order| order.hold == id && order.status == OrderStatus::AwaitingPayment;
@@ -320,7 +323,7 @@ impl Books {
                 }),
                 Task::IndexOrder { order, .. } | Task::Notify { order, .. } => self.order(order).is_some(),
                 Task::Announce { performance, .. } => self.tallies.contains_key(&performance),
-                // A performance may have been withdrawn since.
+                // Do not check the performance, which may have been withdrawn since.
                 Task::Report { report, .. } => report.order().is_none_or(|order| self.order(order).is_some()),
                 Task::CancelOrders { performance } => {
                     let tally = self.tallies.get(&performance);
@@ -358,7 +361,7 @@ impl Books {
         Ok(())
     }
 
-    /// Tasks that were put aside: only while their venue arrives, or is being discarded.
+    /// Checks that staged tasks exist only for venues that are being received or deleted.
     fn check_arriving(
         &self,
         table: &ReadOnlyTable<(u32, u64), &'static [u8]>,
@@ -375,7 +378,8 @@ impl Books {
         Ok(())
     }
 
-    /// Whether a venue's rows must agree with each other here; tells of rows that may not be here at all.
+    /// Returns whether the venue's data is complete here and must be consistent. Reports a violation if the
+    /// venue should have no rows at all.
     fn is_whole(&self, venue: u32, findings: &mut Findings<'_>, name: impl FnOnce() -> String) -> bool {
         transit::may_be_here(&self.standings, venue, findings, name);
         transit::is_whole(&self.standings, venue)
@@ -413,7 +417,7 @@ impl Books {
         }
     }
 
-    /// Notes that somebody claims a place, and checks that a seat says so too.
+    /// Records a claim on a seat or area. For a seat, also checks that its stored owner matches.
     fn claim(
         &mut self,
         performance: PerformanceId,
@@ -458,7 +462,7 @@ impl Books {
             return Ok(Some(block.seats[slot]));
         }
         let Some(bytes) = self.seats.get(&key)? else { return Ok(None) };
-        // Damaged blocks are told where blocks are counted.
+        // `count_blocks` reports corrupt blocks.
         let Ok(block) = SeatBlock::decode(bytes.value()) else { return Ok(None) };
         let seat = block.seats[slot];
         self.last_block = Some((key, block));

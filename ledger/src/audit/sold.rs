@@ -1,4 +1,4 @@
-//! Is what performances sold what their orders say?
+//! Verifies each performance's sales totals against its orders.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ use crate::order::Order;
 use crate::tables::Names;
 use crate::turnover::Turnover;
 
-/// The turnovers as they are kept, each beside one that is counted again.
+/// Each stored turnover, paired with its recomputed counterpart.
 pub(super) struct Turnovers(BTreeMap<PerformanceId, (Turnover, Turnover)>);
 
 impl Turnovers {
-    /// Those of venues that are here whole.
+    /// Reads the turnovers of all venues whose data is complete here.
     pub(super) fn read(
         state: &ReadTransaction,
         names: &Names,
@@ -24,7 +24,7 @@ impl Turnovers {
         findings: &mut Findings<'_>,
     ) -> Result<Self, Broken> {
         let table = match state.open_table(names.turnovers()) {
-            // The state was written before there were any.
+            // The database predates the turnover table.
             Err(TableError::TableDoesNotExist(_)) => return Ok(Self(BTreeMap::new())),
             table => table?,
         };

@@ -1,4 +1,4 @@
-//! What may a ledger have of venues that move, or have moved?
+//! Verifies that the rows of migrating and migrated venues match their migration state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::ids::OrderId;
 use crate::migration::{Conflict, RowName, Stage, Standing};
 use crate::tables::Names;
 
-/// Where the venues stand that ever moved; damaged records are told.
+/// Reads all migration states and reports corrupt records.
 pub(super) fn standings(
     state: &ReadTransaction,
     names: &Names,
@@ -71,15 +71,16 @@ pub(super) fn check_conflicts(
     Ok(())
 }
 
-/// Whether a venue's rows must agree with each other here.
+/// Returns whether the venue's data is complete here and must be consistent.
 pub(super) fn is_whole(standings: &BTreeMap<u32, Standing>, venue: u32) -> bool {
     standings.get(&venue).is_none_or(|standing| {
-        // Whoever yielded a venue has all of it for as long as orders are in conflict; it is not theirs.
+        // A group that yielded a venue no longer owns it, but keeps all its rows until the conflicts are
+        // resolved.
         standing.owned_at().is_some() || matches!(standing.stage, Stage::Yielded(_))
     })
 }
 
-/// Whether a row may be here at all; one of a venue that has gone may not.
+/// Reports a violation if a row belongs to a venue that was completely deleted from this group.
 pub(super) fn may_be_here(
     standings: &BTreeMap<u32, Standing>,
     venue: u32,

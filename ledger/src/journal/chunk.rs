@@ -1,7 +1,7 @@
-//! The bytes of a chunk of the journal.
+//! Binary format of a journal chunk.
 //!
-//! A chunk is rows, end to end; then, in the last chunk of an entry, the seal; then one byte that says whether the seal
-//! is there; then the CRC-32C of all that. Integers are little-endian.
+//! A chunk consists of the concatenated rows, the seal (only in an entry's last chunk), one byte that flags
+//! whether the seal is present, and a CRC-32C of all preceding bytes. Integers are little-endian.
 //!
 //! ```text
 //! row:  flags u8 (1: keyed, 2: owned) | owner u32, if owned | key id u128 | body hash u128 | length u32 | answer
@@ -11,8 +11,8 @@
 use crate::broken::Broken;
 use crate::record;
 
-/// A chunk is closed before it exceeds this, so that it fits a page of 16 KiB with its key. A larger row has a chunk
-/// of its own.
+/// Maximum size of a chunk's rows in bytes, chosen so that a chunk and its key fit in a 16 KiB page. A larger
+/// row gets its own chunk.
 pub(super) const CHUNK_LEN_MAX: usize = 16_000;
 
 const ROW_HEAD_LEN: usize = 1 + 16 + 16 + 4;
@@ -23,22 +23,22 @@ const OWNED: u8 = 2;
 const CONTINUED: u8 = 0;
 const SEALED: u8 = 1;
 
-/// A row of the journal.
+/// One command's row in the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Row<'a> {
-    /// The key's id, if the command had a key.
+    /// Id of the idempotency key, if the command had one.
     pub(crate) id: Option<u128>,
-    /// The number of the venue that was asked about; 0 for none.
+    /// Number of the venue that the command concerns, or 0 for none.
     pub(crate) owner: u32,
     pub(crate) body: u128,
     pub(crate) answer: &'a [u8],
 }
 
-/// What ends an entry.
+/// The trailer that ends an entry and links it into the hash chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Seal {
     pub(crate) now_ms: u64,
-    /// How many keyed rows the journal has up to and with this entry.
+    /// Number of keyed rows in the journal up to and including this entry.
     pub(crate) rows_keyed: u64,
     pub(crate) memo: Vec<u8>,
     pub(crate) hash: [u8; 32],
@@ -58,14 +58,15 @@ impl Row<'_> {
         }
         chunk.extend_from_slice(&self.id.unwrap_or(0).to_le_bytes());
         chunk.extend_from_slice(&self.body.to_le_bytes());
-        // An answer is at most a list of all seats of a hall: some hundred kilobytes.
+        // The cast is safe: the largest response lists all seats of a hall, a few hundred kilobytes.
         chunk.extend_from_slice(&(self.answer.len() as u32).to_le_bytes());
         chunk.extend_from_slice(self.answer);
     }
 }
 
 impl Seal {
-    /// The hash of an entry: BLAKE3 of the hash before it, the entry's index, this seal and all bytes of its rows.
+    /// Computes and stores the entry's hash: BLAKE3 over the previous hash, the log index, the seal's other
+    /// fields and all row bytes.
     pub(crate) fn chain(
         &mut self,
         before: &[u8; 32],
@@ -83,13 +84,13 @@ impl Seal {
     }
 }
 
-/// Closes the rows of a chunk, with the seal if it is the entry's last.
+/// Appends the chunk trailer and checksum. Pass the seal for an entry's last chunk.
 pub(super) fn close(rows: &mut Vec<u8>, seal: Option<&Seal>) {
     match seal {
         None => rows.push(CONTINUED),
         Some(seal) => {
             rows.extend_from_slice(&seal.memo);
-            // A memo is a handful of counters.
+            // The cast is safe: a memo holds only a few counters.
             rows.extend_from_slice(&(seal.memo.len() as u16).to_le_bytes());
             rows.extend_from_slice(&seal.now_ms.to_le_bytes());
             rows.extend_from_slice(&seal.rows_keyed.to_le_bytes());
@@ -100,7 +101,7 @@ pub(super) fn close(rows: &mut Vec<u8>, seal: Option<&Seal>) {
     record::seal(rows);
 }
 
-/// Takes a stored chunk apart into the bytes of its rows and, if it is the last of its entry, the seal.
+/// Verifies a stored chunk and splits it into its row bytes and, for an entry's last chunk, the seal.
 pub(crate) fn open(chunk: &[u8]) -> Result<(&[u8], Option<Seal>), Broken> {
     let content = record::unseal(chunk)?;
     let short = || Broken::damaged("a chunk of the journal is too short");
@@ -120,7 +121,7 @@ pub(crate) fn open(chunk: &[u8]) -> Result<(&[u8], Option<Seal>), Broken> {
     Ok((rows, Some(Seal { now_ms, rows_keyed, memo: memo.to_vec(), hash })))
 }
 
-/// The row at the start of `rows`, and what follows it.
+/// Decodes the first row of `rows` and returns it with the remaining bytes.
 pub(crate) fn first_row(rows: &[u8]) -> Result<(Row<'_>, &[u8]), Broken> {
     let short = || Broken::damaged("a row of the journal is cut off");
     let (flags, mut rest) = rows.split_first().ok_or_else(short)?;

@@ -1,8 +1,8 @@
-//! Where in the journal each lately used key was answered.
+//! In-memory index from recent idempotency keys to their journal rows.
 
 use std::collections::HashMap;
 
-/// Where a row of the journal begins.
+/// Position of a row in the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Location {
     pub(super) index: u64,
@@ -10,19 +10,20 @@ pub(super) struct Location {
     pub(super) offset: u32,
 }
 
-/// The index of keys: two generations of a fixed number of rows each. When the younger is full, the elder goes.
+/// The key index: two fixed-size generations. When the young generation fills up, the old one is dropped.
 ///
-/// Which keys are known depends only on how many keyed rows the journal has, not on when a process started: replicas
-/// must agree whether a key is a repetition. The maps are looked up, never iterated.
+/// The set of indexed keys depends only on the number of keyed rows in the journal, not on when the process
+/// started, because all replicas must agree on whether a request is a retry. The maps are never iterated, so
+/// hash order cannot affect results.
 pub(super) struct Keys {
     generation_len: u64,
     young: HashMap<Id, Location>,
     old: HashMap<Id, Location>,
-    /// How many keyed rows there are in the whole journal.
+    /// Total number of keyed rows in the journal.
     rows: u64,
 }
 
-// Halves of a u128: aligned to eight bytes, an entry takes 32 bytes instead of 48.
+// A `u128` split in halves. With 8-byte alignment, a map entry takes 32 bytes instead of 48.
 type Id = (u64, u64);
 
 const fn halves(id: u128) -> Id {
@@ -30,7 +31,7 @@ const fn halves(id: u128) -> Id {
 }
 
 impl Keys {
-    /// At least half of `keys_max` and at most all of it are known at any time.
+    /// Creates an index that retains between `keys_max / 2` and `keys_max` of the most recent keys.
     pub(super) fn new(keys_max: usize) -> Self {
         let generation_len = (keys_max as u64 / 2).max(1);
         Self { generation_len, young: HashMap::new(), old: HashMap::new(), rows: 0 }
@@ -51,12 +52,13 @@ impl Keys {
         self.rows += 1;
         if self.rows.is_multiple_of(self.generation_len) {
             std::mem::swap(&mut self.young, &mut self.old);
-            // Cleared, not replaced: its memory serves the next generation.
+            // Clear instead of replacing, so the next generation reuses the allocation.
             self.young.clear();
         }
     }
 
-    /// Starts over, for a journal of so many keyed rows; the rows from the number returned on are to be restored.
+    /// Resets the index for a journal with `rows` keyed rows. Returns the number of the first row that the
+    /// caller must restore.
     pub(super) fn restart(&mut self, rows: u64) -> u64 {
         self.young.clear();
         self.old.clear();
@@ -64,7 +66,7 @@ impl Keys {
         (rows / self.generation_len).saturating_sub(1) * self.generation_len
     }
 
-    /// Puts back the keyed row with this number, counted from 0.
+    /// Reinserts the keyed row with this zero-based number.
     pub(super) fn restore(&mut self, number: u64, id: u128, at: Location) {
         let young = number / self.generation_len == self.rows / self.generation_len;
         let generation = if young { &mut self.young } else { &mut self.old };

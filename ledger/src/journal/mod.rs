@@ -1,19 +1,21 @@
-//! The journal: what was answered to which key, and the hash chain over it.
+//! The journal: a hash-chained record of command responses, used for idempotency and auditing.
 //!
-//! Every applied entry that changed or answered anything becomes one record of one table, keyed by the entry's log
-//! index (and a chunk number, if there is much of it), so the table only grows at its end and a batch of a thousand
-//! commands costs a handful of inserts. A row names the key, a hash of what was asked, and the answer as bytes; what
-//! they mean is the user's business, so that any part of a state machine can keep a journal of its own.
+//! Each applied log entry that changed state or stored a response becomes one record in a single table. The
+//! record is keyed by log index and chunk number (large entries span several chunks). The table is therefore
+//! append-only, and a batch of a thousand commands costs only a few inserts. Each row holds the idempotency
+//! key, a hash of the request and the encoded response. The journal treats responses as opaque bytes, so any
+//! part of the state machine can have its own journal.
 //!
-//! The last chunk of an entry ends in a *seal*: the time, a memo in which the user keeps its counters, and the BLAKE3
-//! hash of the previous seal's hash and everything in the entry. The chain can be recomputed from this table alone.
+//! The last chunk of an entry ends with a *seal*: the entry's time, a memo in which the caller stores its
+//! counters, and a BLAKE3 hash over the previous seal's hash and the entry's contents. The chain can be
+//! recomputed from this table alone.
 //!
-//! **Repetitions**: an index in memory knows the last keys (between half of `keys_max` and all of it), and is rebuilt from
-//! the journal's tail when the journal is opened. A key that is older is forgotten: its command would be applied again,
-//! and only what the rules of its domain say then protects it (a hold is ordered at most once, a payment settled once).
+//! **Retries**: an in-memory index holds the most recent keys (between `keys_max / 2` and `keys_max`) and is
+//! rebuilt from the journal's tail on open. A command with an older key is applied again. Only the domain
+//! rules protect it then: for example, a hold can be ordered only once and a payment settled only once.
 //!
-//! One entry goes: [`begin`](Journal::begin), then per command [`find`](Journal::find) and, if nothing was found,
-//! [`record`](Journal::record) or [`note`](Journal::note), then [`finish`](Journal::finish).
+//! For each entry, call [`begin`](Journal::begin). For each command, call [`find`](Journal::find) and, if the
+//! key is new, [`record`](Journal::record) or [`note`](Journal::note). Then call [`finish`](Journal::finish).
 
 pub(crate) mod chunk;
 mod keys;
@@ -30,31 +32,31 @@ use crate::migration::{Blob, KeptAnswer};
 use crate::position::Position;
 use crate::visitor::TableVisitor;
 
-/// What the journal knows of a key.
+/// Result of looking up an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Found {
-    /// Nothing: the command is to be applied.
+    /// The key is unknown, so the command must be applied.
     Nothing,
-    /// The same was asked before; this was the answer.
+    /// The same request was already applied.
     Answered {
-        /// The log index of the entry that answered.
+        /// Log index of the entry that produced the response.
         index: u64,
-        /// The answer.
+        /// The stored response.
         answer: Vec<u8>,
     },
-    /// Something else was asked with this key.
+    /// The key was already used for a different request.
     Reused,
 }
 
-/// The chain at an entry: whoever keeps it can later prove that nothing before it was changed.
+/// The state of the hash chain after an entry. A saved link proves later that no earlier entry was altered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct ChainLink {
     /// The entry's log index.
     pub index: u64,
-    /// When the entry was applied, in milliseconds since 1970.
+    /// Time of the entry, in Unix milliseconds.
     pub now_ms: u64,
-    /// The hash over everything up to and with this entry.
+    /// Hash of the journal up to and including this entry.
     pub hash: [u8; 32],
 }
 
@@ -64,19 +66,20 @@ pub const GENESIS: [u8; 32] = [0; 32];
 // Log index and chunk number, big-endian.
 pub(crate) type ChunkKey = [u8; 12];
 
-/// A journal. See the module's description.
+/// A hash-chained journal of responses. See the module documentation.
 pub struct Journal {
     table: String,
     keys: Keys,
     head: ChainLink,
     memo: Vec<u8>,
     at: Position,
-    /// The rows of the entry under way, cut into chunks.
+    /// Rows of the current entry, split into chunks.
     chunks: Vec<Vec<u8>>,
 }
 
 impl Journal {
-    /// A journal in the table of this name, with an index of at most `keys_max` keys (32 bytes of memory each).
+    /// Creates a journal stored in `table`. Its index holds at most `keys_max` keys, at 32 bytes of memory
+    /// each.
     #[must_use]
     pub fn new(table: &str, keys_max: usize) -> Self {
         Self {
@@ -89,15 +92,15 @@ impl Journal {
         }
     }
 
-    /// Sets how many keys are known at the most, from the next [`open`](Self::open) on.
+    /// Sets the capacity of the key index. Call [`open`](Self::open) afterwards to rebuild the index.
     pub(crate) fn remember(&mut self, keys_max: u64) {
         self.keys = Keys::new(usize::try_from(keys_max).unwrap_or(usize::MAX));
     }
 
-    /// Creates the table if it is missing, reads the last seal and rebuilds the index of keys.
+    /// Creates the table if it is missing, reads the last seal and rebuilds the key index.
     ///
     /// # Errors
-    /// When the storage failed or the journal's tail is damaged.
+    /// Fails on a storage error or if the journal's tail is corrupt.
     pub fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
         let table = state.open_table(definition(&self.table))?;
         let Some((link, seal)) = last_seal(&table, u64::MAX)? else {
@@ -129,30 +132,30 @@ impl Journal {
         Ok(())
     }
 
-    /// Shows the journal's table.
+    /// Passes the journal's table to `visitor`.
     ///
     /// # Errors
-    /// What the visitor says.
+    /// Returns the visitor's error.
     pub fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table(definition(&self.table))
     }
 
-    /// The memo of the last entry; empty before the first.
+    /// Returns the memo of the last entry, or an empty slice if there is no entry yet.
     #[must_use]
     pub fn memo(&self) -> &[u8] {
         &self.memo
     }
 
-    /// The chain's last link.
+    /// Returns the last link of the hash chain.
     #[must_use]
     pub const fn head(&self) -> ChainLink {
         self.head
     }
 
-    /// Begins an entry. The position returned has the time to use: it never runs backwards.
+    /// Begins an entry. Returns the position to use, with the time clamped so that it never decreases.
     ///
     /// # Errors
-    /// [`Broken::Contradiction`] when an entry with this index or a later one was applied before.
+    /// Returns [`Broken::Contradiction`] if an entry with this or a later index was already applied.
     pub fn begin(&mut self, at: Position) -> Result<Position, Broken> {
         if at.index <= self.head.index {
             let last = self.head.index;
@@ -163,14 +166,14 @@ impl Journal {
         Ok(self.at)
     }
 
-    /// What was answered to a key, also earlier in this entry.
+    /// Looks up the response stored for `key`, including responses recorded earlier in the current entry.
     ///
     /// # Errors
-    /// When the storage failed or the row is damaged.
+    /// Fails on a storage error or a corrupt row.
     pub fn find(&self, state: &WriteTransaction, key: Key) -> Result<Found, Broken> {
         let Some(at) = self.keys.find(key.id) else { return Ok(Found::Nothing) };
         if at.index > self.head.index {
-            // Of the entry under way.
+            // The row belongs to the current entry and is not in the table yet.
             let rows = self.chunks.get(at.chunk as usize).map_or(&[][..], Vec::as_slice);
             return answer_at(rows, at, key);
         }
@@ -182,28 +185,30 @@ impl Journal {
         answer_at(rows, at, key)
     }
 
-    /// Records the answer to a key that [`find`](Self::find) knew nothing of. `owner` is the number of the venue that was
-    /// asked about, so that its answers can go where the venue goes; 0 for none.
+    /// Records the response for a key that [`find`](Self::find) reported as unknown. `owner` is the number of
+    /// the venue that the command concerns, or 0 for none. It lets a venue's responses migrate with the
+    /// venue.
     pub fn record(&mut self, key: Key, owner: u32, answer: &[u8]) {
         let (chunk, offset) = self.push(&Row { id: Some(key.id), owner, body: key.body, answer });
         self.keys.push(key.id, Location { index: self.at.index, chunk, offset });
     }
 
-    /// Records the answer to a command without a key; `body` is a hash of the command.
+    /// Records the response to a command without an idempotency key. `body` is a hash of the command.
     pub fn note(&mut self, body: u128, answer: &[u8]) {
         self.push(&Row { id: None, owner: 0, body, answer });
     }
 
-    /// Whether nothing has been recorded in this entry.
+    /// Returns whether the current entry has no rows.
     #[must_use]
     pub const fn is_idle(&self) -> bool {
         self.chunks.is_empty()
     }
 
-    /// Writes the entry and extends the chain, unless nothing was recorded. `memo` is at most 65,535 bytes long.
+    /// Writes the entry and extends the hash chain. Does nothing if the entry has no rows. `memo` must not
+    /// exceed 65,535 bytes.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn finish(&mut self, state: &WriteTransaction, memo: &[u8]) -> Result<(), Broken> {
         if self.is_idle() {
             return Ok(());
@@ -215,7 +220,7 @@ impl Journal {
         let last = self.chunks.len() - 1;
         for (number, mut rows) in self.chunks.drain(..).enumerate() {
             chunk::close(&mut rows, (number == last).then_some(&seal));
-            // An entry has a few thousand rows, so a few hundred chunks.
+            // The cast is safe: an entry has a few thousand rows, which fill a few hundred chunks.
             table.insert(&chunk_key(self.at.index, number as u32), rows.as_slice())?;
         }
         self.head = ChainLink { index: self.at.index, now_ms: seal.now_ms, hash: seal.hash };
@@ -236,41 +241,43 @@ impl Journal {
     }
 }
 
-/// The chain's link at an entry, if the entry is in the journal.
+/// Returns the chain link of the entry at `index`, or `None` if that entry is not in the journal.
 ///
 /// # Errors
-/// When the storage failed or the record is damaged.
+/// Fails on a storage error or a corrupt record.
 pub fn link_at(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, Broken> {
     Ok(link_upto(state, table, index)?.filter(|link| link.index == index))
 }
 
-/// The chain's last link at or before an entry; none before the first. Replicas that have it differently have parted.
+/// Returns the last chain link at or before `index`, if any. Replicas that return different links for the
+/// same index have diverged.
 ///
 /// # Errors
-/// When the storage failed or the record is damaged.
+/// Fails on a storage error or a corrupt record.
 pub fn link_upto(state: &ReadTransaction, table: &str, index: u64) -> Result<Option<ChainLink>, Broken> {
     let table = state.open_table(definition(table))?;
     Ok(last_seal(&table, index)?.map(|(link, _seal)| link))
 }
 
-/// The chain's last link.
+/// Returns the last link of the hash chain.
 ///
 /// # Errors
-/// When the storage failed or the record is damaged.
+/// Fails on a storage error or a corrupt record.
 pub fn head(state: &ReadTransaction, table: &str) -> Result<Option<ChainLink>, Broken> {
     link_upto(state, table, u64::MAX)
 }
 
-/// The memo of the last entry; empty before the first.
+/// Returns the memo of the last entry, or an empty vector if there is no entry yet.
 pub(crate) fn last_memo(state: &ReadTransaction, table: &str) -> Result<Vec<u8>, Broken> {
     let table = state.open_table(definition(table))?;
     Ok(last_seal(&table, u64::MAX)?.map_or_else(Vec::new, |(_link, seal)| seal.memo))
 }
 
-/// What a venue's keys were answered after an entry and since an instant: the latest, at most so many, in order.
+/// Returns the keyed responses of venue `owner` recorded after log index `after` and no earlier than
+/// `since_ms`. The result holds the most recent `max` responses, oldest first.
 ///
 /// # Errors
-/// When the storage failed or a record is damaged.
+/// Fails on a storage error or a corrupt record.
 pub fn answers_of(
     state: &ReadTransaction,
     table: &str,
@@ -281,7 +288,7 @@ pub fn answers_of(
 ) -> Result<Vec<KeptAnswer>, Broken> {
     let table = state.open_table(definition(table))?;
     let mut answers = Vec::new();
-    // Backwards: an entry's seal, which has its time, is in its last chunk.
+    // Iterate backwards, because an entry's time is in the seal of its last chunk.
     for chunk in table.range::<&ChunkKey>(&chunk_key(after.saturating_add(1), 0)..)?.rev() {
         let (_key, bytes) = chunk?;
         let (mut rows, seal) = chunk::open(bytes.value())?;

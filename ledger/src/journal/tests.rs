@@ -27,7 +27,7 @@ impl Book {
         state.commit().unwrap();
     }
 
-    /// One entry that answers each of these keys with its own number, `len` times over.
+    /// Applies one entry. The response for each key is the key's number, repeated for `len` bytes.
     fn entry(&mut self, keys: std::ops::Range<u128>, len: usize) {
         self.index += 1;
         let state = self.state.begin_write().unwrap();
@@ -95,7 +95,7 @@ fn much_is_cut_into_chunks_and_found_again() {
 fn which_keys_are_known_does_not_depend_on_when_the_process_started() {
     let mut book = Book::new(20);
     for entry in 0..60u128 {
-        // Entries of one to four keys, so that generations end within entries and between them.
+        // Use one to four keys per entry, so that generations roll over both within and between entries.
         let first = entry * 4;
         book.entry(first..first + 1 + entry % 4, 5);
         let known = book.known(0..first + 4);

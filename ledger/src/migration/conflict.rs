@@ -1,4 +1,4 @@
-//! Orders that a group sold, or changed, after another one had taken the venue over from it.
+//! Conflicts: orders that a group sold or changed after another group took over the venue.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -6,65 +6,67 @@ use serde::Deserialize;
 use crate::ids::OrderId;
 use crate::order::{Order, RefundStatus};
 
-/// An order of which the venue's owner knows nothing, or something older.
+/// An order that the venue's new owner does not have, or has only in an older version.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Conflict {
-    /// Which.
+    /// The conflicting order.
     pub order: OrderId,
-    /// What the owner knows of it.
+    /// Whether the order is new or was changed.
     pub origin: Origin,
-    /// What is to become of it, if somebody said so.
+    /// The chosen resolution, if one has been chosen.
     pub verdict: Option<Verdict>,
-    /// How often something was said: a request to the owner names it, so that its answer belongs to one verdict.
+    /// Number of verdicts given so far. Requests to the new owner include it, so that each response belongs
+    /// to one verdict.
     pub verdicts: u32,
-    /// Why the owner would not keep it, when it was to.
+    /// The new owner's reason for rejecting a `Keep` verdict.
     pub objection: Option<String>,
-    /// How it ended.
+    /// The final outcome, or `None` while the conflict is open.
     pub end: Option<End>,
 }
 
-/// What the owner knows of an order in conflict.
+/// The cause of a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Origin {
-    /// Nothing: it was placed afterwards.
+    /// The order was placed after the takeover point, so the new owner does not have it.
     #[stored(since = 0)]
     Late,
-    /// How it was before.
+    /// The order was changed after the takeover point, so the new owner has an older version.
     #[stored(since = 0)]
     Changed,
 }
 
-/// What is to become of an order in conflict.
+/// The resolution chosen for a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Verdict {
-    /// Its tickets are cancelled, and its money goes back. Only for one that the owner does not know.
+    /// Cancel the tickets and refund the order. Only for orders that the new owner does not have.
     #[stored(since = 0)]
     Refund,
-    /// The owner takes it over, with its seats. Only for one that is booked and that the owner does not know.
+    /// Have the new owner adopt the order and its seats. Only for booked orders that the new owner does not
+    /// have.
     #[stored(since = 0)]
     Keep,
-    /// It stays as its owner has it. Only for one that the owner knows.
+    /// Accept the new owner's version. Only for orders that the new owner has.
     #[stored(since = 0)]
     Leave,
 }
 
-/// How a conflict ended.
+/// The final outcome of a conflict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum End {
-    /// Its tickets are cancelled, and no money is under way any more.
+    /// The tickets were cancelled and no payment or refund is pending.
     #[stored(since = 0)]
     Refunded,
-    /// Its owner has it.
+    /// The new owner adopted the order.
     #[stored(since = 0)]
     Kept,
-    /// It stays as its owner has it.
+    /// The new owner's version was accepted.
     #[stored(since = 0)]
     Left,
-    /// Its owner has the same.
+    /// The new owner has the same version.
     #[stored(since = 0)]
     Same,
-    /// Nothing came of it: it was not paid, or was given back by itself.
+    /// No action was needed: the order was never paid or was already cancelled.
     #[stored(since = 0)]
     Void,
 }
@@ -74,7 +76,7 @@ impl Conflict {
         Self { order, origin, verdict: None, verdicts: 0, objection: None, end: None }
     }
 
-    /// Whether it is not settled.
+    /// Returns whether the conflict is unresolved.
     #[must_use]
     pub const fn is_open(&self) -> bool {
         self.end.is_none()
@@ -82,14 +84,15 @@ impl Conflict {
 }
 
 impl Order {
-    /// Whether money of it is under way: asked for, or going back. What a till owes is not: it waits for the customer.
+    /// Returns whether a charge or gateway refund is pending. Refunds owed at a till do not count, because
+    /// they wait for the customer to collect them.
     #[must_use]
     pub fn is_money_under_way(&self) -> bool {
         let is_open = |refund: &crate::order::Refund| refund.status == RefundStatus::Requested;
         self.charge_task.is_some() || (!self.is_paid_at_counter() && self.refunds.iter().any(is_open))
     }
 
-    /// Whether no ticket of it admits and no money of it is under way.
+    /// Returns whether the order has no live tickets and no pending charge or refund.
     #[must_use]
     pub fn is_over(&self) -> bool {
         !self.is_live() && self.valid_tickets().next().is_none() && !self.is_money_under_way()

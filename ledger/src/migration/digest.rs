@@ -1,28 +1,28 @@
-//! A digest of a set of rows that can be kept up to date row by row.
+//! An incrementally updatable digest of a set of rows.
 //!
-//! It is the sum of the rows' BLAKE3 hashes, so that the order in which rows come does not matter, and a row can be taken
-//! out again. It tells rows that were lost or damaged on the way; against somebody who chooses rows to collide it is no
-//! protection, and needs to be none: both groups are the cluster's own.
+//! The digest is the sum of the rows' BLAKE3 hashes, so row order does not matter and a row can be subtracted
+//! again. It detects rows lost or corrupted in transit. It does not resist deliberate collisions, which is
+//! acceptable because both groups belong to the same cluster.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::rows::RowName;
 
-/// See the module.
+/// An order-independent digest of a set of rows.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Digest([u64; 4]);
 
 impl Digest {
-    /// Adds a row, in the form in which it travels.
+    /// Adds a row. `value` must be in its transfer encoding.
     pub fn add(&mut self, name: &RowName, value: &[u8]) {
         for (sum, part) in self.0.iter_mut().zip(hash(name, value)) {
             *sum = sum.wrapping_add(part);
         }
     }
 
-    /// Takes a row out that was added.
+    /// Subtracts a row that was added earlier.
     pub fn take(&mut self, name: &RowName, value: &[u8]) {
         for (sum, part) in self.0.iter_mut().zip(hash(name, value)) {
             *sum = sum.wrapping_sub(part);
@@ -32,7 +32,7 @@ impl Digest {
 
 fn hash(name: &RowName, value: &[u8]) -> [u64; 4] {
     let mut hasher = blake3::Hasher::new();
-    // A shelf's keys have one length, so nothing needs to part key and value.
+    // All keys of a table have the same length, so key and value need no separator.
     hasher.update(&[name.shelf as u8]).update(&name.key.0).update(value);
     let hash = hasher.finalize();
     let (parts, _rest) = hash.as_bytes().as_chunks::<8>();

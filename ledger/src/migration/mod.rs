@@ -1,55 +1,70 @@
-//! A venue's migration from one group's ledger to another's.
+//! Live migration of a venue from one group's ledger to another's.
 //!
-//! The data of a venue are rows of the tables: layouts, performances, seats, kills, holds, orders, customers' counts and
-//! the outbox's tasks; and the answers that its keys were given lately. They are **copied while the venue sells**: the
-//! *source* notes which rows change meanwhile, and what is noted is sent again, in ever shorter rounds. Only then is the
-//! venue frozen, so that the pause lasts for the last round and for one comparison, however large the venue is.
+//! A venue's data consists of its table rows (layouts, performances, seats, kills, holds, orders, customer
+//! ticket counts and outbox tasks) and the responses to its recent idempotency keys. The data is **copied
+//! while sales continue**. The *source* tracks the rows that change during the copy and resends them in ever
+//! shorter rounds. Only then is the venue frozen, so sales pause just for the last round and one digest
+//! comparison, not for the bulk copy.
 //!
-//! | step | at | from | to | what happens |
+//! | step | applied at | from stage | to stage | effect |
 //! |---|---|---|---|---|
-//! | [`Prepare`](Act::Prepare) | source | owned, copied, departed | copied, departed | another attempt begins; changes are noted |
-//! | [`Depart`](Act::Depart) | source | copied | departed | nobody writes to the venue any more: [`Refusal::Moved`](crate::Refusal::Moved) |
-//! | [`Stay`](Act::Stay) | source | copied, departed | owned | it sells again |
-//! | [`Forget`](Act::Forget) | source | departed | leaving, gone | its rows go, some at a time |
-//! | [`Await`](Act::Await) | destination | –, gone, arriving | arriving | an attempt is let in; earlier ones are shut out |
-//! | [`Arrive`](Act::Arrive) | destination | arriving | arriving | a piece is put aside |
-//! | [`Settle`](Act::Settle) | destination | arriving | owned | with the last piece it is here whole, and sells here |
-//! | [`Discard`](Act::Discard) | destination | –, arriving | leaving, gone | it will never settle at this epoch; its rows go |
+//! | [`Prepare`](Act::Prepare) | source | owned, copied, departed | copied, departed | starts a new attempt and tracks changed rows |
+//! | [`Depart`](Act::Depart) | source | copied | departed | freezes the venue; writes get [`Refusal::Moved`](crate::Refusal::Moved) |
+//! | [`Stay`](Act::Stay) | source | copied, departed | owned | aborts the migration and resumes sales |
+//! | [`Forget`](Act::Forget) | source | departed | leaving, gone | deletes the venue's rows in batches |
+//! | [`Await`](Act::Await) | destination | –, gone, arriving | arriving | admits an attempt and fences off earlier ones |
+//! | [`Arrive`](Act::Arrive) | destination | arriving | arriving | stores one piece (a batch of rows) |
+//! | [`Settle`](Act::Settle) | destination | arriving | owned | stores the last piece and starts selling (the cutover) |
+//! | [`Discard`](Act::Discard) | destination | –, arriving | leaving, gone | rules out a cutover at this epoch and deletes the rows |
 //!
-//! Every step names the **epoch** that the move leads to, which the directory gave out and gives out once, and may be
-//! repeated. Two coordinators may be at work at a time, and each message may be late or come twice: an *attempt* has a
-//! number from the source's log, the destination takes pieces of the latest attempt only, in their order.
+//! Every step carries the migration's target **epoch**, which the directory issues only once, and every step
+//! can be retried. Two coordinators may run at the same time, and any message may be delayed or duplicated.
+//! Each *attempt* therefore gets a number from the source's log, and the destination accepts only the latest
+//! attempt's pieces, in sequence.
 //!
-//! **One owner.** `Settle` is the point of no return, and the destination's log has it once. `Stay` is right only once
-//! the destination has answered [`Act::Discard`], after which it never settles at that epoch; `Forget` only once it has
-//! settled. So no order of messages lets both sell. What is told to the directory follows; it decides nothing.
+//! # Single ownership
 //!
-//! **Whole.** The destination adds up a [`Digest`] of every row that it has; `Settle` names the digest that the frozen
-//! source counts from its tables. A row that was lost, or whose change was not noted, is a difference, and the venue
-//! stays where it is.
+//! `Settle` is the commit point, and it takes effect only once in the destination's log. The coordinator may
+//! send `Stay` only after the destination has acknowledged [`Act::Discard`], which rules out a cutover at
+//! that epoch. It may send `Forget` only after `Settle`. No ordering of messages can therefore let both
+//! groups sell. The directory is updated afterwards and does not decide ownership.
 //!
-//! **Taken over.** A group with one voter may be lost with what only it knows. An operator can give its venue away without
-//! it: the copy of another replica travels, as of an entry that the directory has written down, the *base*. The source has
-//! no part in it, so it goes on selling until it hears: then it yields, keeps its rows, and lists as [`Conflict`]s every
-//! order that changed after the base. Nothing of them is the venue's any more; each is settled by a person.
+//! # Completeness
 //!
-//! | step | at | from | to | what happens |
+//! The destination maintains a [`Digest`] of all rows it has received. `Settle` carries the digest that the
+//! frozen source computed from its own tables. A lost row or an untracked change makes the digests differ,
+//! and the venue stays at the source.
+//!
+//! # Forced takeover
+//!
+//! A group with a single voter can be lost together with data that only it has. An operator can then reassign
+//! the venue without that voter. The data comes from another replica, as of a log entry that the directory
+//! records as the *base*. The source is not involved and continues selling until it learns of the takeover.
+//! It then *yields*: it stops selling, keeps its rows, and records every order that changed after the base as
+//! a [`Conflict`]. Those changes are not part of the venue at its new owner, and a person must resolve each
+//! conflict.
+//!
+//! | step | applied at | from stage | to stage | effect |
 //! |---|---|---|---|---|
-//! | [`Yield`](Act::Yield) | source | owned, copied, departed | yielded | it sells no more; conflicts are listed |
-//! | [`Judge`](Act::Judge) | source | yielded | yielded | a person says what becomes of an order; a refund begins |
-//! | [`Late`](Act::Late) | source | yielded | yielded | what a gateway says of an order in conflict |
-//! | [`Adopt`](Act::Adopt) | owner | owned, copied | same | an order of the source's becomes the owner's, or its end is shown there |
-//! | [`Withdraw`](Act::Withdraw) | source | yielded | yielded | the owner cannot keep an order: somebody else has its seats |
-//! | [`Close`](Act::Close) | source | yielded | yielded | an order is in conflict no more |
-//! | [`Forget`](Act::Forget) | source | yielded | leaving, gone | once no conflict is open |
+//! | [`Yield`](Act::Yield) | source | owned, copied, departed | yielded | stops sales and records the conflicts |
+//! | [`Judge`](Act::Judge) | source | yielded | yielded | records a person's verdict and starts any refund |
+//! | [`Late`](Act::Late) | source | yielded | yielded | applies a gateway result to a conflicting order |
+//! | [`Adopt`](Act::Adopt) | new owner | owned, copied | unchanged | imports one of the source's orders, valid or cancelled |
+//! | [`Withdraw`](Act::Withdraw) | source | yielded | yielded | retracts a `Keep` verdict, as when the seats were resold |
+//! | [`Close`](Act::Close) | source | yielded | yielded | marks a conflict as resolved |
+//! | [`Forget`](Act::Forget) | source | yielded | leaving, gone | deletes the rows once no conflict is open |
 //!
-//! No order is kept and refunded: what is said of it stands in the source's log once, and the owner's refusal to adopt it is
-//! kept under the key of the request, so that a late repetition is refused as well.
+//! An order is never both kept and refunded. The source's log holds only one verdict for it at a time. If the
+//! new owner rejects the adoption, it stores that response under the request's idempotency key, so a delayed
+//! retry is rejected too.
 //!
-//! **Proof.** The chains of both groups go on. The source's chain has the departure as its last word on the venue. The
-//! destination's has every piece by its hash, and the source's link at the departure in `Settle`: who holds an old
-//! receipt shows it against the source's journal, up to that link. An order that arrived says which entry took it in; its
-//! receipts from then on are the destination's.
+//! # Audit trail
+//!
+//! Both groups continue their own hash chains. The source's chain covers the venue up to the freeze. The
+//! destination's chain includes the hash of every piece and, in `Settle`, the source's chain link at the
+//! freeze. An older receipt can therefore be verified against the source's journal, up to that link. A
+//! migrated order refers to the destination's entry that imported it, and its later receipts come from the
+//! destination.
 
 mod conflict;
 mod digest;
@@ -71,228 +86,231 @@ use crate::ids::{COUNTER_MAX, OrderId};
 use crate::journal::ChainLink;
 use crate::order::{GatewayAct, Order, RefundId};
 
-/// A step of a venue's move. See the module.
+/// One step of a venue's migration. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Step {
     /// The venue's number.
     pub venue: u32,
-    /// The epoch that the move leads to.
+    /// Target epoch of the migration.
     pub epoch: u64,
-    /// What is to be done.
+    /// The action to apply.
     pub act: Act,
 }
 
-/// What a step does. See the module.
+/// The action of a migration step. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Act {
-    /// Begins an attempt; answered with its number in the [`Standing`].
+    /// Starts an attempt. The returned [`Standing`] contains the attempt number.
     #[stored(since = 0)]
     Prepare,
     /// Freezes the venue.
     #[stored(since = 0, fields = 1)]
     Depart {
-        /// The attempt that copied it.
+        /// The attempt that copied the venue.
         attempt: u64,
     },
-    /// Lets the venue sell where it was. Only once the destination has discarded it.
+    /// Aborts the migration and resumes sales at the source. Allowed only after the destination has discarded
+    /// the venue.
     #[stored(since = 0)]
     Stay,
-    /// Removes the venue's rows. Only once it has settled at the destination.
+    /// Deletes the venue's rows at the source. Allowed only after the cutover at the destination.
     #[stored(since = 0, fields = 1)]
     Forget {
-        /// How many rows at the most.
+        /// Maximum number of rows to delete.
         limit: u32,
     },
-    /// Lets an attempt in.
+    /// Makes the destination accept pieces of an attempt.
     #[stored(since = 0, fields = 1)]
     Await {
-        /// Its number.
+        /// The attempt number.
         attempt: u64,
     },
-    /// Puts a piece aside.
+    /// Stores a piece at the destination.
     #[stored(since = 0)]
     Arrive(Piece),
-    /// Lets the venue sell here.
+    /// Performs the cutover: the destination starts selling the venue.
     #[stored(since = 0)]
     Settle(Settlement),
-    /// Shuts the move out for ever and removes what has come.
+    /// Permanently rejects this migration at the destination and deletes the rows received.
     #[stored(since = 0, fields = 1)]
     Discard {
-        /// How many rows at the most.
+        /// Maximum number of rows to delete.
         limit: u32,
     },
-    /// Ends selling here, since another group has taken the venue over.
+    /// Stops sales here because another group has taken over the venue.
     #[stored(since = 0, fields = 1)]
     Yield {
-        /// What that group knows of this one.
+        /// The point in this group's history that the new owner took over from.
         base: Departure,
     },
-    /// Says what becomes of an order in conflict.
+    /// Records the verdict for a conflicting order.
     #[stored(since = 0, fields = 2)]
     Judge {
-        /// Which.
+        /// The conflicting order.
         order: OrderId,
-        /// What.
+        /// The chosen resolution.
         verdict: Verdict,
     },
-    /// What a gateway says of an order in conflict.
+    /// Applies a late gateway result to a conflicting order.
     #[stored(since = 0, fields = 2)]
     Late {
-        /// Which.
+        /// The conflicting order.
         order: OrderId,
-        /// What it says.
+        /// The gateway's result.
         news: News,
     },
-    /// Takes the verdict that an order is to be kept back, since its owner refuses it.
+    /// Retracts a `Keep` verdict because the new owner rejected the order.
     #[stored(since = 0, fields = 2)]
     Withdraw {
-        /// Which.
+        /// The conflicting order.
         order: OrderId,
-        /// Why it is refused.
+        /// The new owner's reason for rejecting it.
         why: String,
     },
-    /// Ends a conflict.
+    /// Marks a conflict as resolved.
     #[stored(since = 0, fields = 2)]
     Close {
-        /// Which order's.
+        /// The conflicting order.
         order: OrderId,
-        /// How.
+        /// The final outcome.
         end: End,
     },
-    /// Takes an order of a group that has yielded the venue.
+    /// Imports an order from a group that has yielded the venue.
     #[stored(since = 0)]
     Adopt(Box<Adoption>),
 }
 
-/// What a gateway says.
+/// A result reported by a payment gateway.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum News {
-    /// Of a payment.
+    /// The result of a payment.
     #[stored(since = 0)]
     Payment(PaymentResult),
-    /// Of a refund.
+    /// The result of a refund.
     #[stored(since = 0, fields = 2)]
     Refund {
-        /// Which of the order's.
+        /// The refund within the order.
         refund: RefundId,
-        /// Whether the money went back; if not, why.
+        /// `Ok` if the refund succeeded, otherwise the failure message.
         result: Result<(), String>,
     },
-    /// Of what was done with the money at the gateway itself. Of level 5.
+    /// A refund or dispute that originated at the gateway. Requires feature level 5.
     #[stored(since = 5, fields = 4)]
     AtGateway {
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
-        /// Its name for what was done.
+        /// The gateway's id for the refund or dispute.
         name: String,
-        /// Minor units of the order's currency.
+        /// Amount in minor units of the order's currency.
         amount: i64,
-        /// What became of it.
+        /// Current state of the refund or dispute.
         act: GatewayAct,
     },
 }
 
-/// An order that was sold where the venue is sold no more. Its valid tickets become valid here.
+/// An order imported from a ledger that no longer sells the venue. Its valid tickets become valid here.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Adoption {
-    /// As it stands there.
+    /// The order as stored in the other ledger.
     pub order: Order,
-    /// The version of the hall's layout that its places are of.
+    /// The layout version that the order's seat indices refer to.
     pub layout_version: u32,
-    /// Whether what was paid counts on the day on which it was paid, not on that on which the order comes in. Of level 6.
+    /// Whether the payment counts toward the day it was captured instead of the day of the import. Requires
+    /// feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub keeps_day: bool,
 }
 
-/// What must be so for a venue to settle.
+/// The data that the destination needs for the cutover.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Settlement {
-    /// The attempt's last piece: with it the venue is here whole.
+    /// The attempt's last piece, which completes the venue's data.
     pub last: Piece,
-    /// Of all rows at the frozen source.
+    /// Digest of all of the venue's rows at the frozen source.
     pub digest: Digest,
-    /// Where the venue left the source.
+    /// The source's state at the handover.
     pub departure: Departure,
 }
 
-/// Where a venue left its source.
+/// The state of the source's ledger at the point where a venue is handed over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Departure {
-    /// The source's counter of ids: whoever takes the venue over counts on from there, so that no id is given twice.
+    /// The source's id counter. The new owner continues from at least this value, so no id is issued twice.
     pub counter: u64,
-    /// The source's chain, at the departure or after it.
+    /// The source's chain link at or after the handover.
     pub link: ChainLink,
 }
 
-/// Where a venue stands with a group.
+/// The migration state of a venue in one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Standing {
-    /// The epoch of the last move that touched the group; 0 for a venue that never moved.
+    /// Epoch of the venue's last migration that involved this group, or 0 if it never migrated.
     pub epoch: u64,
-    /// How far it is.
+    /// Current stage of that migration.
     pub stage: Stage,
 }
 
-/// How far a venue is with a group.
+/// The stage of a venue's migration, as seen by one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Stage {
-    /// It sells here.
+    /// This group sells the venue.
     #[stored(since = 0)]
     Owned,
-    /// It sells here, and is being copied.
+    /// This group sells the venue while it is being copied to another group.
     #[stored(since = 0)]
     Copied(Copying),
-    /// It is frozen.
+    /// The venue is frozen for the cutover.
     #[stored(since = 0)]
     Departed(Copying),
-    /// It is not here whole yet.
+    /// This group is receiving the venue's data.
     #[stored(since = 0)]
     Arriving(Arrival),
-    /// Its rows are being removed.
+    /// The venue's rows are being deleted.
     #[stored(since = 0)]
     Leaving,
-    /// It is not here any more.
+    /// The venue's rows have been deleted.
     #[stored(since = 0)]
     Gone,
-    /// Another group took it over. Its rows are kept until no order is in conflict.
+    /// Another group took over the venue. Its rows remain until all conflicts are resolved.
     #[stored(since = 0)]
     Yielded(Departure),
 }
 
-/// What the source knows of a move.
+/// Migration progress at the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Copying {
-    /// The epoch at which it owns the venue.
+    /// The epoch at which the source owns the venue.
     pub from: u64,
-    /// The latest attempt.
+    /// Number of the latest attempt.
     pub attempt: u64,
-    /// The entry since which changes are noted.
+    /// Log index at which change tracking started.
     pub since: u64,
 }
 
-/// What the destination knows of a move.
+/// Migration progress at the destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Arrival {
-    /// The attempt that is let in.
+    /// Number of the attempt being accepted.
     pub attempt: u64,
-    /// How many pieces of it are here.
+    /// Number of pieces received in this attempt.
     pub pieces: u64,
-    /// Everything that changed at the source up to this entry is here; 0 before all was copied once.
+    /// The source's log index up to which all changes have arrived, or 0 until the first full copy is
+    /// complete.
     pub through: u64,
-    /// Of all rows that are here.
+    /// Digest of all rows received.
     pub digest: Digest,
 }
 
 impl Departure {
-    /// Whether an order of the source's was placed after it.
+    /// Returns whether the source created `order` after this handover point.
     #[must_use]
     pub const fn is_before(self, order: OrderId) -> bool {
         order.counter() > self.counter & COUNTER_MAX
@@ -300,10 +318,10 @@ impl Departure {
 }
 
 impl Standing {
-    /// That of a venue that never moved.
+    /// The state of a venue that never migrated.
     pub const FIRST: Self = Self { epoch: 0, stage: Stage::Owned };
 
-    /// Whether the group sells the venue's seats.
+    /// Returns whether the group sells the venue's seats.
     #[must_use]
     pub const fn sells(self) -> bool {
         match self.stage {
@@ -314,7 +332,8 @@ impl Standing {
         }
     }
 
-    /// The epoch at which the group owns the venue, if it does. A frozen venue has its owner still.
+    /// Returns the epoch at which the group owns the venue, or `None` if it does not. A frozen venue still
+    /// belongs to the source.
     #[must_use]
     pub const fn owned_at(self) -> Option<u64> {
         match self.stage {
@@ -324,18 +343,18 @@ impl Standing {
         }
     }
 
-    /// Whether a hold with this order lapses here by its time.
+    /// Returns whether this group is responsible for expiring a hold with this order.
     #[must_use]
     pub(crate) fn has_lapse(self, order: Option<OrderId>) -> bool {
         match self.stage {
             Stage::Owned | Stage::Copied(_) => true,
-            // Nobody else knows of it, and its payment may be under way.
+            // The new owner does not have this order, and its payment may be pending.
             Stage::Yielded(base) => order.is_some_and(|order| base.is_before(order)),
             Stage::Departed(_) | Stage::Arriving(_) | Stage::Leaving | Stage::Gone => false,
         }
     }
 
-    /// Whether changes of the venue's rows are noted.
+    /// Returns whether changes to the venue's rows are tracked.
     #[must_use]
     pub(crate) const fn is_noted(self) -> bool {
         match self.stage {

@@ -1,7 +1,8 @@
-//! What changed since: the tables of a ledger, with a notebook.
+//! Change tracking for venues that are migrating.
 //!
-//! A venue's rows can be written through [`NotedRows`] and [`NotedTasks`] only, and these note the names of those that
-//! belong to a venue that is being copied. An entry's notes are one record, under the venue and the entry's index.
+//! All writes to a venue's rows go through [`NotedRows`] and [`NotedTasks`], which record the row's key if
+//! the venue is being copied. The keys written by one log entry are stored as one record, keyed by venue and
+//! log index.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +18,7 @@ use crate::record;
 
 type Bytes = &'static [u8];
 
-/// The rows of copied venues that the entry under way has written.
+/// The rows of migrating venues that the current entry has written.
 #[derive(Default)]
 pub(crate) struct Notebook(RefCell<Notes>);
 
@@ -32,7 +33,7 @@ impl Notebook {
         Rc::new(Self(RefCell::new(Notes { venues, rows: BTreeMap::new() })))
     }
 
-    /// Begins or ends to note a venue's rows.
+    /// Starts or stops tracking a venue's rows.
     pub(crate) fn set(&self, venue: u32, is_noted: bool) {
         let mut notes = self.0.borrow_mut();
         if is_noted {
@@ -43,7 +44,7 @@ impl Notebook {
         }
     }
 
-    /// What was noted, by venue; nothing is noted after it.
+    /// Drains the tracked row keys, grouped by venue.
     pub(crate) fn take(&self) -> BTreeMap<u32, BTreeSet<RowName>> {
         std::mem::take(&mut self.0.borrow_mut().rows)
     }
@@ -60,7 +61,7 @@ impl Notebook {
     }
 }
 
-/// A table whose keys begin with an id, which names the venue.
+/// A change-tracking table. Each key begins with an id that encodes the venue.
 pub(crate) struct NotedRows<'t, const N: usize> {
     rows: Table<'t, &'static [u8; N], Bytes>,
     shelf: Shelf,
@@ -88,7 +89,7 @@ impl<'t, const N: usize> NotedRows<'t, N> {
         Ok(())
     }
 
-    /// Removes the rows from one key to another, both included.
+    /// Removes the rows with keys in `first..=last`.
     pub(crate) fn remove_range(&mut self, first: &[u8; N], last: &[u8; N]) -> Result<(), Broken> {
         let (shelf, notebook) = (self.shelf, &self.notebook);
         self.rows.retain_in::<&[u8; N], _>(first..=last, |key, _record| {
@@ -115,7 +116,7 @@ impl<'t, const N: usize> Deref for NotedRows<'t, N> {
     }
 }
 
-/// The outbox: its tasks name the venue.
+/// The change-tracking outbox table. The venue is read from the task, since the key is only a number.
 pub(crate) struct NotedTasks<'t> {
     rows: Table<'t, u64, Bytes>,
     notebook: Rc<Notebook>,
@@ -132,7 +133,7 @@ impl<'t> NotedTasks<'t> {
         Ok(())
     }
 
-    /// A task that is gone already is passed over.
+    /// Removes a task. Does nothing if it does not exist.
     pub(crate) fn remove(&mut self, number: u64) -> Result<(), Broken> {
         if !self.notebook.is_empty()
             && let Some(bytes) = self.rows.get(number)?
@@ -153,7 +154,7 @@ impl<'t> Deref for NotedTasks<'t> {
     }
 }
 
-/// The venue that the id at the beginning of a key names.
+/// Extracts the venue number from the id at the start of a key.
 pub(crate) fn venue_in(key: &[u8]) -> u32 {
     let mut venue = [0; 4];
     if let Some(bytes) = key.get(6..10) {

@@ -1,4 +1,4 @@
-//! Reading a venue out of a snapshot: all of it, or what changed since.
+//! Snapshot queries for migrations: exporting all or only the changed rows of a venue, and reading conflicts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,28 +21,29 @@ use crate::tables::{self, Kill, PairKey, SeatsKey, block_key, customer_key, orde
 type Rows<const N: usize> = ReadOnlyTable<&'static [u8; N], &'static [u8]>;
 
 impl Reader<'_> {
-    /// Where a venue stands with this group.
+    /// Returns the venue's migration state in this group.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn standing(&self, venue: u32) -> Result<Standing, Broken> {
         let standings = self.state.open_table(self.names.standings())?;
         let known = standings.get(venue)?.map(|bytes| record::decode(bytes.value())).transpose()?;
         Ok(known.unwrap_or(Standing::FIRST))
     }
 
-    /// Where the venues stand that ever moved from or to this group, or are about to.
+    /// Returns the migration state of every venue that has migrated, or is migrating, to or from this group.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn standings(&self) -> Result<BTreeMap<u32, Standing>, Broken> {
         tables::standings(&self.state.open_table(self.names.standings())?)
     }
 
-    /// The orders of a venue that are or were in conflict, after one of them, in the order in which they were placed.
+    /// Returns up to `limit` of a venue's conflicts, open or resolved, sorted by order id and starting after
+    /// the cursor `after`.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn conflicts(
         &self,
         venue: u32,
@@ -55,11 +56,11 @@ impl Reader<'_> {
         rows.take(limit).map(|row| record::decode(row?.1.value())).collect()
     }
 
-    /// The seats of a venue that were taken out of sale after an instant, and still are, by performance. Reads the kills of all
-    /// performances.
+    /// Returns a venue's kills that were made after `after_ms` and are still in effect, each with its
+    /// performance. Scans the kills of all performances.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn killed_since(
         &self,
         venue: u32,
@@ -75,47 +76,48 @@ impl Reader<'_> {
         Ok(killed)
     }
 
-    /// How many orders of a venue are in conflict still.
+    /// Returns the number of unresolved conflicts of a venue.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn conflicts_open(&self, venue: u32) -> Result<u64, Broken> {
         let conflicts = self.conflicts(venue, None, usize::MAX)?;
         Ok(conflicts.iter().filter(|conflict| conflict.is_open()).count() as u64)
     }
 
-    /// An order's conflict.
+    /// Returns the conflict recorded for an order, if any.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn conflict(&self, order: OrderId) -> Result<Option<Conflict>, Broken> {
         let conflicts = self.state.open_table(self.names.conflicts())?;
         let known = conflicts.get((order.partition(), order.0))?;
         known.map(|bytes| record::decode(bytes.value())).transpose()
     }
 
-    /// The last entry that changed anything.
+    /// Returns the log index of the last entry in the journal, or 0 if it is empty.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn last_index(&self) -> Result<u64, Broken> {
         Ok(self.chain_head()?.map_or(0, |link| link.index))
     }
 
-    /// What whoever takes over from this group must know, as of this snapshot.
+    /// Returns the id counter and chain link that a venue's new owner needs, as of this snapshot.
     ///
     /// # Errors
-    /// When the storage failed, a record is damaged, or nothing was ever applied.
+    /// Fails on a storage error, a corrupt record or an empty journal.
     pub fn departure(&self) -> Result<Departure, Broken> {
         let link = self.chain_head()?.ok_or_else(|| Broken::contradiction("nobody departs from nothing"))?;
         let memo = journal::last_memo(self.state, &self.names.journal)?;
         Ok(Departure { counter: crate::apply::id_counter(&memo)?, link })
     }
 
-    /// Shows all rows of a venue, in the form in which they travel. Tasks are those of the outbox.
+    /// Calls `visit` for every row of a venue, in transfer encoding. Includes outbox tasks but not staged
+    /// ones.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged, and what `visit` says.
+    /// Fails on a storage error or a corrupt record, or with the error that `visit` returns.
     pub fn each_row<E: From<Broken>>(
         &self,
         venue: u32,
@@ -150,7 +152,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Shows the rows of a performance that stand together: its seats, its orders and its customers.
+    /// Calls `visit` for a performance's seat blocks, customer counts, orders and gateway call logs.
     fn each_row_of<E: From<Broken>>(
         &self,
         performance: PerformanceId,
@@ -187,10 +189,10 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// A row as it is, in the form in which it travels.
+    /// Returns the current value of a row, in transfer encoding.
     ///
     /// # Errors
-    /// When the storage failed, a record is damaged or the name is none.
+    /// Fails on a storage error, a corrupt record or a malformed key.
     pub fn row(&self, name: RowName) -> Result<Row, Broken> {
         let value = match name.shelf {
             Shelf::Layout => self.value::<20>(self.names.layouts(), &name)?,
@@ -215,10 +217,11 @@ impl Reader<'_> {
         Ok(Row { name, value: value.map(Blob) })
     }
 
-    /// The names of the venue's rows that were written after an entry, as far as they were noted.
+    /// Returns the keys of the venue's rows that were written after log index `after` while change tracking
+    /// was on.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn noted(&self, venue: u32, after: u64) -> Result<BTreeSet<RowName>, Broken> {
         let notes = self.state.open_table(self.names.notes())?;
         let mut names = BTreeSet::new();
@@ -228,10 +231,10 @@ impl Reader<'_> {
         Ok(names)
     }
 
-    /// The digest of all rows of a venue.
+    /// Computes the digest of all rows of a venue.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn digest_of(&self, venue: u32) -> Result<Digest, Broken> {
         let mut digest = Digest::default();
         self.each_row::<Broken>(venue, |name, value| {
@@ -241,10 +244,11 @@ impl Reader<'_> {
         Ok(digest)
     }
 
-    /// What the venue's keys were answered after an entry and since an instant: the latest, at most so many, in order.
+    /// Returns the venue's keyed responses recorded after log index `after` and no earlier than `since_ms`.
+    /// The result holds the most recent `max` responses, oldest first.
     ///
     /// # Errors
-    /// When the storage failed or a record is damaged.
+    /// Fails on a storage error or a corrupt record.
     pub fn answers_of(
         &self,
         venue: u32,
@@ -271,7 +275,7 @@ impl Reader<'_> {
     }
 }
 
-/// Shows a venue's rows of a table that has few beside them: its keys are all looked at.
+/// Calls `visit` for a venue's rows in one table. Scans all keys, so use it only on small tables.
 fn each_of<const N: usize, E: From<Broken>>(
     table: &Rows<N>,
     shelf: Shelf,
@@ -287,7 +291,7 @@ fn each_of<const N: usize, E: From<Broken>>(
     Ok(())
 }
 
-/// The venue's performances, in order.
+/// Returns the venue's performance ids in ascending order.
 pub(crate) fn performances_of(
     offers: &impl ReadableTable<&'static [u8; 16], &'static [u8]>,
     venue: u32,

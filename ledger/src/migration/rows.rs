@@ -1,8 +1,8 @@
-//! A venue's rows, in the form in which they travel.
+//! The transfer encoding of a migrating venue's rows.
 //!
-//! Values travel as they stand in the tables, with their checksums. Only an order is changed: the entry that changed it
-//! last is one of the source's log, and is left out. Numbers of the outbox's tasks stay those of the source until the
-//! venue settles.
+//! Values are sent as stored, including their checksums. The exception is an order's `changed_at_index`,
+//! which refers to the source's log and is reset to 0. Outbox tasks keep the source's numbers until the
+//! cutover.
 
 use std::fmt;
 
@@ -14,23 +14,24 @@ use crate::command::Key;
 use crate::order::Order;
 use crate::record;
 
-/// Which table a row is of. The list of a performance's orders does not travel: it follows from the orders.
+/// The table that a row belongs to. The index of orders by performance is not sent, because the destination
+/// rebuilds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[repr(u8)]
 pub enum Shelf {
-    /// Layouts of halls.
+    /// Hall layouts.
     #[stored(since = 0)]
     Layout = 1,
     /// Performances with their terms.
     #[stored(since = 0)]
     Offer = 2,
-    /// Counts of performances.
+    /// Seat counts of performances.
     #[stored(since = 0)]
     Header = 3,
     /// Blocks of seats.
     #[stored(since = 0)]
     Seats = 4,
-    /// Seats out of sale.
+    /// Killed seats.
     #[stored(since = 0)]
     Kill = 5,
     /// Open holds.
@@ -39,16 +40,16 @@ pub enum Shelf {
     /// Orders.
     #[stored(since = 0)]
     Order = 7,
-    /// Live tickets by customer.
+    /// Live ticket counts by customer.
     #[stored(since = 0)]
     Customer = 8,
-    /// Tasks of the outbox.
+    /// Outbox tasks.
     #[stored(since = 0)]
     Task = 9,
-    /// What performances sold.
+    /// Sales totals of performances.
     #[stored(since = 5)]
     Turnover = 10,
-    /// What gateways said of orders' money.
+    /// Gateway call logs of orders.
     #[stored(since = 6)]
     Calls = 11,
     /// Tills, doors and allotments.
@@ -56,24 +57,24 @@ pub enum Shelf {
     Office = 12,
 }
 
-/// A row's name: its table and its key there.
+/// Identifies a row by table and key.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct RowName {
-    /// Its table.
+    /// The row's table.
     pub shelf: Shelf,
-    /// Its key.
+    /// The row's key within that table.
     pub key: Blob,
 }
 
 impl RowName {
-    /// A row of a table.
+    /// Identifies the row with `key` in table `shelf`.
     #[must_use]
     pub fn new(shelf: Shelf, key: &[u8]) -> Self {
         Self { shelf, key: Blob(key.to_vec()) }
     }
 
-    /// The key as one of so many bytes.
+    /// Returns the key as an array, or fails if it is not `N` bytes long.
     pub(crate) fn key<const N: usize>(&self) -> Result<&[u8; N], Broken> {
         self.key.0.as_slice().try_into().map_err(|_length| {
             Broken::damaged(format!("a key of {:?} has {} bytes", self.shelf, self.key.0.len()))
@@ -81,46 +82,46 @@ impl RowName {
     }
 }
 
-/// A row as it is from then on; one without a value is gone.
+/// A row update or deletion.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Row {
-    /// Which.
+    /// The row's table and key.
     pub name: RowName,
-    /// Its record.
+    /// The encoded record, or `None` if the row was deleted.
     pub value: Option<Blob>,
 }
 
-/// An answer that a key was given at the source.
+/// A response that the source stored for an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct KeptAnswer {
-    /// The key.
+    /// The idempotency key.
     pub key: Key,
-    /// The answer, as the journal keeps it.
+    /// The response, encoded as in the journal.
     pub answer: Blob,
 }
 
-/// Some rows of a venue on their way.
+/// A batch of rows and responses sent to the destination.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Piece {
-    /// Of which attempt.
+    /// The attempt that the piece belongs to.
     pub attempt: u64,
-    /// Its place in the attempt, from 0.
+    /// Zero-based sequence number within the attempt.
     pub number: u64,
-    /// Rows.
+    /// Row updates and deletions.
     pub rows: Vec<Row>,
-    /// Answers to keys.
+    /// Stored responses for idempotency keys.
     pub answers: Vec<KeptAnswer>,
-    /// With this piece all is there that changed at the source up to this entry.
+    /// If set, this piece completes all of the source's changes up to this log index.
     pub through: Option<u64>,
-    /// Of what is above.
+    /// BLAKE3 hash of the other fields.
     pub checksum: [u8; 32],
 }
 
 impl Piece {
-    /// A piece with its checksum.
+    /// Creates a piece and computes its checksum.
     #[must_use]
     pub fn new(
         attempt: u64,
@@ -134,7 +135,7 @@ impl Piece {
         piece
     }
 
-    /// Whether it is what was sent.
+    /// Returns whether the checksum matches the contents.
     #[must_use]
     pub fn is_sound(&self) -> bool {
         self.checksum == self.count_checksum()
@@ -146,13 +147,13 @@ impl Piece {
     }
 }
 
-/// An order's record in the form in which it travels.
+/// Converts a stored order record to its transfer encoding.
 pub(crate) fn order_to_travel(bytes: &[u8]) -> Result<Vec<u8>, Broken> {
     let order: Order = record::decode(bytes)?;
     Ok(record::encode(&Order { changed_at_index: 0, ..order }))
 }
 
-/// Bytes that are written as such.
+/// Bytes that serialize as a binary string instead of a sequence of integers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Blob(pub Vec<u8>);
 

@@ -1,5 +1,5 @@
-//! What offices did after an instant. Where a ledger is given up for another, its orders are carried over; this is not, so a person must
-//! be told of it.
+//! A summary of box office activity after a given time. When a ledger is replaced by another copy, its orders
+//! are carried over but these records are not, so an operator must be informed of them.
 
 use std::collections::BTreeMap;
 
@@ -14,21 +14,22 @@ use crate::read::Reader;
 use crate::record;
 use crate::tables::split_pair;
 
-/// Something that is done at an office.
+/// A kind of box office activity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Activity {
-    /// A till wrote receipts.
+    /// A till issued receipts.
     Receipts(TillId),
-    /// Tickets of a performance were used.
+    /// Tickets of a performance were scanned.
     Scans(PerformanceId),
-    /// Places of a performance were reserved.
+    /// Seats of a performance were reserved.
     Reservations(PerformanceId),
-    /// A branch sold.
+    /// A branch made sales.
     Sales(OfficeId),
 }
 
 impl Reader<'_> {
-    /// How often each thing was done after an instant, and when last. Reads the rows of all offices.
+    /// Returns the count and latest timestamp of each activity after `after_ms`. Scans the rows of all
+    /// offices.
     pub fn activity_since(&self, after_ms: u64) -> Result<BTreeMap<Activity, (u32, u64)>, Broken> {
         let mut all = BTreeMap::new();
         let Some(rows) = self.offices()? else { return Ok(all) };

@@ -1,21 +1,24 @@
-//! Seats whose right of sale is handed to a branch, so that it and the venue both sell while the line between them is cut.
+//! Allotments: seats whose right of sale is handed to a branch, so that the branch and the venue can both
+//! sell while disconnected from each other.
 //!
-//! | step | in the ledger of | what is so afterwards |
+//! | step | applied at | effect |
 //! |---|---|---|
-//! | [`Allot`](VenueAct::Allot) | the venue | It does not sell the seats. Ids are set aside for the branch's orders. |
-//! | [`Accept`](BranchAct::Accept) | the branch | It sells them. Each sale and each void is a numbered [`Entry`]. |
-//! | [`Report`](Claim::Report) | the venue | The entries are orders of the venue, like any other. |
-//! | [`Relinquish`](BranchAct::Relinquish) | the branch | It never sells them again, and makes no more entries. |
-//! | [`Reclaim`](Claim::Reclaim) | the venue | It has every entry, and sells what is left. |
-//! | [`Settle`](BranchAct::Settle) | the branch | It looks after the allotment no more, and forgets its buyers' names. |
+//! | [`Allot`](VenueAct::Allot) | venue | Stops selling the seats and reserves ids for the branch's orders. |
+//! | [`Accept`](BranchAct::Accept) | branch | Starts selling the seats. Each sale or void is a numbered [`Entry`]. |
+//! | [`Report`](Claim::Report) | venue | Turns the entries into ordinary orders of the venue. |
+//! | [`Relinquish`](BranchAct::Relinquish) | branch | Permanently stops selling the seats and adding entries. |
+//! | [`Reclaim`](Claim::Reclaim) | venue | Checks that all entries have arrived and puts the unsold seats back on sale. |
+//! | [`Settle`](BranchAct::Settle) | branch | Stops tracking the allotment and erases its buyers' personal data. |
 //!
-//! Every step after the first names the allotment, whose id is never given again, and may come twice or late. No time ends an
-//! allotment: the venue can only [ask](VenueAct::Recall). A seat whose sale the branch voids returns to the venue, not to the branch,
-//! since the venue may have cancelled that order and sold the seat meanwhile.
+//! Every step after the first carries the allotment's id, which is never reused, and may be duplicated or
+//! delayed. An allotment never times out; the venue can only [recall](VenueAct::Recall) it, which asks the
+//! branch to relinquish it. The seats of a voided sale return to the venue, not to the branch, because the
+//! venue may already have cancelled that order and resold them.
 //!
-//! **A branch that is lost** cannot relinquish. A person can [seize](VenueAct::Seize) its seats. If it reports a sale after all, that
-//! gets its seats if they are free; else it is a *clash*: its tickets do not admit, and its money is owed. The same holds where a venue
-//! was taken over from a copy that did not have the allotment yet.
+//! **A lost branch** cannot relinquish its allotment, so a person can [seize](VenueAct::Seize) the seats. If
+//! the branch later reports a sale, the order gets its seats if they are still free. Otherwise it is a
+//! *clash*: its tickets are invalid and the buyer is owed a refund. The same applies if the venue was taken
+//! over from a replica that did not have the allotment yet.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -28,210 +31,215 @@ use crate::money::Account;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Posting, Ticket, TicketStatus};
 use crate::terms::{RefundPolicy, Terms};
 
-/// The most seats of one allotment: what is left of them is written with each sale.
+/// Maximum number of seats in an allotment. The list of unsold seats is rewritten on every sale, so it must
+/// stay small.
 pub const SEATS_MAX: u32 = 2_500;
-/// The most branches of a venue.
+/// Maximum number of branches per venue.
 pub const BRANCHES_MAX: usize = 100;
 
-/// A branch, as its venue knows it.
+/// The venue's record of a branch.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Branch {
-    /// The channel that its orders name.
+    /// Name of the branch, recorded on its orders as the sales channel.
     pub name: String,
-    /// The most seats of one performance that it has and has sold; none for any number.
+    /// Maximum number of seats per performance that the branch may have allotted or sold, or `None` for no
+    /// limit.
     pub limit: Option<u32>,
-    /// What it gets of every performance.
+    /// The automatic allotment for each performance, if any.
     pub rule: Option<StandingRule>,
 }
 
-/// What a branch gets of every performance, once.
+/// A rule that gives a branch one automatic allotment for each performance.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct StandingRule {
-    /// Which seats.
+    /// The seats to allot.
     pub share: Share,
-    /// How long before the start it asks for them.
+    /// Time at which the branch requests the seats, in milliseconds before the start.
     pub from_ms_before: u64,
     /// See [`Allotment::back_ms_before`].
     pub back_ms_before: Option<u64>,
 }
 
-/// A part of the ordinary seats of some rows, as far as they are free.
+/// A percentage of the seats in a set of rows, limited to standard seats that are free.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Share {
-    /// From 1 to 100.
+    /// Percentage of the rows' seats, from 1 to 100.
     pub percent: u8,
-    /// Only in the section with this name.
+    /// Restricts the share to the section with this name.
     pub section: Option<String>,
-    /// From the row with one label to that with the other, in each section that has both; all rows if empty.
+    /// Inclusive ranges of row labels, applied in each section that has both labels. Empty means all rows.
     pub rows: Vec<(String, String)>,
 }
 
-/// Which seats are allotted.
+/// The seats to allot.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Block {
-    /// These, all or none.
+    /// Specific seats, all or none.
     #[stored(since = 7)]
     Seats(Vec<SeatIndex>),
-    /// By rows.
+    /// A percentage of the seats in a set of rows.
     #[stored(since = 7)]
     Share(Share),
 }
 
-/// An allotment, as its venue knows it.
+/// The venue's record of an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 10)]
 pub struct Allotment {
-    /// Also the id of the kill that keeps its seats out of sale.
+    /// Id of the allotment, and of the kill that keeps its seats off sale at the venue.
     pub id: AllotmentId,
-    /// Whose seats.
+    /// The performance that the seats belong to.
     pub performance: PerformanceId,
-    /// Who holds it.
+    /// The branch that sells the seats.
     pub branch: OfficeId,
-    /// How many seats it had, and how many ids follow its own for orders.
+    /// Number of seats allotted. The same number of ids after `id` is reserved for the branch's orders.
     pub seats: u32,
-    /// How many of them were reported as sold.
+    /// Number of seats reported as sold.
     pub sold: u32,
-    /// How many entries were reported.
+    /// Number of entries reported.
     pub reported: u32,
-    /// How long before the start the branch is to relinquish it; none for a day after the start.
+    /// Time at which the branch must relinquish the allotment, in milliseconds before the start. `None` means
+    /// one day after the start.
     pub back_ms_before: Option<u64>,
-    /// Whether it was made by the branch's standing rule.
+    /// Whether the branch's standing rule created the allotment.
     pub is_by_rule: bool,
-    /// How far it is.
+    /// Current status of the allotment.
     pub status: AllotmentStatus,
-    /// Orders whose seats somebody else had when they were reported, or that were voided after they had been used or cancelled here.
+    /// Orders that need manual attention: their seats were taken when they were reported, or the branch
+    /// voided them after they were used or cancelled at the venue.
     pub clashes: Vec<OrderId>,
 }
 
-/// How far an allotment is at its venue.
+/// Status of an allotment at the venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum AllotmentStatus {
     /// The branch may be selling.
     #[stored(since = 7)]
     Allotted,
-    /// The same, and it is asked to stop.
+    /// The branch may be selling but has been asked to stop.
     #[stored(since = 7)]
     Recalled,
-    /// The branch gave it back.
+    /// The branch returned the allotment.
     #[stored(since = 7)]
     Reclaimed,
-    /// It was taken without the branch's word.
+    /// The venue took the seats back without confirmation from the branch.
     #[stored(since = 7)]
     Seized,
 }
 
 impl Allotment {
-    /// Whether the branch has the right of sale.
+    /// Returns whether the branch still has the right of sale.
     #[must_use]
     pub const fn is_open(&self) -> bool {
         matches!(self.status, AllotmentStatus::Allotted | AllotmentStatus::Recalled)
     }
 }
 
-/// A seat of an allotment: all that a branch needs to know of the hall.
+/// An allotted seat, with the layout data that a branch needs to sell it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Lot {
-    /// Its index in the layout.
+    /// Index of the seat in the layout.
     pub seat: SeatIndex,
-    /// That of its section.
+    /// Index of the seat's section.
     pub section: u16,
-    /// That of its price category.
+    /// Index of the seat's price category.
     pub category: u8,
-    /// Whom it is kept for.
+    /// Accessibility role of the seat.
     pub kind: SeatKind,
-    /// Whether the seat before it is no neighbour.
+    /// Whether the seat is not adjacent to the previous one.
     pub apart: bool,
 }
 
-/// What a branch is told of an allotment.
+/// The data that the venue sends to a branch for an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Grant {
-    /// As the venue has it.
+    /// The venue's record of the allotment.
     pub allotment: Allotment,
     /// The performance's terms.
     pub terms: Terms,
-    /// The venue's epoch and the performance's sequence number, which a takeover sets back: of two terms, the later ones count.
+    /// Version of the terms; the higher one wins. It pairs the venue's epoch with the performance's sequence
+    /// number, because a takeover can reset the latter.
     pub seq: (u64, u64),
-    /// Its seats, the best rows first.
+    /// The allotted seats, best rows first.
     pub lots: Vec<Lot>,
 }
 
-/// An allotment, as its branch knows it.
+/// The branch's record of an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct Consignment {
-    /// The allotment.
+    /// Id of the allotment.
     pub id: AllotmentId,
-    /// Whose seats.
+    /// The performance that the seats belong to.
     pub performance: PerformanceId,
-    /// On which they are sold, as far as the branch has heard.
+    /// The latest terms that the branch has received.
     pub terms: Terms,
     /// See [`Grant::seq`].
     pub seq: (u64, u64),
     /// See [`Allotment::back_ms_before`].
     pub back_ms_before: Option<u64>,
-    /// How many orders it made.
+    /// Number of orders sold.
     pub orders: u32,
-    /// How many entries it made.
+    /// Number of entries logged.
     pub entries: u32,
-    /// Whether it gave up the right of sale.
+    /// Whether the branch has given up the right of sale.
     pub is_relinquished: bool,
 }
 
 impl Consignment {
-    /// Whether a till waits for a card to pay for one of its sales.
+    /// Returns whether `till` has an unconfirmed card payment for a sale from this consignment.
     #[must_use]
     pub fn is_unpaid_at(&self, till: &Till) -> bool {
         till.unpaid.iter().any(|due| due.amount > 0 && self.id.has_order(due.order, self.orders))
     }
 }
 
-/// Something that a branch did with an allotment.
+/// An entry in a branch's sales log for an allotment.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Entry {
-    /// It sold seats.
+    /// The branch sold seats.
     #[stored(since = 7)]
     Sold(Box<CounterSale>),
-    /// It took a whole order back, and paid for it.
+    /// The branch voided and refunded a whole order.
     #[stored(since = 7)]
     Voided(OrderId),
 }
 
-/// A sale that was paid at an office: all that its order is made of, beside the terms.
+/// A sale paid at a box office. Together with the terms, it fully determines the order.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct CounterSale {
     /// The order's id.
     pub order: OrderId,
-    /// When, in milliseconds since 1970.
+    /// Time of the sale, in Unix milliseconds.
     pub at_ms: u64,
-    /// In order of seat and area.
+    /// The seats sold, sorted by seat and then by area.
     pub places: Vec<PricedPlace>,
-    /// For whom.
+    /// The buyer's contact details.
     pub buyer: Buyer,
-    /// Proves their right to it.
+    /// Secret that gives the buyer access to the order.
     pub secret: Secret,
     /// See [`Tender::method`](super::till::Tender::method).
     pub method: String,
-    /// The party of the contract.
+    /// The seller of record.
     pub seller: String,
-    /// Where its money is found: a branch's name, the numbers of till and receipt.
+    /// Payment reference: the branch name, till number and receipt number, where applicable.
     pub reference: String,
 }
 
 impl CounterSale {
-    /// What it cost, in minor units.
+    /// Returns the total price in minor units.
     #[must_use]
     pub fn total(&self) -> i64 {
         self.places.iter().map(|place| place.price).sum()
     }
 
-    /// Its order: booked, and paid.
+    /// Builds the booked and paid order for this sale.
     #[must_use]
     pub fn to_order(&self, performance: PerformanceId, terms: &Terms) -> Order {
         let (total, at_ms) = (self.total(), self.at_ms);
@@ -265,7 +273,7 @@ impl CounterSale {
             currency: terms.currency,
             total,
             tickets: self.places.iter().copied().map(ticket).collect(),
-            // Only a till can pay it back, so cancelling it online brings nothing.
+            // Only a till can refund this order, so the online policy refunds nothing.
             refund_policy: RefundPolicy { until_ms_before: 0, share_basis_points: 0, halves_up: true },
             cancel_until_ms: 0,
             refunds: Vec::new(),
@@ -278,72 +286,77 @@ impl CounterSale {
     }
 }
 
-/// The venue's side of allotments.
+/// An allotment operation in the venue's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum VenueAct {
-    /// Names a branch in the group with this number. One that has the name there already is changed.
+    /// Registers a branch hosted by the group with this number, or updates that group's branch of the same
+    /// name.
     #[stored(since = 7, fields = 2)]
     Name(u32, Branch),
-    /// Hands seats to a branch.
+    /// Allots seats to a branch.
     #[stored(since = 7, fields = 4)]
     Allot {
-        /// To which.
+        /// The receiving branch.
         branch: OfficeId,
-        /// Of which performance.
+        /// The performance that the seats belong to.
         performance: PerformanceId,
-        /// Which seats.
+        /// The seats to allot.
         block: Block,
         /// See [`Allotment::back_ms_before`].
         back_ms_before: Option<u64>,
     },
-    /// Asks the branch to relinquish.
+    /// Asks the branch to relinquish the allotment.
     #[stored(since = 7)]
     Recall(AllotmentId),
-    /// Takes the seats without the branch's word: what it sold and has not reported may be sold again.
+    /// Takes the seats back without confirmation from the branch. Seats that it sold but has not reported may
+    /// be sold twice.
     #[stored(since = 7)]
     Seize(AllotmentId),
-    /// What a branch says about a performance. These are the only commands that it sends to its venue.
+    /// A request from a branch about a performance. This is the only command that a branch sends to its
+    /// venue.
     #[stored(since = 7, fields = 3)]
     Claim(OfficeId, PerformanceId, Claim),
 }
 
-/// What a branch says to its venue. Each is idempotent by nature.
+/// A request from a branch to its venue. All variants are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Claim {
-    /// It wants what its standing rule gives it.
+    /// Requests the allotment defined by the branch's standing rule.
     #[stored(since = 7)]
     ByRule,
-    /// Its entries of an allotment from a number on, counted from 0. Those that do not follow what is known are passed over.
+    /// Reports an allotment's entries, starting at the given zero-based entry number. Duplicates, and reports
+    /// that would leave a gap, are ignored.
     #[stored(since = 7, fields = 3)]
     Report(AllotmentId, u32, Vec<Entry>),
-    /// It has relinquished an allotment after so many entries.
+    /// Reports that the branch relinquished an allotment, with its final number of entries.
     #[stored(since = 7, fields = 2)]
     Reclaim(AllotmentId, u32),
 }
 
-/// A branch's side of allotments. All but sales and voids are idempotent by nature.
+/// An allotment operation in the branch's ledger. All variants except sales and voids are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum BranchAct {
-    /// Lets the branch exist in its group, under a name.
+    /// Creates the branch in its group, with the given name.
     #[stored(since = 7)]
     Found(String),
-    /// Takes an allotment; of one that it knows, only later terms.
+    /// Accepts an allotment. If it was already accepted, only updates to newer terms.
     #[stored(since = 7)]
     Accept(Box<Grant>),
-    /// Sells without a till, on invoice, while the performance is on sale.
+    /// Sells on invoice without a till, during the performance's sales window.
     #[stored(since = 7)]
     Resell(Box<Sale>),
-    /// Takes back what was sold so.
+    /// Voids a sale made with `Resell`.
     #[stored(since = 7)]
     Void(OrderId),
     /// Gives up the right of sale.
     #[stored(since = 7)]
     Relinquish(AllotmentId),
-    /// Notes that the venue has reclaimed it.
+    /// Records that the venue has reclaimed the allotment.
     #[stored(since = 7)]
     Settle(AllotmentId),
-    /// Ends its sale at once, and [relinquishes](Self::Relinquish) it unless a card has yet to pay for one of its sales: that sale
-    /// may need a void. It is said again then.
+    /// Stops sales immediately and [relinquishes](Self::Relinquish) the allotment. If one of its sales has an
+    /// unconfirmed card payment, that sale may still need a void, so only sales stop and the caller must
+    /// repeat the command later.
     #[stored(since = 8)]
     GiveBack(AllotmentId),
 }

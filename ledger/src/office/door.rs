@@ -1,9 +1,11 @@
-//! Who comes in: once, whichever gate they try.
+//! Admission control: entry rules, ticket scans and attendance, shared across all gates.
 //!
-//! What an organizer says ([`Rules`]) is compiled for a gate and a performance into [`Bar`]s: ranges of a fact that refuse. The
-//! ledger and a scanner that is cut off go through the same bars, so that a scanner knows no rule of its own.
+//! An organizer's [`Rules`] are compiled, for one gate and performance, into [`Bar`]s: value ranges that deny
+//! entry. The ledger and offline scanners evaluate the same bars, so scanners need no rule logic of their
+//! own.
 //!
-//! Whom such a scanner let in is inside, rightly or not: the passage is kept, with the objection that the ledger would have had.
+//! An entry granted by an offline scanner cannot be undone. The ledger records it together with the reason,
+//! if any, for which it would have been denied.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -11,29 +13,31 @@ use serde::Deserialize;
 use crate::ids::{PerformanceId, TicketId};
 use crate::order::{Order, TicketStatus};
 
-/// How many passages of a ticket are kept: the first, and the latest.
+/// Maximum number of passages stored per ticket. The first and the most recent ones are kept.
 pub const PASSAGES_MAX: usize = 64;
-/// The end of a range that has none: the largest number that scripts count exactly.
+/// Upper bound of an open-ended range: JavaScript's largest safe integer.
 pub const ENDLESS: u64 = (1 << 53) - 1;
 
-/// Who is let in, when and where.
+/// Admission rules for a performance or a venue.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Rules {
-    /// How long before the start the first one comes in; none for any time.
+    /// Time at which the doors open, in milliseconds before the start. `None` allows entry at any earlier
+    /// time.
     pub opens_ms_before: Option<u64>,
-    /// How long after the start the last one does.
+    /// Time at which the doors close, in milliseconds after the start.
     pub closes_ms_after: u64,
-    /// How often a ticket admits; at least once.
+    /// Number of entries allowed per ticket; at least 1.
     pub entries: u16,
-    /// Whether a scanned exit gives an entry back.
+    /// Whether scanning out allows re-entry.
     pub has_reentry: bool,
-    /// Gates by name that admit only some price categories, by key. All other gates admit all.
+    /// Restricted gates, as a gate name and the keys of the price categories it admits. Other gates admit all
+    /// categories.
     pub gates: Vec<(String, Vec<String>)>,
 }
 
 impl Default for Rules {
-    /// Once, and again after an exit, until a day after the start.
+    /// One entry per ticket, with re-entry after scanning out, until one day after the start.
     fn default() -> Self {
         Self {
             opens_ms_before: None,
@@ -46,7 +50,8 @@ impl Default for Rules {
 }
 
 impl Rules {
-    /// What refuses an entry at a gate, in the order in which it is said. `categories` are the keys of the hall's layout.
+    /// Compiles the conditions that deny entry at `gate`, in order of precedence. `categories` are the
+    /// category keys of the hall's layout.
     #[must_use]
     pub fn bars(&self, gate: &str, starts_at_ms: u64, categories: &[String]) -> Vec<Bar> {
         let used = if self.has_reentry { Fact::EntriesLessExits } else { Fact::Entries };
@@ -72,75 +77,76 @@ impl Rules {
     }
 }
 
-/// Refuses an entry if a fact lies in a range. A fact that is not known refuses nothing.
+/// A condition that denies entry if a value is within a range. An unknown value never denies entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bar {
-    /// What is looked at.
+    /// The value to test.
     pub fact: Fact,
-    /// The first value that refuses.
+    /// Inclusive lower bound of the range.
     pub from: u64,
-    /// The last one.
+    /// Inclusive upper bound of the range.
     pub to: u64,
-    /// What is said then.
+    /// The reason to report.
     pub denial: Denial,
 }
 
-/// A number that is known of a scan.
+/// A numeric property of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fact {
-    /// Milliseconds since 1970.
+    /// Time of the scan, in Unix milliseconds.
     Time,
     /// The index of the ticket's price category.
     Category,
-    /// How often the ticket came in.
+    /// Number of entries made with the ticket.
     Entries,
-    /// How often it came in and did not leave.
+    /// Number of entries minus exits made with the ticket.
     EntriesLessExits,
 }
 
-/// Why somebody is not let in.
+/// The reason a scan is denied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Denial {
-    /// The ticket has admitted as often as it does.
+    /// The ticket has no entries left.
     #[stored(since = 7)]
     Used,
-    /// The code is none of ours.
+    /// The code is malformed or its signature is invalid.
     #[stored(since = 7)]
     Forged,
-    /// It is another venue's.
+    /// The ticket is for another venue.
     #[stored(since = 7)]
     NotHere,
-    /// It is for another performance than those of this door.
+    /// The ticket is for a performance that this door is not admitting.
     #[stored(since = 7)]
     OtherDate,
     /// The code is signed, but the ledger has no such ticket.
     #[stored(since = 7)]
     Unknown,
-    /// The ticket was given back, or the performance called off.
+    /// The ticket or the performance was cancelled.
     #[stored(since = 7)]
     Cancelled,
-    /// The ticket has another code: it changed hands.
+    /// The code is outdated, because the ticket was transferred or reissued.
     #[stored(since = 7)]
     GivenAway,
-    /// Its payment is disputed, or the house has blocked it.
+    /// The payment is disputed, or the venue has blocked the order.
     #[stored(since = 7)]
     Blocked,
     /// The doors are not open yet.
     #[stored(since = 7)]
     TooEarly,
-    /// They are closed.
+    /// The doors have closed.
     #[stored(since = 7)]
     TooLate,
-    /// This gate does not admit its price category.
+    /// This gate does not admit the ticket's price category.
     #[stored(since = 7)]
     OtherGate,
-    /// Who leaves with it did not come in with it.
+    /// An exit was scanned without a matching entry.
     #[stored(since = 7)]
     NotInside,
 }
 
 impl Order {
-    /// Why the code of a ticket with this serial does not admit, whatever the rules.
+    /// Returns the reason, independent of the door rules, why the code with this ticket index and serial is
+    /// invalid, if it is.
     #[must_use]
     pub fn denial(&self, index: u8, serial: u32) -> Option<Denial> {
         let Some(ticket) = self.tickets.get(usize::from(index)) else { return Some(Denial::Unknown) };
@@ -155,87 +161,89 @@ impl Order {
     }
 }
 
-/// Something that is done at the doors.
+/// A door operation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum DoorAct {
-    /// Sets the rules of a performance, or of all that have none of their own.
+    /// Sets the rules for one performance, or with `None` the venue's default rules.
     #[stored(since = 7, fields = 2)]
     SetRules(Option<PerformanceId>, Rules),
-    /// Lets somebody pass, or not. Idempotent by its own key.
+    /// Validates and records a scan. Idempotent through the scan's own key.
     #[stored(since = 7)]
     Scan(Scan),
 }
 
-/// A code that was shown, and whose signature is good.
+/// A scan of a ticket code whose signature has been verified.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 7)]
 pub struct Scan {
-    /// Tells it from every other scan: a scanner whose question got no answer reports the same scan later.
+    /// Unique id of the scan, for deduplication: a scanner that gets no response reports the same scan again
+    /// later.
     pub key: u128,
-    /// The ticket that the code names.
+    /// The ticket id in the code.
     pub ticket: TicketId,
-    /// The performance that it names.
+    /// The performance id in the code.
     pub performance: PerformanceId,
-    /// The serial that it names.
+    /// The serial in the code.
     pub serial: u32,
     /// The gate's name; may be empty.
     pub gate: String,
-    /// Whether they leave.
+    /// Whether this is an exit scan.
     pub is_exit: bool,
-    /// When a scanner let them pass by itself, in milliseconds since 1970; none if it waits for the answer.
+    /// Time at which an offline scanner let the person pass, in Unix milliseconds. `None` if the scanner is
+    /// waiting for the ledger's decision.
     pub passed_at_ms: Option<u64>,
 }
 
-/// What the door says.
+/// The result of a scan.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Verdict {
-    /// None if they may pass.
+    /// The reason for denial, or `None` if the person may pass.
     pub denial: Option<Denial>,
     /// The earliest other entry with this ticket.
     pub first: Option<Passage>,
-    /// The performance's visitors after it.
+    /// The performance's attendance counts after the scan.
     pub count: Visitors,
 }
 
-/// How a ticket was used.
+/// Entry and exit history of a ticket.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Attendance {
-    /// How often it came in.
+    /// Number of entries.
     pub entries: u32,
-    /// How often it left; never more.
+    /// Number of exits. Never exceeds `entries`.
     pub exits: u32,
-    /// In the order in which the ledger heard of them; at most [`PASSAGES_MAX`].
+    /// Up to [`PASSAGES_MAX`] passages, in the order in which the ledger received them.
     pub passages: Vec<Passage>,
-    /// When it heard of the last one, in milliseconds since 1970.
+    /// Time at which the ledger received the last passage, in Unix milliseconds.
     pub changed_at_ms: u64,
 }
 
-/// Somebody went through a gate.
+/// One entry or exit through a gate.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Passage {
     /// See [`Scan::key`].
     pub key: u128,
-    /// When, in milliseconds since 1970.
+    /// Time of the passage, in Unix milliseconds.
     pub at_ms: u64,
-    /// Where.
+    /// Name of the gate.
     pub gate: String,
-    /// Whether they left.
+    /// Whether this was an exit.
     pub is_exit: bool,
-    /// Why they would have been refused, if the ledger had been asked.
+    /// For an offline scan, the reason for which the ledger would have denied entry.
     pub objection: Option<Denial>,
 }
 
-/// How many came to a performance.
+/// Attendance counts of a performance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Visitors {
-    /// Tickets that were used.
+    /// Number of tickets used at least once.
     pub admitted: u32,
-    /// Entries less exits.
+    /// Number of entries minus exits.
     pub inside: u32,
-    /// Entries that the ledger would have refused.
+    /// Number of offline entries that the ledger would have denied.
     pub objections: u32,
 }

@@ -1,7 +1,8 @@
-//! Who and what works at an office: clerks, scanners and resellers' programs.
+//! Members of a box office: clerks, scanners and resellers' API clients.
 //!
-//! They are kept with the office, so that they are known while its line is cut. Each proves itself by a random key, of which the
-//! ledger has the hash: nothing is signed, and dismissing a member ends its keys with the same commit.
+//! Members are stored with their office, so they can authenticate while it is offline. Each uses a random
+//! access key, and the ledger stores only its hash. There are no signed tokens, so removing a member revokes
+//! its keys in the same commit.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -9,74 +10,75 @@ use serde::Deserialize;
 use crate::ids::AccountId;
 use crate::migration::Blob;
 
-/// The most members of an office.
+/// Maximum number of members per office.
 pub const MEMBERS_MAX: usize = 1_000;
-/// In how many browsers a clerk is signed in at a time; the oldest key goes.
+/// Maximum number of access keys per member, one for each signed-in browser. A new sign-in beyond this evicts
+/// the oldest key.
 pub const KEYS_MAX: usize = 8;
-/// How long a clerk stays signed in.
+/// Lifetime of a clerk's sign-in, in milliseconds.
 pub const SHIFT_MS: u64 = 24 * 3_600_000;
-/// How long an invitation can be used.
+/// Lifetime of an invitation, in milliseconds.
 pub const INVITATION_MS: u64 = 24 * 3_600_000;
 
-/// A clerk, a scanner or a reseller's program.
+/// A clerk, a scanner or a reseller's API client.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Member {
-    /// Never given to another one.
+    /// Unique member number. Never reused.
     pub number: u64,
-    /// Stands on receipts; a clerk signs in by it. No two of an office have the same.
+    /// Name printed on receipts and used by clerks to sign in. Unique within the office, ignoring ASCII case.
     pub name: String,
-    /// What it may do.
+    /// The member's role.
     pub duty: Duty,
-    /// Gives a key, once.
+    /// A single-use invitation that can be exchanged for an access key.
     pub invitation: Option<Pass>,
-    /// The keys that prove it, the oldest first.
+    /// The member's access keys, oldest first.
     pub keys: Vec<Pass>,
 }
 
-/// What a member may do.
+/// The role of a box office member.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Duty {
-    /// Sells and scans.
+    /// A clerk, who can sell and scan tickets.
     #[stored(since = 7, fields = 2)]
     Clerk {
-        /// The platform's account that works as this clerk without signing in again.
+        /// The platform account that can act as this clerk without a separate sign-in.
         account: Option<AccountId>,
-        /// The hash of the password that counts at this office; the ledger does not look into it.
+        /// Hash of the clerk's password for this office. Opaque to the ledger.
         password: Option<Blob>,
     },
-    /// Scans.
+    /// A door scanner.
     #[stored(since = 7, fields = 2)]
     Scanner {
-        /// The only gate that it scans at.
+        /// The gate that the scanner is restricted to.
         gate: String,
-        /// Whether it may look for people by name, and let them in without a code.
+        /// Whether the scanner may search by name and admit people without a code.
         may_search: bool,
     },
-    /// Sells what is allotted to its branch, on invoice.
+    /// A reseller, which sells its branch's allotments on invoice.
     #[stored(since = 7)]
     Reseller,
 }
 
-/// A key or an invitation, as the ledger knows it.
+/// The stored form of an access key or invitation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Pass {
     /// The hash of the secret.
     pub hash: u128,
-    /// When it ends, in milliseconds since 1970.
+    /// Expiry time, in Unix milliseconds.
     pub until_ms: u64,
 }
 
 impl Pass {
-    /// Whether a secret with this hash is good at that instant.
+    /// Returns whether `hash` matches and has not expired at `now_ms`.
     #[must_use]
     pub const fn admits(&self, hash: u128, now_ms: u64) -> bool {
         self.hash == hash && now_ms < self.until_ms
     }
 }
 
-/// Somebody begins or ends to work at an office.
+/// A membership or sign-in operation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum MemberAct {
     /// Adds a member.
@@ -84,30 +86,31 @@ pub enum MemberAct {
     Enrol {
         /// See [`Member::name`].
         name: String,
-        /// What it may do.
+        /// The new member's role.
         duty: Duty,
-        /// The hash of its invitation; clerks have a password instead.
+        /// Hash of the member's invitation. Clerks use a password instead.
         invitation: Option<u128>,
     },
-    /// Removes the member with this number, and its keys.
+    /// Removes the member with this number and revokes its keys.
     #[stored(since = 7)]
     Dismiss(u64),
-    /// Gives a member a key.
+    /// Issues an access key to a member.
     #[stored(since = 7, fields = 3)]
     SignIn {
-        /// Its number.
+        /// The member's number.
         member: u64,
-        /// The hash of the invitation that is spent for it; none for a clerk whose password was right.
+        /// Hash of the invitation being redeemed, or `None` for a clerk whose password the caller has
+        /// verified.
         invitation: Option<u128>,
-        /// The hash of the key.
+        /// Hash of the new key.
         key: u128,
     },
-    /// Ends a key.
+    /// Revokes an access key.
     #[stored(since = 7, fields = 2)]
     SignOut {
-        /// Whose.
+        /// The member's number.
         member: u64,
-        /// Its hash.
+        /// Hash of the key to revoke.
         key: u128,
     },
 }

@@ -1,15 +1,17 @@
-//! Box offices: who works there, their tills, the venue's doors, and seats that are allotted to branches.
+//! Box offices: staff, tills, door scanning, and seats allotted to branches.
 //!
-//! Every venue has its *own* office, in the ledger that sells the venue; it moves with it. A *branch* is an office in any group's
-//! ledger, usually that of another node: a counter behind a bad line, or a reseller. It sells the seats that were allotted to it
-//! without asking anybody, and reports its sales when it can.
+//! Every venue has its *own* office, which is stored in the ledger that sells the venue and migrates with it.
+//! A *branch* is an additional office, such as a reseller or a counter with an unreliable connection. It can
+//! be stored in any group's ledger, usually on another node. A branch sells its allotted seats without
+//! contacting the venue and reports its sales when it is online.
 //!
-//! Reading order: [`member`], [`door`], [`till`], [`allotment`]; then `rows`, which says how all of it is kept.
+//! Reading order: [`member`], [`door`], [`till`], [`allotment`], then `rows` for the storage layout.
 //!
 //! **Invariants**, checked by the [audit](crate::audit):
-//! 1. a till's receipts have no gap, each is chained to the one before, and its sessions' sums are theirs;
-//! 2. a performance's count of visitors is that of its tickets' passages;
-//! 3. the seats of an open allotment are out of sale at the venue, unless the branch has reported them as sold.
+//!
+//! 1. A till's receipts are numbered without gaps and hash-chained, and its session totals match them.
+//! 2. A performance's attendance counts match the entries and exits of its tickets.
+//! 3. Every seat of an open allotment is off sale at the venue, unless the branch has reported it as sold.
 
 pub mod activity;
 pub mod allotment;
@@ -28,51 +30,51 @@ use self::member::MemberAct;
 use self::till::{DeskAct, TillAct};
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId};
 
-/// Something that is done at an office. Of level 7.
+/// A box office operation. Requires feature level 7.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum OfficeAct {
-    /// Somebody begins or ends to work there.
+    /// A membership or sign-in operation.
     #[stored(since = 7)]
     Member(MemberAct),
-    /// At the till with this number, from 1.
+    /// An operation at the till with this number. Till numbers start at 1.
     #[stored(since = 7, fields = 2)]
     Till(u8, TillAct),
-    /// Reservations and notes: at a venue's own office.
+    /// A reservation or order note. Only at a venue's own office.
     #[stored(since = 7)]
     Desk(DeskAct),
-    /// At the doors: of a venue's own office.
+    /// A door operation. Only at a venue's own office.
     #[stored(since = 7)]
     Door(DoorAct),
-    /// The venue's side of allotments: at its own office.
+    /// The venue's side of an allotment. Only at a venue's own office.
     #[stored(since = 7)]
     Venue(VenueAct),
-    /// A branch's side of them.
+    /// The branch's side of an allotment. Only at a branch.
     #[stored(since = 7)]
     Branch(BranchAct),
 }
 
-/// What came of an [`OfficeAct`] that has something to tell.
+/// Result of an [`OfficeAct`] that returns data.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum OfficeOutcome {
-    /// The number of who was enrolled.
+    /// Number of the newly enrolled member.
     #[stored(since = 7)]
     Member(u64),
-    /// The number of the receipt that a till wrote.
+    /// Number of the receipt that the till issued.
     #[stored(since = 7)]
     Receipt(u64),
-    /// The hold that keeps a reservation's places.
+    /// The hold that backs the new reservation.
     #[stored(since = 7)]
     Reserved(HoldId),
-    /// What the door says of a scan.
+    /// The result of a scan.
     #[stored(since = 7)]
     Scanned(Verdict),
-    /// The branch that was named.
+    /// Id of the registered branch.
     #[stored(since = 7)]
     Branch(OfficeId),
-    /// The allotment that was made.
+    /// Id of the allotment.
     #[stored(since = 7)]
     Allotted(AllotmentId),
-    /// How many of an allotment's entries the venue has.
+    /// Number of the allotment's entries that the venue has received.
     #[stored(since = 7)]
     Reported(u32),
     /// The order that a reseller sold.
@@ -80,67 +82,67 @@ pub enum OfficeOutcome {
     Resold(OrderId),
 }
 
-/// Why an office does not do something. Nothing changed.
+/// The reason a box office operation was rejected. No state was changed.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum OfficeRefusal {
     /// No such branch, member, receipt or allotment.
     #[error("there is no such {0}")]
     #[stored(since = 7)]
     Unknown(String),
-    /// It is done at another kind of office.
+    /// The operation is not available at this kind of office.
     #[error("a branch sells and voids what was allotted to it; all else is done at the venue's own office")]
     #[stored(since = 7)]
     OtherOffice,
-    /// The invitation was used, is too old, or never was one.
+    /// The invitation is unknown, expired or already used.
     #[error("this set-up code was used already, or is too old")]
     #[stored(since = 7)]
     InvitationSpent,
-    /// The till has no session.
+    /// The till has no open session.
     #[error("the till is not open")]
     #[stored(since = 7)]
     TillClosed,
-    /// The till has a session.
+    /// The till already has an open session.
     #[error("the till is open already")]
     #[stored(since = 7)]
     TillOpen,
-    /// It comes to another amount than the clerk was shown, or to more than was given.
+    /// The amount due differs from the one shown to the clerk, or exceeds the cash tendered.
     #[error("it comes to {due} minor units")]
     #[stored(since = 7, fields = 1)]
     OtherAmount {
-        /// What is due; negative if money goes back.
+        /// Amount due in minor units. Negative for a payout.
         due: i64,
     },
-    /// The drawer would hold less than nothing.
+    /// The drawer does not hold enough cash.
     #[error("the drawer holds only {cash} minor units")]
     #[stored(since = 7, fields = 1)]
     DrawerShort {
-        /// What it holds by the books.
+        /// The drawer's expected balance, in minor units.
         cash: i64,
     },
-    /// Money goes back the way that it came.
+    /// A refund must use the original payment method.
     #[error("it was paid by {method}, and goes back the same way")]
     #[stored(since = 7, fields = 1)]
     OtherTender {
-        /// How it was paid.
+        /// The original payment method.
         method: String,
     },
-    /// Card payments are neither confirmed nor voided.
+    /// Unconfirmed card payments must be confirmed or voided first.
     #[error("card payments of this till are neither confirmed nor voided")]
     #[stored(since = 7)]
     CardsOpen,
-    /// Somebody has come in with the ticket.
+    /// The ticket was already used for entry.
     #[error("the ticket was used at the door")]
     #[stored(since = 7)]
     TicketUsed,
-    /// Seats are with a branch.
+    /// The change is not possible while seats are allotted to a branch.
     #[error("seats are allotted to a branch")]
     #[stored(since = 7)]
     Allotted,
-    /// The branch would have more seats of the performance than it may.
+    /// The allotment would exceed the branch's seat limit for the performance.
     #[error("at most {max} more seats can be allotted")]
     #[stored(since = 7, fields = 1)]
     AllotmentLimit {
-        /// How many it can still be given at once.
+        /// Maximum number of seats that the next allotment may have.
         max: u32,
     },
 }

@@ -1,4 +1,4 @@
-//! Reading offices in a snapshot. Every question fails only when the storage does, or a record is damaged.
+//! Snapshot queries for box offices. They fail only on a storage error or a corrupt record.
 
 use redb::{ReadOnlyTable, TableError};
 
@@ -15,39 +15,40 @@ use crate::read::Reader;
 use crate::tables::PairKey;
 
 impl Reader<'_> {
-    /// A member of an office, by its number.
+    /// Returns the office member with this number.
     pub fn member(&self, office: OfficeId, number: u64) -> Result<Option<Member>, Broken> {
         self.one(office.0, number.into())
     }
 
-    /// All members of an office, the oldest first.
+    /// Returns all members of an office, oldest first.
     pub fn members(&self, office: OfficeId) -> Result<Vec<Member>, Broken> {
         self.all(office.0, |_number, member| member)
     }
 
-    /// A till, whether it was ever opened or not.
+    /// Returns a till's state, or the default if it was never opened.
     pub fn till(&self, till: TillId) -> Result<Till, Broken> {
         Ok(self.one(till.office().0, till.number().into())?.unwrap_or_default())
     }
 
-    /// The tills of an office that were ever opened.
+    /// Returns all tills of an office that were ever opened.
     pub fn tills(&self, office: OfficeId) -> Result<Vec<(TillId, Till)>, Broken> {
         self.all(office.0, |number, till| (office.till(number as u8), till))
     }
 
-    /// A till's receipt, with what devices said of it.
+    /// Returns a till receipt with its card approval and fiscal signature.
     pub fn till_receipt(&self, till: TillId, number: u64) -> Result<Option<(Receipt, Endorsements)>, Broken> {
         let Some(receipt) = self.one(till.0, number.into())? else { return Ok(None) };
         Ok(Some((receipt, self.one(till.0, number.into())?.unwrap_or_default())))
     }
 
-    /// At most so many of a till's jobs from a receipt on, with the numbers of their receipts.
+    /// Returns up to `limit` pending signing and print jobs of a till, with their receipt numbers, starting
+    /// at receipt `first`.
     pub fn jobs(&self, till: TillId, first: u64, limit: usize) -> Result<Vec<(u64, Job)>, Broken> {
         let jobs = self.of_offices(|rows| rows.some(till.0, first.into(), limit))?;
         Ok(jobs.into_iter().map(|(number, job)| (number as u64, job)).collect())
     }
 
-    /// The open reservations of a performance, with their holds.
+    /// Returns a performance's open reservations with their holds.
     pub fn reservations(
         &self,
         performance: PerformanceId,
@@ -59,12 +60,12 @@ impl Reader<'_> {
         Ok(open)
     }
 
-    /// What the door is to know of an order.
+    /// Returns an order's note for door staff.
     pub fn note(&self, order: &Order) -> Result<Note, Broken> {
         Ok(self.one(order.performance.0, order.id.0)?.unwrap_or_default())
     }
 
-    /// The rules that a performance's doors go by; without one, those of performances that have none of their own.
+    /// Returns the door rules in effect for a performance, or the venue's default rules for `None`.
     pub fn door_rules(&self, office: OfficeId, performance: Option<PerformanceId>) -> Result<Rules, Broken> {
         match performance {
             Some(performance) => self.of_offices(|rows| rows.rules(performance)),
@@ -72,47 +73,48 @@ impl Reader<'_> {
         }
     }
 
-    /// How a ticket was used.
+    /// Returns a ticket's entry and exit history.
     pub fn attendance(&self, performance: PerformanceId, ticket: TicketId) -> Result<Attendance, Broken> {
         Ok(self.one(performance.0, ticket.0)?.unwrap_or_default())
     }
 
-    /// The tickets of a performance that were used, in order.
+    /// Returns the history of every used ticket of a performance, sorted by ticket id.
     pub fn attendances(&self, performance: PerformanceId) -> Result<Vec<(TicketId, Attendance)>, Broken> {
         self.all(performance.0, |ticket, attendance| (TicketId(ticket), attendance))
     }
 
-    /// How many came to a performance.
+    /// Returns a performance's attendance counts.
     pub fn visitors(&self, performance: PerformanceId) -> Result<Visitors, Broken> {
         Ok(self.one(performance.0, 0)?.unwrap_or_default())
     }
 
-    /// The branches of a venue, in its own ledger.
+    /// Returns a venue's branches. Call it on the ledger that sells the venue.
     pub fn branches(&self, venue: u32) -> Result<Vec<(OfficeId, Branch)>, Broken> {
         self.all(OfficeId::own(venue).0, |id, branch| (OfficeId(id), branch))
     }
 
-    /// The branches that sell from this ledger, which is that of the group with this number; with their names.
+    /// Returns the ids and names of the branches that this ledger hosts. `group` is the number of the
+    /// ledger's group.
     pub fn branches_here(&self, group: u32) -> Result<Vec<(OfficeId, String)>, Broken> {
         self.all(group_scope(GROUP_PARTITIONS | group), |id, Founded(name)| (OfficeId(id), name))
     }
 
-    /// An allotment, in its venue's ledger.
+    /// Returns the venue's record of an allotment.
     pub fn allotment(&self, id: AllotmentId) -> Result<Option<Allotment>, Broken> {
         self.one(OfficeId::own(id.partition()).0, id.0)
     }
 
-    /// Every allotment that a performance ever had.
+    /// Returns all allotments of a performance, including closed ones.
     pub fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, Broken> {
         self.of_offices(|rows| rows.allotments(performance))
     }
 
-    /// The allotments that an own office has not got back, or that a branch has not settled.
+    /// Returns the allotments that are still open at a venue's own office, or not yet settled at a branch.
     pub fn open_allotments(&self, office: OfficeId) -> Result<Vec<(AllotmentId, PerformanceId)>, Broken> {
         self.all(office.0, |id, Open(performance)| (AllotmentId(id), performance))
     }
 
-    /// What its branch is told of an allotment; none unless it is open.
+    /// Returns the data to send to an allotment's branch, or `None` unless the allotment is open.
     pub fn grant(&self, id: AllotmentId) -> Result<Option<Grant>, Broken> {
         let Some(allotment) = self.allotment(id)?.filter(Allotment::is_open) else { return Ok(None) };
         let Some(sold) = self.performance(allotment.performance)? else { return Ok(None) };
@@ -121,22 +123,24 @@ impl Reader<'_> {
         Ok(Some(Grant { allotment, terms: sold.terms, seq, lots }))
     }
 
-    /// At an own office the seats of an allotment that is not reclaimed; at a branch those that it can still sell.
+    /// Returns an allotment's seats. A venue's own office has all of them until the allotment is reclaimed; a
+    /// branch has those it can still sell.
     pub fn lots(&self, office: OfficeId, id: AllotmentId) -> Result<Vec<Lot>, Broken> {
         Ok(self.one::<Lots>(office.0, id.0)?.unwrap_or_default().0)
     }
 
-    /// Whether a branch has ended the sale of an allotment that it accepted. One that is sold out is not ended.
+    /// Returns whether a branch has stopped selling an allotment that it accepted. Selling out does not count
+    /// as stopping.
     pub fn has_stopped_selling(&self, branch: OfficeId, id: AllotmentId) -> Result<bool, Broken> {
         Ok(self.one::<Lots>(branch.0, id.0)?.is_none())
     }
 
-    /// An allotment, in its branch's ledger.
+    /// Returns the branch's record of an allotment.
     pub fn consignment(&self, branch: OfficeId, id: AllotmentId) -> Result<Option<Consignment>, Broken> {
         self.one(branch.0, id.0)
     }
 
-    /// At most so many entries of a consignment, from a number on.
+    /// Returns up to `limit` entries of a consignment, starting at entry number `first`.
     pub fn entries(
         &self,
         branch: OfficeId,
@@ -154,7 +158,8 @@ impl Reader<'_> {
         Ok(entries)
     }
 
-    /// An order as an office knows it: an own office knows all of its venue, a branch its own as it sold them.
+    /// Returns an order as an office sees it. A venue's own office sees all of the venue's orders; a branch
+    /// sees only its local record of its own sales.
     pub fn order_at(&self, office: OfficeId, id: OrderId) -> Result<Option<Order>, Broken> {
         if office.is_own() {
             return if id.partition() == office.venue() { self.order(id) } else { Ok(None) };
@@ -169,7 +174,7 @@ impl Reader<'_> {
         Ok(Some(order))
     }
 
-    /// The table of offices; none in a state that was written before there were any.
+    /// Opens the office table. Returns `None` if the database predates that table.
     pub(crate) fn offices(&self) -> Result<Option<Rows>, Broken> {
         match self.state.open_table(self.names.offices()) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),

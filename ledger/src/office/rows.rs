@@ -1,7 +1,8 @@
-//! How offices are kept: all in one table, so that an entry of the log opens one, and a venue that moves takes one along.
+//! Storage layout for box offices. All records share one table, so a log entry opens, and a migration copies,
+//! only one.
 //!
-//! A key is the id of a *scope*, with the kind of the row in the place of its ordinal, and the number of an *item*. Both are big-endian.
-//! The list below names scope and item of each kind.
+//! A key has two big-endian parts: the id of a *scope*, with its ordinal byte replaced by the record kind,
+//! and an *item* number. The comments in the `kinds!` list below give the scope and item of each kind.
 
 use marquee_schema::Stored;
 use redb::ReadableTable;
@@ -18,7 +19,7 @@ use crate::migration::{NotedRows, venue_in};
 use crate::record;
 use crate::tables::{PairKey, pair_key, split_pair};
 
-/// A kind of row.
+/// A record type stored in the office table.
 pub(crate) trait Kept: Serialize + DeserializeOwned {
     const KIND: u8;
 }
@@ -30,11 +31,11 @@ macro_rules! kinds {
 }
 
 kinds! {
-    1 Member;       // office, its number
-    2 Till;         // office, its number
-    3 Receipt;      // till, its number
-    4 Endorsements; // till, the receipt's number
-    5 Job;          // till, the receipt's number
+    1 Member;       // office, member number
+    2 Till;         // office, till number
+    3 Receipt;      // till, receipt number
+    4 Endorsements; // till, receipt number
+    5 Job;          // till, receipt number
     6 Reservation;  // performance, hold
     7 Note;         // performance, order
     8 Rules;        // performance or own office, 0
@@ -50,51 +51,53 @@ kinds! {
     18 BranchOrder; // branch, order
     19 Logged;      // branch, `entry_item`
     20 Reported;    // performance, order
-    21 Undone;      // till, the receipt's number
+    21 Undone;      // till, receipt number
 }
 
-/// A performance has or had this allotment.
+/// Index entry that links a performance to one of its current or past allotments.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Listed;
 
-/// An allotment of this performance is still to be looked after.
+/// Marks an allotment of this performance as not yet closed (at the venue) or settled (at the branch).
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Open(pub(crate) PerformanceId);
 
-/// At the venue all seats of an allotment, until it is reclaimed; at the branch those that it can still sell.
+/// An allotment's seats. The venue stores all of them until it is reclaimed; the branch stores those it can
+/// still sell.
 #[derive(Default, Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Lots(pub(crate) Vec<Lot>);
 
-/// The group has a branch of this name.
+/// The name of a branch that this group hosts.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Founded(pub(crate) String);
 
-/// An order, as the branch knows it that sold it.
+/// A branch's record of an order that it sold.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub(crate) struct BranchOrder {
     pub(crate) allotment: AllotmentId,
     pub(crate) sale: CounterSale,
-    /// The numbers of the till and the session that can void it; none for a reseller's.
+    /// Till number and session number that may void the order. `None` for a reseller's sale.
     pub(crate) session: Option<(u8, u32)>,
     pub(crate) is_void: bool,
 }
 
-/// The order came with a report of this allotment, which alone can void it.
+/// The allotment whose report created an order. Only that allotment can void the order.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Reported(pub(crate) AllotmentId);
 
-/// The receipt's sale was taken back before its card had paid. Should the card pay after all, this is what makes up for it.
+/// Marks a sale that was returned before its card payment was confirmed. Holds the card refund that becomes
+/// due if the payment is confirmed later.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7)]
 pub(crate) struct Undone(pub(crate) Unpaid);
 
-/// An entry of a consignment.
+/// An entry in a consignment's sales log.
 #[derive(Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub(crate) struct Logged {
@@ -102,12 +105,13 @@ pub(crate) struct Logged {
     pub(crate) is_void: bool,
 }
 
-/// The scope of what belongs to all branches with this partition.
+/// Returns the scope shared by all branches in this partition.
 pub(crate) const fn group_scope(partition: u32) -> u128 {
     pack(0, partition, 0, 0)
 }
 
-/// An allotment's id with the number of an entry in the place of the venue's, which the scope says.
+/// Returns the item key of a sales log entry: the allotment's id with the venue number replaced by the entry
+/// number. The scope already identifies the venue.
 pub(crate) const fn entry_item(allotment: AllotmentId, entry: u32) -> u128 {
     pack(allotment.millis(), entry, OrderId(allotment.0).counter(), 0)
 }
@@ -116,13 +120,13 @@ fn key<T: Kept>(scope: u128, item: u128) -> PairKey {
     pair_key(scope & !0xff | u128::from(T::KIND), item)
 }
 
-/// Reading the table, in a snapshot or in an entry.
+/// Typed reads of the office table, in a read or write transaction.
 pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
     fn one<T: Kept>(&self, scope: u128, item: u128) -> Result<Option<T>, Broken> {
         self.get(&key::<T>(scope, item))?.map(|bytes| record::decode(bytes.value())).transpose()
     }
 
-    /// At most so many rows of a scope from an item on, with their items.
+    /// Returns up to `limit` records of a scope with their item keys, starting at item `first`.
     fn some<T: Kept>(&self, scope: u128, first: u128, limit: usize) -> Result<Vec<(u128, T)>, Broken> {
         let rows = self.range::<&PairKey>(&key::<T>(scope, first)..=&key::<T>(scope, u128::MAX))?;
         let rows = rows.take(limit).map(|row| {
@@ -136,13 +140,13 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         self.some(scope, 0, usize::MAX)
     }
 
-    /// Every allotment that a performance ever had.
+    /// Returns all allotments of a performance, including closed ones.
     fn allotments(&self, performance: PerformanceId) -> Result<Vec<Allotment>, Broken> {
         let listed = self.all::<Listed>(performance.0)?.into_iter();
         listed.filter_map(|(id, Listed)| self.one(performance.office().0, id).transpose()).collect()
     }
 
-    /// The rules of a performance's doors: its own, or else its venue's.
+    /// Returns a performance's door rules, falling back to the venue's.
     fn rules(&self, performance: PerformanceId) -> Result<Rules, Broken> {
         match self.one(performance.0, 0)? {
             Some(own) => Ok(own),
@@ -150,7 +154,8 @@ pub(crate) trait OfficeRows: ReadableTable<&'static PairKey, &'static [u8]> {
         }
     }
 
-    /// Shows a venue's rows as long as `visit` says to go on. Of other venues, one row of each scope is looked at.
+    /// Calls `visit` for each row of a venue until it returns `false`. Skips other venues' scopes after
+    /// reading one row of each.
     fn each_of<E: From<Broken>>(
         &self,
         venue: u32,
@@ -180,13 +185,14 @@ impl NotedRows<'_, 32> {
         self.insert(&key::<T>(scope, item), &record::encode(row))
     }
 
-    /// Removes a row. One that is not there is not noted: a venue may be moving to a group that knows no offices.
+    /// Removes a row. A row that does not exist is not tracked as changed, because the venue may be migrating
+    /// to a group that does not support offices.
     pub(crate) fn discard<T: Kept>(&mut self, scope: u128, item: u128) -> Result<(), Broken> {
         let key = key::<T>(scope, item);
         self.remove_range(&key, &key)
     }
 
-    /// Removes the rows of all kinds of a scope.
+    /// Removes all rows of a scope, of every kind.
     pub(crate) fn discard_scope(&mut self, scope: u128) -> Result<(), Broken> {
         self.remove_range(&pair_key(scope, 0), &pair_key(scope | 0xff, u128::MAX))
     }

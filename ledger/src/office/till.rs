@@ -1,10 +1,11 @@
-//! Tills: their sessions, and the receipts that say what moved their money.
+//! Tills, their sessions and their receipts.
 //!
-//! Everything that a till does is a [`Receipt`] with the next number, chained to the one before by a hash, and written in the commit
-//! that books the seats. No command changes or removes one: a mistake is undone by another receipt.
+//! Every till operation produces a sequentially numbered [`Receipt`], hash-chained to the previous one and
+//! written in the same commit that books the seats. Receipts are immutable; a mistake is corrected with
+//! another receipt.
 //!
-//! The sale never waits for a device. A card payment stays [`Unpaid`] until the terminal or the clerk says that it went through; what
-//! is to be signed and printed stays a [`Job`] until that is done.
+//! A sale never waits for a device. A card payment stays [`Unpaid`] until the terminal or the clerk confirms
+//! it. Fiscal signing and printing remain a pending [`Job`] until they complete.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -15,61 +16,63 @@ use crate::money::Currency;
 use crate::order::Buyer;
 use crate::record;
 
-/// What orders name as their gateway if an office took their money. No gateway pays that back: it is owed until a till does.
+/// Gateway name of orders paid at a box office. Their refunds bypass the gateways and remain owed until a
+/// till pays them out.
 pub const COUNTER: &str = "counter";
-/// The most card payments of a till that are neither confirmed nor voided.
+/// Maximum number of unconfirmed card payments per till.
 pub const UNPAID_MAX: usize = 20;
-/// How long after its start a till sells a performance. Latecomers buy, and the machine's clock may be wrong by hours.
+/// Time after a performance's start during which tills still sell it, in milliseconds. It allows for
+/// latecomers and for a system clock that is off by hours.
 pub const SELLS_MS_AFTER_START: u64 = 24 * 3_600_000;
 
-/// A till as it stands. One that was never opened has the default.
+/// Current state of a till. A till that was never opened has the default value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Till {
-    /// The number of its last receipt.
+    /// Number of the last receipt.
     pub receipts: u64,
-    /// That receipt's hash.
+    /// Hash of the last receipt.
     pub hash: [u8; 32],
-    /// The number of its last session, which is that of its closing.
+    /// Number of the latest session, which also numbers its closing report.
     pub sessions: u32,
-    /// The session that is open.
+    /// The open session, if any.
     pub session: Option<Session>,
-    /// Card payments that nobody has confirmed.
+    /// Unconfirmed card payments.
     pub unpaid: Vec<Unpaid>,
 }
 
-/// The sums of a till from its opening on, in minor units.
+/// Running totals of a till session. Amounts are in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 9)]
 pub struct Session {
-    /// Of all its amounts.
+    /// Currency of all amounts in the session.
     pub currency: Currency,
-    /// The receipt of its opening.
+    /// Number of the receipt that opened the session.
     pub first_receipt: u64,
-    /// What was in the drawer then.
+    /// Cash in the drawer at opening.
     pub float: i64,
-    /// What was put in, less what was taken out, beside sales.
+    /// Cash paid in minus cash paid out, excluding sales and returns.
     pub moved: i64,
-    /// Sales less returns, in cash.
+    /// Cash sales minus cash returns.
     pub cash: i64,
-    /// The same by card.
+    /// Card sales minus card returns.
     pub card: i64,
-    /// The same on invoice.
+    /// Invoiced sales minus invoiced returns.
     pub invoice: i64,
-    /// Tickets sold, free ones included.
+    /// Number of tickets sold, including comps.
     pub sold: u32,
-    /// Tickets taken back.
+    /// Number of tickets returned.
     pub returned: u32,
 }
 
 impl Session {
-    /// What the drawer should hold.
+    /// Returns the expected cash balance of the drawer.
     #[must_use]
     pub const fn drawer(&self) -> i64 {
         self.float.saturating_add(self.moved).saturating_add(self.cash)
     }
 
-    /// A till's session after a receipt.
+    /// Returns the session after applying `receipt`, or `None` if the till is then closed.
     pub(crate) fn after(before: Option<Self>, receipt: &Receipt) -> Option<Self> {
         let Receipt { currency, number, amount, .. } = *receipt;
         let tickets = |lines: &Option<Lines>| lines.as_ref().map_or(0, |lines| lines.places.len() as u32);
@@ -105,48 +108,48 @@ impl Session {
     }
 }
 
-/// A card payment that nobody has confirmed.
+/// An unconfirmed card payment or card refund.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Unpaid {
-    /// The receipt that asks for it.
+    /// Number of the receipt that requested the payment.
     pub receipt: u64,
-    /// The order that it is for.
+    /// The order being paid or refunded.
     pub order: OrderId,
-    /// Minor units; negative if they go back to the card.
+    /// Amount in minor units. Negative for a refund.
     pub amount: i64,
 }
 
-/// Something that a till did.
+/// The immutable record of one till operation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 8)]
 pub struct Receipt {
-    /// From 1, without gaps, over all sessions of the till.
+    /// Receipt number. Starts at 1 and has no gaps across all sessions of the till.
     pub number: u64,
-    /// The number of its session.
+    /// Number of the session that issued the receipt.
     pub session: u32,
-    /// When, in milliseconds since 1970.
+    /// Time of the operation, in Unix milliseconds.
     pub at_ms: u64,
-    /// The name of who did it.
+    /// Name of the clerk.
     pub clerk: String,
-    /// Of its amounts.
+    /// Currency of the receipt's amounts.
     pub currency: Currency,
-    /// Minor units that came in, or went out if negative; of a closing, those that were counted.
+    /// Amount received in minor units, or paid out if negative. On a closing receipt, the cash counted.
     pub amount: i64,
-    /// What was done.
+    /// The operation that the receipt records.
     pub event: Event,
-    /// The hash of the receipt before; zeros for the first.
+    /// Hash of the previous receipt, or all zeros for the first.
     pub follows: [u8; 32],
 }
 
 impl Receipt {
-    /// BLAKE3 of all of it.
+    /// Returns the BLAKE3 hash of the encoded receipt.
     #[must_use]
     pub fn hash(&self) -> [u8; 32] {
         *blake3::hash(&record::encode_bare(self)).as_bytes()
     }
 
-    /// The order whose tickets are handed over with it.
+    /// Returns the order whose tickets are handed out with this receipt, if any.
     #[must_use]
     pub fn tickets(&self) -> Option<OrderId> {
         match &self.event {
@@ -157,40 +160,40 @@ impl Receipt {
     }
 }
 
-/// What a receipt is for.
+/// The operation recorded on a receipt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Event {
-    /// A session began with this float.
+    /// A session was opened. The receipt's amount is the float.
     #[stored(since = 7)]
     Opened,
-    /// Cash was put in or taken out.
+    /// Cash was paid in or out.
     #[stored(since = 7, fields = 1)]
     Moved {
-        /// In the clerk's words.
+        /// Reason entered by the clerk.
         reason: String,
     },
-    /// A sale, a return, or both: an exchange.
+    /// A sale, a return, or an exchange that combines both.
     #[stored(since = 7, fields = 4)]
     Traded {
-        /// What was sold.
+        /// The tickets sold.
         sold: Option<Lines>,
-        /// What was taken back.
+        /// The tickets returned.
         returned: Option<Lines>,
-        /// Why that was, in the clerk's words.
+        /// Reason for the return, entered by the clerk.
         reason: String,
-        /// How the difference was paid.
+        /// Payment method for the net amount.
         tender: Tender,
     },
-    /// Tickets of an order were printed: collected, or printed again.
+    /// An order's tickets were printed, for pickup or as a reprint.
     #[stored(since = 7, fields = 1)]
     HandedOut {
-        /// Whose.
+        /// The order whose tickets were printed.
         order: OrderId,
     },
-    /// The session ended.
+    /// The session was closed.
     #[stored(since = 7, fields = 1)]
     Closed {
-        /// Its sums.
+        /// Final totals of the session.
         session: Session,
     },
 }
@@ -199,44 +202,45 @@ pub enum Event {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Lines {
-    /// The order.
+    /// The order that the tickets belong to.
     pub order: OrderId,
-    /// What it is for.
+    /// The performance that the tickets are for.
     pub performance: PerformanceId,
-    /// The tickets; none where only money that was owed is paid out.
+    /// The tickets' seats and prices. Empty if the receipt only pays out a refund that was owed.
     pub places: Vec<PricedPlace>,
-    /// Minor units that pass the till for them. What was paid online goes back there, and passes no till.
+    /// Amount that passes through the till, in minor units. An order paid online is refunded through its
+    /// gateway and contributes nothing here.
     pub amount: i64,
 }
 
-/// How money changes hands.
+/// Payment method at a till.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Tender {
-    /// Through the drawer.
+    /// Cash, through the drawer.
     #[stored(since = 7, fields = 1)]
     Cash {
-        /// Minor units that the customer gave; none for just the amount.
+        /// Cash received from the customer in minor units, or `None` for the exact amount.
         given: Option<i64>,
     },
-    /// Through a terminal.
+    /// Card, through a terminal.
     #[stored(since = 7)]
     Card,
-    /// Later.
+    /// Invoice, to be paid later.
     #[stored(since = 7, fields = 1)]
     Invoice {
-        /// Who gets the invoice.
+        /// Recipient of the invoice.
         to: String,
     },
-    /// Not at all: the tickets cost nothing.
+    /// Complimentary tickets, with no payment.
     #[stored(since = 7, fields = 1)]
     Free {
-        /// Why.
+        /// Reason for the comp.
         reason: String,
     },
 }
 
 impl Tender {
-    /// What an order names as its means of payment.
+    /// Returns the payment method name that is stored on the order.
     #[must_use]
     pub const fn method(&self) -> &'static str {
         match self {
@@ -248,66 +252,67 @@ impl Tender {
     }
 }
 
-/// What devices said of a receipt afterwards. Each is written once.
+/// Data that devices add to a receipt after it is issued. Each field is written only once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Endorsements {
-    /// The terminal's approval, or the name of the clerk who saw it.
+    /// The card terminal's approval, or the name of the clerk who confirmed the payment.
     pub card: Option<String>,
-    /// What the country's signing device wants printed.
+    /// Text from the fiscal signing device, to be printed on the receipt.
     pub signature: Option<String>,
 }
 
-/// What devices are still to do with a receipt.
+/// Pending device work for a receipt.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Job {
-    /// Whether the signing device is to be asked.
+    /// Whether the receipt still needs a fiscal signature.
     pub signs: bool,
-    /// In which language it is to be printed, as a BCP 47 tag; none if it is not.
+    /// Language in which to print the receipt, as a BCP 47 tag, or `None` if no printing is pending.
     pub prints: Option<String>,
 }
 
-/// Something that is done at a till.
+/// A till command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum TillAct {
-    /// Writes a receipt.
+    /// Performs an operation and issues its receipt.
     #[stored(since = 7, fields = 3)]
     Ring {
-        /// Who does it.
+        /// Name of the clerk.
         clerk: String,
-        /// What for.
+        /// The operation to perform.
         operation: Operation,
-        /// What this till's devices are to do with it.
+        /// Signing and printing to queue for the receipt.
         job: Job,
     },
-    /// A receipt's card payment of this amount went through: see [`Endorsements::card`]. Idempotent by nature.
+    /// Confirms a card payment, given the receipt number, amount and approval. See [`Endorsements::card`].
+    /// Idempotent.
     #[stored(since = 7, fields = 3)]
     Paid(u64, i64, String),
-    /// A receipt was signed: see [`Endorsements::signature`]. Idempotent by nature.
+    /// Records a receipt's fiscal signature. See [`Endorsements::signature`]. Idempotent.
     #[stored(since = 7, fields = 2)]
     Signed(u64, String),
-    /// A receipt was printed, or is not to be any more. Idempotent by nature.
+    /// Clears a receipt's print job, because it was printed or cancelled. Idempotent.
     #[stored(since = 7)]
     Printed(u64),
 }
 
-/// What a clerk rings up. Amounts are minor units.
+/// An operation that a clerk rings up. Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Operation {
-    /// Begins a session with so much in the drawer.
+    /// Opens a session with this currency and float.
     #[stored(since = 7, fields = 2)]
     Open(Currency, i64),
-    /// Puts cash in, or takes it out if negative, for a reason.
+    /// Pays cash in, or out if the amount is negative, with a reason.
     #[stored(since = 7, fields = 2)]
     Move(i64, String),
-    /// Sells, takes back, or both; all of it or nothing.
+    /// Performs a sale, a return or an exchange atomically.
     #[stored(since = 7)]
     Trade(Box<Trade>),
     /// Prints the tickets of an order.
     #[stored(since = 7)]
     HandOut(OrderId),
-    /// Ends the session with so much counted.
+    /// Closes the session with the counted cash amount.
     #[stored(since = 7)]
     Close(i64),
 }
@@ -316,96 +321,97 @@ pub enum Operation {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Trade {
-    /// What is sold.
+    /// The tickets to sell.
     pub sale: Option<Sale>,
-    /// What is taken back.
+    /// The tickets to return.
     pub back: Option<Return>,
-    /// How the difference is paid.
+    /// Payment method for the net amount.
     pub tender: Tender,
-    /// The difference that the clerk was shown; refused if it is another.
+    /// The net amount shown to the clerk. The trade is rejected if the actual amount differs.
     pub expected: Option<i64>,
 }
 
-/// What is sold over a counter.
+/// A sale at a box office.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Sale {
-    /// For which performance.
+    /// The performance to sell tickets for.
     pub performance: PerformanceId,
-    /// Which places.
+    /// The seats to sell.
     pub places: Wanted,
-    /// For whom; name and address may be empty.
+    /// The buyer. Name and e-mail address may be empty.
     pub buyer: Buyer,
-    /// Proves the buyer's right to the order.
+    /// Secret that gives the buyer access to the order.
     pub secret: Secret,
-    /// The party of the contract.
+    /// The seller of record.
     pub seller: String,
 }
 
-/// The places of a sale.
+/// The seats requested in a sale.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Wanted {
-    /// Free ones.
+    /// A selection of free seats.
     #[stored(since = 7)]
     Free(Selection),
-    /// Those of a reservation.
+    /// The seats of a reservation.
     #[stored(since = 7)]
     Reserved(HoldId),
 }
 
-/// What is taken back, at its whole price. Whatever else the order is owed is paid out with it.
+/// A return of tickets at full price. Any other refund owed on the order is paid out at the same time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Return {
-    /// Of which order.
+    /// The order that contains the tickets.
     pub order: OrderId,
-    /// Which tickets; all that are valid if this is none.
+    /// The tickets to return, or `None` for all valid tickets.
     pub tickets: Option<Vec<TicketId>>,
-    /// Why.
+    /// Reason entered by the clerk.
     pub reason: String,
 }
 
-/// Something that is done for a customer, and moves no money.
+/// A customer service operation that moves no money.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum DeskAct {
-    /// Keeps places unpaid.
+    /// Reserves seats without payment.
     #[stored(since = 7, fields = 4)]
     Reserve {
-        /// Of which performance.
+        /// The performance to reserve seats for.
         performance: PerformanceId,
-        /// Which.
+        /// The seats to reserve.
         selection: Selection,
-        /// For whom, and how long.
+        /// The customer's contact details and the pickup deadline.
         reservation: Reservation,
-        /// The secret of its hold, which nobody is told.
+        /// Secret of the underlying hold. It is never disclosed.
         secret: Secret,
     },
-    /// Gives a reservation's places back.
+    /// Cancels a reservation and frees its seats.
     #[stored(since = 7)]
     Release(HoldId),
-    /// Says what the door is to know of an order, instead of what was said before.
+    /// Replaces an order's note for door staff.
     #[stored(since = 7, fields = 2)]
     Note(OrderId, Note),
 }
 
-/// Places that are kept by name. It ends with its hold.
+/// A will-call reservation. It is deleted when its hold ends.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct Reservation {
-    /// Who will ask for them.
+    /// Name of the customer who will pick up the tickets.
     pub name: String,
-    /// Their telephone; may be empty.
+    /// The customer's phone number. May be empty.
     pub phone: String,
-    /// How long before the start the places are for sale again, also if that is moved.
+    /// Time at which the seats go back on sale, in milliseconds before the start. It follows a rescheduled
+    /// start.
     pub until_ms_before: u64,
 }
 
-/// What the door is to know of an order.
+/// An order's note for door staff.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 2)]
 pub struct Note {
-    /// Shown with each scan.
+    /// Text shown with each scan.
     pub text: String,
-    /// Whether its tickets are refused.
+    /// Whether the order's tickets are denied entry.
     pub is_blocked: bool,
 }

@@ -1,7 +1,8 @@
-//! Reading a turnover's record: an analysis needs thousands, with a hundred days each.
+//! A fast decoder for turnover records. An analytics query reads thousands of them, each with about a hundred
+//! days.
 //!
-//! It gives what [`record::decode`] gives, in a part of the time, since it knows what comes next. A record that is otherwise than this
-//! expects is left to that.
+//! It returns the same value as [`record::decode`] but is faster, because it hard-codes the field layout.
+//! Records with an unexpected encoding fall back to the generic decoder.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
@@ -12,19 +13,19 @@ use crate::ids::OrderId;
 use crate::money::Currency;
 use crate::record;
 
-/// For how many days there is room before the first is read: a damaged length takes no memory.
+/// Maximum number of days to preallocate, so that a corrupt length cannot cause a large allocation.
 const DAYS_EXPECTED: usize = 1_024;
 
-/// Reads a record after checking it.
+/// Verifies the checksum and decodes a turnover.
 ///
 /// # Errors
-/// [`Broken::Damaged`] when it is none of a turnover.
+/// Returns [`Broken::Damaged`] if the bytes are not a turnover record.
 pub(crate) fn read(bytes: &[u8]) -> Result<Turnover, Broken> {
     let content = record::unseal(bytes)?;
     Record(content).turnover().map_or_else(|| record::decode_bare(content), Ok)
 }
 
-/// What is left of a record: `MessagePack`, structs as arrays.
+/// The unread remainder of a record, in `MessagePack` with structs encoded as arrays.
 struct Record<'b>(&'b [u8]);
 
 impl Record<'_> {
@@ -78,7 +79,7 @@ impl Record<'_> {
             let (sold, refunded) = (self.integer()?, self.integer()?);
             days.push((day, DaySales { tickets, cancelled, sold, refunded }));
         }
-        // They stand in order, so the map is built at once.
+        // The days are already sorted, so the map is built in bulk.
         Some(days.into_iter().collect())
     }
 
@@ -103,7 +104,7 @@ impl Record<'_> {
         std::str::from_utf8(&code).ok()?.parse().ok()
     }
 
-    /// Begins an array of this length.
+    /// Reads an array header and checks its length.
     fn array(&mut self, length: usize) -> Option<()> {
         (self.length(0x90, 0xdc)? == length).then_some(())
     }
@@ -112,7 +113,7 @@ impl Record<'_> {
         self.length(0x80, 0xde)
     }
 
-    /// A length: up to 15 within the first marker, else in two bytes after the other one.
+    /// Reads a length: either up to 15 embedded in the `short` marker, or two bytes after the `long` marker.
     fn length(&mut self, short: u8, long: u8) -> Option<usize> {
         let [marker] = self.bytes()?;
         if marker & 0xf0 == short {
@@ -159,7 +160,7 @@ mod tests {
     use super::*;
     use crate::turnover::EVERY_ORDER;
 
-    /// One with a number of every length, below and above 0.
+    /// Builds a turnover with positive and negative integers of every encoded width.
     fn turnover(days: u32) -> Turnover {
         let mut turnover = Turnover::new(Clock(vec![(0, -21_600), (1 << 41, 3_600)]), 1 << 39);
         (turnover.through, turnover.holds, turnover.booked) = (EVERY_ORDER, -1, i64::MIN);

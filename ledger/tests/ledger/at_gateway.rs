@@ -1,4 +1,5 @@
-//! Refunds and disputes that nobody here asked for come into the books once, whatever is told twice, late or in another order.
+//! Gateway-initiated refunds and disputes are recorded exactly once, even if events are duplicated, late or
+//! reordered.
 
 use marquee_ledger::order::{GatewayAct, Order, OrderStatus};
 use marquee_ledger::turnover::Clock;
@@ -6,7 +7,7 @@ use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
 use crate::stage::{self, HALL, PERFORMANCE, Stage};
 
-/// Two seats for 20.00, paid unless it is said.
+/// Orders two seats for 20.00 and captures the payment if `is_paid`.
 fn bought(is_paid: bool) -> (Stage, OrderId) {
     let mut stage = Stage::new();
     let layout = stage::hall("....");

@@ -1,4 +1,4 @@
-//! Every order is found by the number that is read out.
+//! Every order can be looked up by its booking number.
 
 use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, PerformanceId};
 
@@ -16,7 +16,7 @@ fn an_order_is_found_among_those_of_all_dates() {
         stage.command(Command::OpenPerformance { performance, terms }).unwrap();
     }
     for seat in 0..40 {
-        // For a while the clock is an hour ahead.
+        // The clock runs an hour ahead for ten of the orders.
         match seat {
             10 => stage.now_ms += 3_600_000,
             20 => stage.now_ms -= 3_600_000,

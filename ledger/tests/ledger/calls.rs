@@ -1,4 +1,4 @@
-//! What gateways said of an order's money is kept, within bounds.
+//! The gateway call log: deduplication, size limits, retention and migration.
 
 use marquee_ledger::calls::{CALLS_MAX, Call, SAID_BYTES_MAX};
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};

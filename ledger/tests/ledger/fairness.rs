@@ -1,5 +1,5 @@
-//! Rules of performances that say how long they have their hall: when the sale is over, what a move means to those who had bought,
-//! to whom half a cent belongs, and whose tickets an account's limit counts.
+//! Rules that apply to performances with an `Occupancy`: the end of sales, refunds after rescheduling, refund
+//! rounding, and per-account ticket limits.
 
 use marquee_ledger::command::{CancelGround, Holder, OrderRequest};
 use marquee_ledger::order::{Buyer, OrderStatus};
@@ -11,7 +11,7 @@ use crate::stage::{self, HALL, PERFORMANCE, SHOW_MS, START_MS, Stage};
 const HOUR_MS: u64 = 3_600_000;
 const END_MS: u64 = SHOW_MS + 2 * HOUR_MS;
 
-/// Terms of a show of two hours, with the sale open for longer.
+/// Returns terms for a two-hour show whose sales window extends past its end.
 fn terms() -> Terms {
     let occupancy = Some(Occupancy { until_ms: END_MS, is_shared: false, ends_sale: true, moved: None });
     Terms { occupancy, on_sale_until_ms: SHOW_MS + 48 * HOUR_MS, ..stage::terms() }
@@ -46,7 +46,7 @@ fn buy(stage: &mut Stage, who: &str, seats: &[u32]) -> OrderId {
     order
 }
 
-/// What comes back when the buyer cancels everything.
+/// Cancels the whole order as the buyer and returns the refund amount.
 fn cancel(stage: &mut Stage, order: OrderId) -> Result<i64, Refusal> {
     let (tickets, ground, reason) = (Vec::new(), CancelGround::Buyer, "ill".to_owned());
     let cancelled = stage.command(Command::CancelTickets { order, tickets, ground, reason, by: None })?;
@@ -70,7 +70,7 @@ fn the_sale_ends_with_the_performance() {
     assert_eq!(order(&mut stage, last, "eve", stage::buyer("eve")), Err(Refusal::SaleOver));
     assert_eq!(order(&mut stage, late, "bob", stage::buyer("bob")), Err(Refusal::UnknownHold));
 
-    // Money that comes now buys nothing, and goes back.
+    // A payment that arrives after the performance has ended is refunded.
     stage.command(stage::captured(unpaid, 1_000)).unwrap();
     let unpaid = stage.read(|reader| reader.order(unpaid)).unwrap().unwrap();
     assert_eq!((unpaid.status, unpaid.refunds.len()), (OrderStatus::Unfulfilled, 1));
@@ -136,7 +136,7 @@ fn nobody_uses_up_an_accounts_tickets_by_naming_its_address() {
         request.holder = Holder::Account(account);
         let Ok(Outcome::Held(held)) = stage.command(Command::Hold(request)) else { panic!("a free seat") };
         assert_eq!(order(&mut stage, held.hold, "fan", fan.clone()).map(|_order| ()), fans);
-        // A guest is their address.
+        // A guest is still limited by e-mail address.
         let guest = hold(&mut stage, "guest", &[3]).unwrap();
         let refused = order(&mut stage, guest, "guest", stage::buyer("fan"));
         assert_eq!(refused, Err(Refusal::TicketLimit { limit: 2 }));

@@ -1,4 +1,4 @@
-//! One show at a time in a hall, unless it is said that they share it.
+//! Performances in the same hall must not overlap unless the hall is marked as shared.
 
 use marquee_ledger::terms::{Occupancy, Terms};
 use marquee_ledger::{Command, Outcome, PerformanceId, Refusal};
@@ -11,7 +11,7 @@ fn show(number: u64) -> PerformanceId {
     PerformanceId::from_parts(number, VENUE, number)
 }
 
-/// Terms of a show so many hours after the usual start, for two hours.
+/// Returns terms for a two-hour show that starts `hour` hours after the default start.
 fn at(hour: u64, is_shared: bool) -> Terms {
     let starts_at_ms = SHOW_MS + hour * HOUR_MS;
     let occupancy =
@@ -39,7 +39,7 @@ fn a_hall_has_one_show_at_a_time_unless_they_share_it() {
     open(&mut stage, 1, at(0, false)).unwrap();
     assert_eq!(open(&mut stage, 2, at(1, false)), taken(1));
     open(&mut stage, 2, at(2, false)).unwrap();
-    // What was refused has left nothing, and a replica that has just started answers the same.
+    // The rejected command left no trace, and a restarted replica gives the same response.
     stage.reopen();
     assert_eq!(open(&mut stage, 3, at(1, false)), taken(2), "the last that is there");
     open(&mut stage, 3, at(1, true)).unwrap();
@@ -68,6 +68,6 @@ fn shows_of_earlier_versions_have_their_hall_for_two_hours() {
     open(&mut stage, 2, earlier(1)).unwrap();
     assert_eq!(open(&mut stage, 3, at(2, false)), taken(2));
     open(&mut stage, 3, at(3, false)).unwrap();
-    // They go on selling, on other terms too.
+    // Existing overlapping shows can still change their terms.
     amend(&mut stage, 1, Terms { ticket_limit: 4, ..at(0, false) }).unwrap();
 }

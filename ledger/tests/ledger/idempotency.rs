@@ -1,4 +1,4 @@
-//! The same key gives the same answer, before and after a restart.
+//! The same idempotency key gets the same response, including after a restart.
 
 use marquee_ledger::{Command, Outcome, Refusal};
 

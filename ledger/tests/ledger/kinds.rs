@@ -1,4 +1,5 @@
-//! What was sold stays what it was when a performance is changed: orders name price categories and concessions by number.
+//! Amending a performance must not renumber price categories or concessions, because orders refer to them by
+//! index.
 
 use marquee_ledger::layout::Layout;
 use marquee_ledger::terms::Terms;

@@ -1,4 +1,4 @@
-//! What a group allows is in its log: neither settings nor constants of a replica reach what it answers.
+//! A group's limits come from its log, so a replica's local options cannot affect responses.
 
 use marquee_ledger::{Command, Limits, Options, Outcome, Refusal};
 
@@ -6,7 +6,7 @@ use crate::stage::{self, HALL, Stage};
 
 const FEW: Limits = Limits { places_per_hold_max: 2, holds_per_holder_max: 3, keys_max: 4, ahead_ms: 0 };
 
-/// Sets the limits, then holds and asks again, up to them and beyond.
+/// Sets the limits, then places and retries holds until the limits are exceeded.
 fn sell(options: Options) -> Stage {
     let mut stage = Stage::with(options);
     stage.command(Command::SetLimits(FEW)).unwrap();
@@ -17,12 +17,12 @@ fn sell(options: Options) -> Stage {
     for seats in [&[0, 1, 2][..], &[0, 1], &[2], &[3], &[4]] {
         let id = u128::from(seats[0]) + 10 * seats.len() as u128;
         for _time in 0..2 {
-            // Answered or refused: the chain has it.
+            // The hash chain records the response, whether it is a success or a rejection.
             stage.keyed(id, id, Command::Hold(stage::hold_seats("ann", seats)));
         }
         stage.reopen();
     }
-    // The first key is forgotten by now, and known to be.
+    // The first key has been evicted by now on every replica.
     stage.keyed(30, 30, Command::Hold(stage::hold_seats("bob", &[5, 6])));
     stage.audit();
     stage
@@ -65,7 +65,7 @@ fn a_time_that_a_wrong_clock_set_ahead_is_set_back_and_holds_last_as_long_as_the
     let mut stage = sell(Options::default());
     let before = stage.command(Command::Hold(stage::hold_seats("eve", &[7]))).unwrap();
     let Outcome::Held(before) = before else { panic!("{before:?}") };
-    // The clock was wrong for a moment; time never runs backwards.
+    // The clock jumps ahead briefly, and log time cannot go back afterwards.
     stage.now_ms += 400 * DAY_MS;
     let wrong = stage.command(Command::Hold(stage::hold_seats("fay", &[8])));
     assert!(matches!(wrong, Err(Refusal::SaleOver)), "{wrong:?}");
@@ -74,7 +74,7 @@ fn a_time_that_a_wrong_clock_set_ahead_is_set_back_and_holds_last_as_long_as_the
     assert!(matches!(stage.command(Command::Hold(stage::hold_seats("fay", &[8]))), Err(Refusal::SaleOver)));
 
     stage.command(Command::SetLimits(Limits { ahead_ms: 400 * DAY_MS, ..FEW })).unwrap();
-    // From now on, homes stamp the clock's time and this.
+    // From now on, the leader adds the correction to its clock when it timestamps entries.
     stage.now_ms += 400 * DAY_MS;
     for _start in 0..2 {
         let held = stage.command(Command::Hold(stage::hold_seats("fay", &[8])));

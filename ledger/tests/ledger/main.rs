@@ -1,9 +1,14 @@
-//! The ledger's tests, in one binary.
+//! The ledger's integration tests, built as one binary.
 //!
-//! [`transcripts`] are the rules in a tiny language: commands, the seats as text, and the answers. They are told on a
-//! [`stage`], which audits the tables after every command. [`properties`] tells random stories to the ledger and to an
-//! independent [`auditor`]. [`idempotency`] repeats requests; [`limits`] are the same for all; [`halls`] have one show at a time, which is sold with [`fairness`]; [`moving`] takes a venue from one ledger to another by a
-//! [`mover`], and [`models`] of that are checked in every state; [`tampering`] checks that the audit itself can fail.
+//! - [`stage`] is the shared fixture: an in-memory ledger that can audit itself.
+//! - [`transcripts`] specify the rules as scripts of commands and expected output, with an audit after every
+//!   command.
+//! - [`properties`] compares the ledger with a reference model, the [`auditor`], on random command sequences.
+//! - [`idempotency`], [`limits`], [`halls`] and [`fairness`] cover retries, replicated limits, hall overlaps
+//!   and the rules tied to hall occupancy.
+//! - [`moving`] migrates a venue between ledgers using a test coordinator, the [`mover`].
+//! - [`models`] checks the migration and allotment protocols exhaustively.
+//! - [`tampering`] verifies that the audit detects corruption.
 
 #![allow(clippy::unwrap_used, reason = "tests may panic")]
 

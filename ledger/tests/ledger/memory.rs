@@ -1,10 +1,10 @@
-//! What is kept in memory changes nothing but the speed.
+//! In-memory caches and indexes affect only speed, never results.
 
 use marquee_ledger::{Command, Options, Outcome, PerformanceId, Refusal};
 
 use crate::stage::{self, HALL, Stage};
 
-/// Sells a few seats of ten performances in turn.
+/// Holds a few seats in each of ten performances, alternating between them.
 fn sell(seats_cached_max: usize) -> Stage {
     let mut stage = Stage::with(Options { seats_cached_max, ..Options::default() });
     let layout = stage::hall(".................................... ....................................");

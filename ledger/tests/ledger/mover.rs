@@ -1,4 +1,4 @@
-//! Takes a venue from one ledger to another, step by step, as a coordinator does.
+//! A test coordinator that migrates a venue between two ledgers step by step.
 
 use marquee_ledger::audit::contested;
 use marquee_ledger::migration::{Act, Arrival, Piece, Row, Settlement, Stage as At, Standing, Step};
@@ -6,17 +6,17 @@ use marquee_ledger::{Broken, Command, Outcome, Refusal};
 
 use crate::stage::{Stage, VENUE};
 
-/// A coordinator.
+/// Coordinator state for one migration attempt.
 pub(crate) struct Mover {
     pub(crate) epoch: u64,
     pub(crate) attempt: u64,
     pub(crate) pieces: u64,
-    /// How many rows a piece has.
+    /// Maximum number of rows per piece.
     pub(crate) rows_max: usize,
 }
 
 impl Mover {
-    /// Begins an attempt.
+    /// Starts an attempt.
     pub(crate) fn prepare(from: &mut Stage, epoch: u64, rows_max: usize) -> Self {
         let stands = from.command(step(epoch, Act::Prepare)).unwrap();
         let Outcome::Stands(Standing { stage: At::Copied(copying) | At::Departed(copying), .. }) = stands
@@ -26,7 +26,7 @@ impl Mover {
         Self { epoch, attempt: copying.attempt, pieces: 0, rows_max }
     }
 
-    /// Sends what the destination lacks; tells how many rows that were.
+    /// Sends the rows that the destination is missing and returns their number.
     pub(crate) fn round(&mut self, from: &Stage, to: &mut Stage) -> Result<usize, Refusal> {
         to.now_ms = from.now_ms;
         let stands = to.command(step(self.epoch, Act::Await { attempt: self.attempt }))?;
@@ -45,7 +45,7 @@ impl Mover {
                 all.unwrap();
             }
             let noted = reader.noted(VENUE, through).unwrap();
-            // What was copied whole lacks only what is gone.
+            // After a full copy, only deletions are missing.
             let noted = noted.into_iter().map(|name| reader.row(name).unwrap());
             rows.extend(noted.filter(|row| through > 0 || row.value.is_none()));
             let answers = reader.answers_of(VENUE, through, 0, usize::MAX).unwrap();
@@ -60,21 +60,21 @@ impl Mover {
         for piece in pieces {
             let piece = Piece::new(self.attempt, self.pieces, piece.rows, piece.answers, piece.through);
             let arrived = to.command(step(self.epoch, Act::Arrive(piece.clone())))?;
-            // The same again is passed over.
+            // A duplicate piece is ignored.
             assert_eq!(to.command(step(self.epoch, Act::Arrive(piece)))?, arrived);
             self.pieces += 1;
         }
         Ok(count)
     }
 
-    /// Freezes the venue, sends the rest and lets it settle.
+    /// Freezes the venue, sends the remaining rows and performs the cutover.
     pub(crate) fn finish(&mut self, from: &mut Stage, to: &mut Stage) {
         from.command(step(self.epoch, Act::Depart { attempt: self.attempt })).unwrap();
         self.round(from, to).unwrap();
         to.command(settle(from, to, self.epoch, self.attempt)).unwrap();
     }
 
-    /// Removes the rows at the source, a few at a time; tells how many there were.
+    /// Deletes the source's rows in batches and returns their total number.
     pub(crate) fn forget(&self, from: &mut Stage) -> u32 {
         let mut all = 0;
         loop {
@@ -91,12 +91,12 @@ impl Mover {
     }
 }
 
-/// A step of the venue's move.
+/// Builds a migration command for the test venue.
 pub(crate) fn step(epoch: u64, act: Act) -> Command {
     Command::Transfer(Box::new(Step { venue: VENUE, epoch, act }))
 }
 
-/// The step that lets the venue settle at `to`, with what `from` says of it.
+/// Builds the cutover command for `to` from the current state of `from`.
 pub(crate) fn settle(from: &Stage, to: &Stage, epoch: u64, attempt: u64) -> Command {
     let (digest, departure) =
         from.read(|reader| (reader.digest_of(VENUE).unwrap(), reader.departure().unwrap()));
@@ -108,7 +108,7 @@ pub(crate) fn settle(from: &Stage, to: &Stage, epoch: u64, attempt: u64) -> Comm
     step(epoch, Act::Settle(Settlement { last, digest, departure }))
 }
 
-/// At most one of two ledgers sells the venue.
+/// Asserts that at most one of the two ledgers sells the venue.
 #[track_caller]
 pub(crate) fn assert_one_owner(one: &Stage, other: &Stage) {
     let reports = [("one".to_owned(), &one.audit()), ("other".to_owned(), &other.audit())];

@@ -1,4 +1,4 @@
-//! A venue moves, and everything that may go wrong on the way.
+//! Venue migration, including retries, aborts and corrupt or missing data.
 
 use marquee_ledger::audit::contested;
 use marquee_ledger::change::Change;
@@ -8,7 +8,7 @@ use marquee_ledger::{Command, HallId, Key, Outcome, PerformanceId, Refusal, Requ
 use crate::mover::{self, Mover, step};
 use crate::stage::{self, HALL, PERFORMANCE, Stage, VENUE};
 
-/// A ledger that sells a hall of so many rows of ten.
+/// Returns a ledger that sells a hall with `rows` rows of ten seats.
 fn selling(rows: usize) -> Stage {
     let mut stage = Stage::new();
     let layout = stage::hall(&vec![".........."; rows].join(" "));
@@ -32,7 +32,7 @@ fn only_what_changed_is_sent_while_the_venue_is_frozen() {
     assert!(mover.round(&from, &mut to).unwrap() > 2_000, "seats, holds, orders and tasks");
     buy(&mut from, "bob", &[1_000, 1_001]).unwrap();
     from.command(step(1, Act::Depart { attempt: 1 })).unwrap();
-    // A block of seats, the counts, a hold, an order, and its charge and its place in the buyer's list.
+    // At most a seat block, the counts, a hold, an order, and the order's charge and index tasks.
     let rows = mover.round(&from, &mut to).unwrap();
     assert!(rows <= 6, "{rows} rows");
     to.command(mover::settle(&from, &to, 1, 1)).unwrap();
@@ -70,7 +70,7 @@ fn a_key_that_was_answered_before_is_answered_so_afterwards() {
     assert_eq!(to.keyed(5, 5, wish.clone()).result, first.result);
     assert_eq!(to.keyed(6, 6, late).result, second.result);
     assert_eq!(to.keyed(5, 9, wish.clone()).result, Err(Refusal::KeyReused));
-    // The source knows it too, and says the same.
+    // The source still returns the same response.
     assert_eq!(from.keyed(5, 5, wish), first);
 }
 
@@ -84,7 +84,7 @@ fn ids_are_never_given_twice() {
     };
     let first = hold(&mut from, 1);
     Mover::prepare(&mut from, 1, 9).finish(&mut from, &mut to);
-    // The same millisecond, on another clock.
+    // The destination's clock shows the same millisecond.
     to.now_ms = from.now_ms;
     assert_ne!(hold(&mut to, 2), first);
 }
@@ -108,7 +108,7 @@ fn a_piece_that_is_late_damaged_or_missing_does_no_harm() {
     assert_eq!(to.command(step(1, Act::Arrive(other_attempt))), Err(Refusal::StaleStep));
     assert_eq!(to.command(step(2, Act::Arrive(piece(pieces)))), Err(Refusal::StaleStep), "another move");
 
-    // What was sold after the last piece is missing: the digest says so.
+    // The digest reveals that the sale after the last piece is missing.
     buy(&mut from, "bob", &[1]).unwrap();
     from.command(step(1, Act::Depart { attempt: 1 })).unwrap();
     assert_eq!(to.command(mover::settle(&from, &to, 1, 1)), Err(Refusal::Incomplete));
@@ -151,7 +151,7 @@ fn a_move_that_was_called_off_never_settles() {
     assert_eq!(to.command(step(1, Act::Await { attempt: 7 })), Err(Refusal::StaleStep));
     mover::assert_one_owner(&from, &to);
     buy(&mut from, "bob", &[1]).unwrap();
-    // The next move has the next epoch.
+    // A new migration needs a new epoch.
     assert_eq!(from.command(step(1, Act::Prepare)), Err(Refusal::StaleStep));
     let mut mover = Mover::prepare(&mut from, 2, 3);
     mover.round(&from, &mut to).unwrap();
@@ -219,7 +219,7 @@ fn an_order_that_moved_is_proved_by_the_entry_that_took_it_in() {
     let after = to.read(|reader| reader.order(order)).unwrap().unwrap();
     let proof = to.read(|reader| reader.receipt(after.changed_at_index)).unwrap();
     assert!(proof.is_some());
-    // The old receipt stands in the source's journal still, which goes on as a chain.
+    // The old receipt is still in the source's journal, whose chain continues.
     assert_eq!(from.read(|reader| reader.receipt(receipt.index)).unwrap(), Some(receipt));
     assert!(from.audit().head.unwrap().index > receipt.index);
 }

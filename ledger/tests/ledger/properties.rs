@@ -1,4 +1,5 @@
-//! Random commands against the [`auditor`](crate::auditor), checked after every step.
+//! Property tests that run random commands and compare the ledger with the [`auditor`](crate::auditor) after
+//! every step.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,10 +24,10 @@ use crate::stage::{self, HALL, PERFORMANCE, START_MS, Stage, VENUE};
 const HALL_TEXT: &str = "....|... .@c...@ ...,,,, ..... area:7";
 const SEATS: u32 = 26;
 const NAMES: [&str; 4] = ["ann", "bob", "cid", "dan"];
-/// The buyers' time to cancel ends in the middle of a long run.
+/// The cancellation deadline, chosen to fall in the middle of a long run.
 const CANCEL_UNTIL_MS: u64 = START_MS + 4_000_000;
 
-/// The ledger and the auditor side by side, with what a live view would show.
+/// The ledger, the reference model, and a live view built from change events.
 struct Pair {
     stage: Stage,
     auditor: Auditor,
@@ -36,9 +37,9 @@ struct Pair {
     view_area: u32,
     view_seq: u64,
     next_expiry_ms: u64,
-    /// Every request with its time, to tell the same story again.
+    /// Every request with its timestamp, for replay.
     story: Vec<(u64, Request)>,
-    /// And what was answered.
+    /// The response to each request.
     answers: Vec<Result<Outcome, Refusal>>,
 }
 
@@ -86,7 +87,7 @@ impl Pair {
         answer.result
     }
 
-    /// Takes in what the entry says it changed.
+    /// Applies the last entry's change events to the live view.
     fn see(&mut self) {
         for change in &self.stage.changes {
             match change {
@@ -105,8 +106,8 @@ impl Pair {
         }
     }
 
-    /// Now and then some more orders are counted: the audit tells when it comes out otherwise than by the orders. The auditor
-    /// does not notice.
+    /// Periodically advances the turnover backfill, which the audit then checks against the orders. The
+    /// reference model is not affected.
     fn count_turnover(&mut self) -> Result<(), TestCaseError> {
         if self.story.len() % 5 == 4 {
             let clock = Clock(vec![(0, 3_600), (START_MS + 200_000, 7_200)]);
@@ -129,7 +130,7 @@ impl Pair {
             Some(command) => {
                 let again = command.clone();
                 let result = self.ask(command);
-                // The same key gives the same answer, and changes nothing.
+                // A retry gets the same response and changes nothing.
                 let (_at, request) = self.story.last().unwrap().clone();
                 assert_eq!(request.command, again);
                 let repeated = self.stage.entry(&[request]).remove(0);
@@ -142,7 +143,8 @@ impl Pair {
         self.check()
     }
 
-    /// Every request about the venue that was ever answered gets the same answer again, wherever the venue is by then.
+    /// Retries every earlier request for the venue and checks that each gets its original response from the
+    /// current owner.
     fn repeat_everything(&mut self) -> Result<(), TestCaseError> {
         let told = self.story.iter().zip(&self.answers);
         let told = told.filter(|((_at, request), _answer)| request.command.partition() == Some(VENUE));
@@ -186,7 +188,7 @@ impl Pair {
         let order = |number: usize| self.orders.get(number).copied().unwrap_or(OrderId(7 << 8));
         let concession = |children: bool| u8::from(children);
         let seats = |seats: &BTreeSet<u32>, children| {
-            // In another order than theirs: the ledger sorts.
+            // Reverse the seats to check that the ledger sorts them.
             Selection::Seats(seats.iter().rev().map(|seat| (*seat, concession(children))).collect())
         };
         let list = |seats: &BTreeSet<u32>| seats.iter().copied().collect();
@@ -338,7 +340,7 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
 
 fn act() -> impl Strategy<Value = Act> {
     let who = || 0u8..4;
-    // Few numbers, so that acts meet.
+    // Use small index ranges, so that actions often hit the same hold or order.
     let (hold, order) = (|| 0usize..12, || 0usize..10);
     let seats = || {
         (0..SEATS, prop::collection::btree_set(0u32..5, 0..4)).prop_map(|(first, more)| {
@@ -379,7 +381,8 @@ fn act() -> impl Strategy<Value = Act> {
     ]
 }
 
-/// A story that ends with a cancelled performance, so that most of it is about one that takes place.
+/// Generates a sequence that cancels the performance near the end, so that most actions run before the
+/// cancellation.
 fn called_off_acts() -> impl Strategy<Value = Vec<Act>> {
     let end = prop_oneof![6 => act(), 2 => (1u32..4).prop_map(|limit| Act::CancelOrders { limit })];
     (acts(), prop::collection::vec(end, 1..20)).prop_map(|(mut acts, end)| {
@@ -395,7 +398,7 @@ fn play(acts: &[Act]) -> Result<Pair, TestCaseError> {
     Ok(pair)
 }
 
-/// Tells the story to another ledger, in entries of so many requests; it restarts between some entries.
+/// Replays the requests on a new ledger, `per_entry` per log entry, optionally with restarts between entries.
 fn retell(story: &[(u64, Request)], per_entry: usize, restarts: bool) -> Stage {
     let mut stage = Stage::new();
     for (nth, requests) in story.chunks(per_entry).enumerate() {
@@ -408,7 +411,7 @@ fn retell(story: &[(u64, Request)], per_entry: usize, restarts: bool) -> Stage {
     stage
 }
 
-/// What a ledger says of seats, orders and what they brought, without the log indices.
+/// Returns a ledger's seats, orders and turnover, with log indices cleared.
 fn sold(stage: &Stage) -> (Vec<SeatStatus>, Vec<u32>, BTreeMap<OrderId, Order>, Option<Turnover>) {
     stage.read(|reader| {
         let now = reader.availability(PERFORMANCE).unwrap().unwrap();
@@ -448,7 +451,8 @@ proptest! {
     #[test]
     fn how_commands_are_grouped_does_not_matter(acts in acts(), per_entry in 2usize..9) {
         let mut story = play(&acts)?.story;
-        // Commands of one entry have one time: give each group that of its first, in both tellings.
+        // Commands in one entry share a timestamp, so give each group the time of its first command in both
+        // replays.
         for group in story.chunks_mut(per_entry) {
             let at_ms = group[0].0;
             group.iter_mut().for_each(|(at, _request)| *at = at_ms);
@@ -460,7 +464,8 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// The venue moves there and back, in the middle of its story, and nobody notices: the auditor knows one ledger only.
+    /// Migrates the venue away and back in the middle of a run. The results must still match the reference
+    /// model, which has no notion of migration.
     #[test]
     fn a_venue_that_moves_goes_on_as_if_it_stayed(
         acts in acts(),
@@ -480,7 +485,7 @@ proptest! {
                 let mut mover = Mover::prepare(&mut pair.stage, epoch, rows_max);
                 mover.round(&pair.stage, &mut other).unwrap();
                 if crash {
-                    // Another coordinator begins again, from what is there.
+                    // A new coordinator takes over and resumes from the destination's state.
                     mover = Mover::prepare(&mut pair.stage, epoch, rows_max);
                     mover.round(&pair.stage, &mut other).unwrap();
                 }
@@ -503,7 +508,7 @@ proptest! {
     }
 }
 
-/// The random stories are worth something only if they reach the rare ends.
+/// Checks that the random sequences reach every order status, including the rare ones.
 #[test]
 fn the_stories_reach_every_status() {
     use proptest::strategy::ValueTree;

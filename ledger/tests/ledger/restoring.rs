@@ -1,4 +1,4 @@
-//! What only a parted replica had answered keeps its seats or gets its money back.
+//! Orders that existed only on a diverged replica either get their seats or are refunded.
 
 use marquee_ledger::command::BuyerChange;
 use marquee_ledger::migration::Adoption;
@@ -74,7 +74,7 @@ fn an_order_that_got_another_name_since_is_not_restored_beside_itself() {
 fn who_paid_for_seats_that_others_have_gets_the_money_back() {
     let (mut parted, mut right) = (selling(), selling());
     let ann = buy(&mut parted, "ann", &[3, 4], true);
-    // The same number, the same seat, another buyer.
+    // Another buyer has the same order id and one of the same seats.
     let bob = buy(&mut right, "bob", &[4], true);
     assert_eq!(ann.id, bob.id);
     let restored = restore(&mut right, &ann).unwrap();

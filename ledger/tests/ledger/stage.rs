@@ -1,4 +1,4 @@
-//! A ledger in memory, and the tables of a test at hand.
+//! The shared test fixture: an in-memory ledger and builders for test data.
 
 use marquee_ledger::audit::{Report, audit};
 use marquee_ledger::change::Change;
@@ -18,9 +18,9 @@ pub(crate) const NAMESPACE: &str = "g1";
 pub(crate) const VENUE: u32 = 7;
 pub(crate) const HALL: HallId = HallId::from_parts(1, VENUE, 1);
 pub(crate) const PERFORMANCE: PerformanceId = PerformanceId::from_parts(2, VENUE, 2);
-/// When tests begin, in milliseconds since 1970.
+/// Initial time of the test clock, in Unix milliseconds.
 pub(crate) const START_MS: u64 = 1_800_000_000_000;
-/// When performances start, unless a test says otherwise: after a hundred hours.
+/// Default start time of a performance: 100 hours after `START_MS`.
 pub(crate) const SHOW_MS: u64 = START_MS + 100 * 3_600_000;
 
 /// A ledger, its storage and its clock.
@@ -31,9 +31,9 @@ pub(crate) struct Stage {
     pub(crate) index: u64,
     pub(crate) now_ms: u64,
     pub(crate) changes: Vec<Change>,
-    /// Whether the rules are those by which sellers' programs hear of what happens.
+    /// Whether entries emit events for sellers' webhook endpoints.
     pub(crate) tells_programs: bool,
-    /// Whether the rules are those by which whoever has a ticket is written to.
+    /// Whether entries notify transfer recipients and buyers whose payment failed late.
     pub(crate) writes_to_all: bool,
     /// See [`LedgerEntry::guard_counter_sales`](marquee_ledger::LedgerEntry::guard_counter_sales).
     pub(crate) guards_counter_sales: bool,
@@ -64,7 +64,7 @@ impl Stage {
         stage
     }
 
-    /// Forgets what is in memory, as a restart does.
+    /// Discards the in-memory state and reloads it, as a restart does.
     pub(crate) fn reopen(&mut self) {
         self.ledger = Ledger::new(NAMESPACE, self.options);
         let transaction = self.state.begin_write().unwrap();
@@ -72,7 +72,7 @@ impl Stage {
         transaction.commit().unwrap();
     }
 
-    /// Applies one entry of the log.
+    /// Applies one log entry.
     pub(crate) fn entry(&mut self, requests: &[Request]) -> Vec<Answer> {
         self.index += 1;
         let transaction = self.state.begin_write().unwrap();
@@ -88,17 +88,17 @@ impl Stage {
         answers
     }
 
-    /// Applies one command without a key, in an entry of its own.
+    /// Applies one command without an idempotency key, in its own entry.
     pub(crate) fn command(&mut self, command: Command) -> Result<Outcome, Refusal> {
         self.entry(&[Request { key: None, command }]).remove(0).result
     }
 
-    /// Applies one command with a key, in an entry of its own.
+    /// Applies one command with an idempotency key, in its own entry.
     pub(crate) fn keyed(&mut self, id: u128, body: u128, command: Command) -> Answer {
         self.entry(&[Request { key: Some(Key { id, body }), command }]).remove(0)
     }
 
-    /// Audits the tables.
+    /// Audits the tables and panics on any violation.
     #[track_caller]
     pub(crate) fn audit(&self) -> Report {
         let report = audit(&self.snapshot(), NAMESPACE, &mut |_progress| {}).unwrap();
@@ -118,10 +118,13 @@ impl Stage {
     }
 }
 
-/// A hall in letters: rows parted by blanks, from the best to the worst. `.` and `,` are seats of the first and second
-/// category, `@` is an accessible place and `c` a companion's seat (both of the first category), `|` an aisle, and
-/// `area:N` an area of the first category that admits N. Rows after a `/` are in the next section. `*` is the seat at the
-/// focal point, `x` one with a restricted view.
+/// Parses a text layout. Rows are separated by spaces and listed from best to worst.
+///
+/// - `.` and `,` are seats of the first and second category.
+/// - `@` is a wheelchair space and `c` a companion seat, both in the first category.
+/// - `*` is the seat at the focal point and `x` a seat with a restricted view.
+/// - `|` is an aisle, and `/` starts the next section.
+/// - `area:N` is an area of the first category with capacity N.
 pub(crate) fn hall(text: &str) -> Layout {
     let mut layout = Layout {
         sections: vec!["S0".to_owned()],
@@ -189,8 +192,8 @@ fn seats(word: &str) -> Vec<Seat> {
     seats
 }
 
-/// Terms as most tests want them: 10.00 and 20.00 by category for adults, 5.00 in the first category for children, all
-/// of it back until a day before the start.
+/// Returns the default terms: 10.00 or 20.00 for adults by category, 5.00 for children in the first category,
+/// and a full refund until one day before the start.
 pub(crate) fn terms() -> Terms {
     let price = |category, concession, amount| Price { category, concession, amount };
     Terms {
@@ -216,28 +219,28 @@ pub(crate) fn terms() -> Terms {
     }
 }
 
-/// A person's secret.
+/// Derives a person's secret from their name.
 pub(crate) fn secret(name: &str) -> Secret {
     Secret(number(name))
 }
 
-/// A number that stands for a name.
+/// Derives a number from a name.
 pub(crate) fn number(name: &str) -> u128 {
     name.bytes().fold(0, |number, byte| number * 256 + u128::from(byte))
 }
 
-/// A request of a guest for these seats.
+/// Builds a guest's hold request for specific seats.
 pub(crate) fn hold_seats(who: &str, seats: &[SeatIndex]) -> HoldRequest {
     hold(who, Selection::Seats(seats.iter().map(|seat| (*seat, 0)).collect()))
 }
 
-/// A request of a guest.
+/// Builds a guest's hold request.
 pub(crate) fn hold(who: &str, selection: Selection) -> HoldRequest {
     let holder = Holder::Guest(number(who));
     HoldRequest { performance: PERFORMANCE, holder, selection, secret: secret(who) }
 }
 
-/// A buyer without an account.
+/// Builds a buyer without an account.
 pub(crate) fn buyer(who: &str) -> Buyer {
     Buyer {
         account: None,
@@ -247,7 +250,7 @@ pub(crate) fn buyer(who: &str) -> Buyer {
     }
 }
 
-/// How buyers pay.
+/// Returns the default payment method.
 pub(crate) fn choice() -> PaymentChoice {
     PaymentChoice {
         gateway: "sandbox".to_owned(),
@@ -257,7 +260,7 @@ pub(crate) fn choice() -> PaymentChoice {
     }
 }
 
-/// The news that an order was paid.
+/// Builds the command that reports an order's payment as captured.
 pub(crate) fn captured(order: OrderId, amount: i64) -> Command {
     Command::SettlePayment {
         order,

@@ -1,4 +1,4 @@
-//! The audit finds what rotted, and what was changed by hand with a right checksum.
+//! The audit detects both corrupt records and edited records that have a valid checksum.
 
 use marquee_ledger::audit::{Patrol, Report, audit};
 use marquee_ledger::command::{CancelGround, Place};
@@ -19,8 +19,8 @@ const COUNTS: Records = TableDefinition::new("g1/ledger_inventories");
 const SEATS: TableDefinition<'static, &'static [u8; 20], &'static [u8]> =
     TableDefinition::new("g1/ledger_seats");
 
-/// A performance with a kill, a hold, an order that awaits its payment, one that is booked and one that was given back
-/// in part: every table has a record.
+/// Sets up a performance with a kill, a hold, an unpaid order and a partly cancelled booked order, so that
+/// every table under test has a record.
 fn sold_a_little() -> Stage {
     let mut stage = Stage::new();
     let layout = stage::hall("........ area:5");
@@ -49,7 +49,7 @@ fn report(stage: &Stage) -> Report {
     audit(&stage.snapshot(), NAMESPACE, &mut |_progress| {}).unwrap()
 }
 
-/// Flips a bit in each record of a table in turn, and asserts that each time something is found.
+/// Flips a bit in each record of a table in turn and asserts that the audit fails each time.
 macro_rules! rot_every_record {
     ($name:literal, $key:ty, $lend:expr, $own:expr) => {
         let table: TableDefinition<'static, $key, &'static [u8]> =
@@ -93,7 +93,8 @@ fn a_flipped_bit_in_any_record_is_found() {
     rot_every_record!("outbox", u64, |key: &u64| *key, |key: u64| key);
 }
 
-/// Rewrites the first record of a table that `pick` takes, with a right checksum.
+/// Rewrites the first record for which `change` returns true, with a valid checksum, and asserts that the
+/// audit fails.
 fn rewrite<T: serde::Serialize + serde::de::DeserializeOwned>(
     table: Records,
     change: impl Fn(&mut T) -> bool,

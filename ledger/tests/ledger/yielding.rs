@@ -1,4 +1,5 @@
-//! A venue is taken over from a copy of its ledger, which goes on selling until it hears of that.
+//! Forced takeover of a venue from a copy of its ledger, while the source keeps selling until it learns of
+//! the takeover.
 
 use marquee_ledger::command::{CancelGround, PaymentResult};
 use marquee_ledger::migration::{
@@ -11,10 +12,10 @@ use crate::mover::{self, step};
 use crate::stage::{self, HALL, PERFORMANCE, Stage, VENUE};
 
 const EPOCH: u64 = 1;
-/// As a coordinator leaves it, for what the source gives out unseen.
+/// Gap that a coordinator adds to the id counter, to skip ids that the source may still issue.
 const COUNTER_GAP: u64 = 1 << 28;
 
-/// A ledger that sells a hall of two rows of ten.
+/// Returns a ledger that sells a hall with two rows of ten seats.
 fn selling() -> Stage {
     let mut stage = Stage::new();
     let layout = stage::hall(".......... ..........");
@@ -41,7 +42,7 @@ fn read(stage: &Stage, order: OrderId) -> Order {
     stage.read(|reader| reader.order(order)).unwrap().unwrap()
 }
 
-/// Has `to` own all that `from` has just now, without a word to `from`; tells what `from` was.
+/// Makes `to` own the venue as `from` currently has it, without informing `from`. Returns the takeover base.
 fn take_over(from: &Stage, to: &mut Stage) -> Departure {
     to.now_ms = from.now_ms;
     let (rows, digest, base) = from.read(|reader| {
@@ -93,7 +94,7 @@ fn what_was_sold_after_the_copy_is_listed_and_nothing_else() {
     let before = buy(&mut from, "ann", &[0]);
     let cancelled = buy(&mut from, "bob", &[1]);
     let base = take_over(&from, &mut to);
-    // The same millisecond, in both: no id is given twice.
+    // Both ledgers sell in the same millisecond, and the ids still differ.
     let late = buy(&mut from, "cid", &[2]);
     let other = buy(&mut to, "dee", &[2]);
     assert_ne!(late, other);
@@ -154,7 +155,7 @@ fn an_order_is_refunded_where_it_was_sold_and_its_end_is_shown_at_the_owner() {
     while act(&mut from, Act::Forget { limit: 2 }) == Ok(Outcome::Treated { count: 2 }) {}
     assert_eq!(from.ledger.standing(VENUE).stage, At::Gone);
     assert_eq!(conflicts(&from), []);
-    // It can come back, as any venue.
+    // The venue can later migrate back normally.
     let mut back = mover::Mover::prepare(&mut to, 2, 9);
     back.round(&to, &mut from).unwrap();
     back.finish(&mut to, &mut from);
@@ -179,7 +180,7 @@ fn an_order_is_kept_if_its_seats_are_free() {
     assert_eq!(kept.tickets, read(&from, free).tickets);
     close(&mut from, free, End::Kept).unwrap();
 
-    // A refusal is kept under its key: what comes late is refused as well, even if the seat is free then.
+    // The rejection is stored under its key, so a delayed retry is rejected even after the seat becomes free.
     let adopt = adoption(&from, taken);
     let refused = Err(Refusal::SeatsTaken { seats: vec![7] });
     assert_eq!(to.keyed(9, 9, adopt.clone()).result, refused);
@@ -221,7 +222,7 @@ fn a_payment_that_was_under_way_comes_to_an_end_where_the_order_was_placed() {
     let order = read(&from, given_up);
     assert_eq!((order.status, order.refunds[0].amount), (OrderStatus::Cancelled, 1_000));
 
-    // Time goes on for what nobody else knows of, also after a start.
+    // Holds of orders unknown to the new owner still expire here, even after a restart.
     from.reopen();
     from.now_ms += 3_600_000;
     assert_eq!(from.command(Command::ExpireHolds { limit: 9 }), Ok(Outcome::Treated { count: 1 }));

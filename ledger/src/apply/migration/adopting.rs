@@ -1,4 +1,4 @@
-//! An order that was sold where the venue is sold no more becomes one of this group.
+//! Adopting an order that the venue's previous group sold after a forced takeover.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,8 @@ use crate::tables::{self, order_key};
 use crate::terms::PerformanceStatus;
 
 impl LedgerEntry<'_> {
-    /// One that is known is left as it is: it was adopted before, unless a branch has reported it.
+    /// Imports an order and books its seats. An existing order was already adopted and is left unchanged,
+    /// unless it came from a branch's report.
     pub(super) fn adopt(&mut self, venue: u32, adoption: &Adoption) -> Decided {
         let mut order = adoption.order.clone();
         if order.id.partition() != venue || order.performance.partition() != venue {
@@ -26,7 +27,7 @@ impl LedgerEntry<'_> {
         }
         let places: Vec<PricedPlace> = order.valid_tickets().map(|(_index, ticket)| ticket.place).collect();
         self.check_places(adoption, &places)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if !places.is_empty() {
             let to = booked(order.id);
             self.inventory_mut(order.performance)?.pass(places_of(&places), FREE, to)?;
@@ -43,7 +44,7 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// Refuses an order whose places cannot be its own here.
+    /// Rejects the adoption if the order is unsettled or its seats cannot be booked here.
     fn check_places(&mut self, adoption: &Adoption, places: &[PricedPlace]) -> Result<(), Stop> {
         let Adoption { order, layout_version, .. } = adoption;
         let inventory = self.inventory(order.performance)?;

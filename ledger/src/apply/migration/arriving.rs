@@ -1,4 +1,4 @@
-//! Rows that arrive, before and when their venue settles.
+//! Receiving a migrating venue's rows at the destination, before and during the cutover.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::refusal::Refusal;
 use crate::tables::{self, Offer, id_key, order_key};
 
 impl LedgerEntry<'_> {
-    /// The digest of what is here, as it will be with these rows.
+    /// Returns the value that `digest` will have once `rows` are written.
     pub(super) fn digest_with(&self, venue: u32, rows: &[Row], mut digest: Digest) -> Result<Digest, Broken> {
         for Row { name, value } in rows {
             if let Some(before) = self.value_here(venue, name)? {
@@ -31,7 +31,7 @@ impl LedgerEntry<'_> {
         Ok(digest)
     }
 
-    /// Puts a piece aside.
+    /// Stores the rows and responses of a piece.
     pub(super) fn put_piece(&mut self, venue: u32, piece: &Piece) -> Result<(), Broken> {
         for row in &piece.rows {
             self.put_row(venue, row)?;
@@ -69,7 +69,8 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// An order that arrives was changed by the entry that takes it in: that is where its proof is.
+    /// Stores an incoming order. Its `changed_at_index` becomes the current entry, whose chain link is its
+    /// proof in this group.
     fn put_order(&mut self, name: &RowName, value: Option<&[u8]>) -> Result<(), Broken> {
         let key = name.key::<16>()?;
         let Some(value) = value else { return Err(Broken::damaged("an order is never removed")) };
@@ -79,7 +80,7 @@ impl LedgerEntry<'_> {
         self.tables.orders.insert(key, record::encode(&order).as_slice())
     }
 
-    /// A row that is here, in the form in which it travels.
+    /// Returns the local value of a row in its transfer encoding.
     fn value_here(&self, venue: u32, name: &RowName) -> Result<Option<Vec<u8>>, Broken> {
         let tables = &self.tables;
         match name.shelf {
@@ -104,7 +105,8 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Keeps the answers that keys were given where the venue was: a repetition gets the first answer here as well.
+    /// Imports the source's responses into the journal, so that a retried request gets its original response
+    /// here too.
     fn take_answers(&mut self, venue: u32, answers: &[KeptAnswer]) -> Result<(), Broken> {
         for KeptAnswer { key, answer } in answers {
             match self.journal.find(self.state, *key)? {
@@ -115,7 +117,8 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Puts the tasks that arrived into the outbox, under numbers of this ledger.
+    /// Moves the staged tasks into the outbox under local task numbers, and updates the records that refer to
+    /// them.
     pub(super) fn number_tasks(&mut self, venue: u32) -> Result<(), Broken> {
         let mut tasks: Vec<Task> = Vec::new();
         for row in self.tables.arriving.range((venue, 0)..=(venue, u64::MAX))? {
@@ -181,8 +184,8 @@ fn value_in<const N: usize>(
     Ok(table.get(name.key::<N>()?)?.map(|bytes| bytes.value().to_vec()))
 }
 
-/// Refuses a piece that is not the next one, that was damaged, or whose rows are another venue's or none: it is checked
-/// before any of it is written.
+/// Validates a piece before any of it is written. Rejects it if it is out of sequence or corrupt, or if a row
+/// is malformed or belongs to another venue.
 pub(super) fn check_next(venue: u32, arrival: Arrival, piece: &Piece) -> Result<(), Stop> {
     if piece.number != arrival.pieces || !piece.is_sound() {
         return Err(Refusal::Incomplete.into());
@@ -220,7 +223,7 @@ pub(super) fn check_next(venue: u32, arrival: Arrival, piece: &Piece) -> Result<
                 _,
             ) => true,
         };
-        // A row that comes twice would be counted twice.
+        // A duplicate row would be counted twice in the digest.
         if name.key.0.len() != key_len || !is_its || !is_order_sound || !names.insert(name) {
             return Err(Refusal::Invalid("a row of a piece is not one of the venue's".to_owned()).into());
         }

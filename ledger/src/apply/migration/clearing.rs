@@ -1,4 +1,4 @@
-//! Rows of a venue that is not sold here go, some at a time.
+//! Batched deletion of the rows of a venue that this group does not sell.
 
 use redb::ReadableTable;
 
@@ -14,7 +14,7 @@ use crate::record;
 use crate::tables::{PairKey, SeatsKey, block_key, customer_key, id_key, order_key, split_pair};
 
 impl LedgerEntry<'_> {
-    /// Removes rows of a venue that is not sold here, at most so many; fewer means that none is left.
+    /// Deletes up to `limit` rows of the venue. A count below `limit` means that none remain.
     pub(super) fn clear(&mut self, venue: u32, epoch: u64, limit: u32) -> Result<Outcome, Broken> {
         self.stand(venue, Standing { epoch, stage: Stage::Leaving })?;
         let mut left = limit as usize;
@@ -27,7 +27,7 @@ impl LedgerEntry<'_> {
         left -= clear_rows(&mut self.tables.turnovers, venue, left)?;
         left -= self.clear_office(venue, left)?;
         left -= self.clear_tasks(venue, left)?;
-        // The performances go when all that is found by them has gone.
+        // Delete performances only after their dependent rows, which are found through them.
         if left > 0 {
             performances.iter().for_each(|performance| self.memory.forget(*performance));
             left -= clear_rows(&mut self.tables.headers, venue, left)?;
@@ -94,7 +94,7 @@ impl LedgerEntry<'_> {
         Ok(keys.len())
     }
 
-    /// Tasks of the outbox, and those that were put aside.
+    /// Deletes up to `limit` of the venue's outbox tasks and staged tasks. Returns the number deleted.
     fn clear_tasks(&mut self, venue: u32, limit: usize) -> Result<usize, Broken> {
         let mut numbers = Vec::new();
         for row in self.tables.outbox.range::<u64>(..)? {
@@ -118,7 +118,8 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Removes up to `limit` of a venue's rows from a table with few other rows; gives how many it removed.
+/// Deletes up to `limit` of a venue's rows and returns the number deleted. Scans the whole table, so use it
+/// only on small ones.
 fn clear_rows<const N: usize>(
     table: &mut NotedRows<'_, N>,
     venue: u32,

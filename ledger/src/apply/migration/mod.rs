@@ -1,4 +1,4 @@
-//! How venues come and go; see [`migration`](crate::migration).
+//! The state transitions of a venue migration. See [`migration`](crate::migration) for the protocol.
 
 mod adopting;
 mod arriving;
@@ -42,7 +42,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    // The source.
+    // Steps applied at the source.
 
     fn prepare(&mut self, venue: u32, epoch: u64) -> Decided {
         let standing = self.standing(venue);
@@ -64,7 +64,7 @@ impl LedgerEntry<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         Ok(self.stand(venue, Standing { epoch, stage })?)
     }
 
@@ -83,7 +83,8 @@ impl LedgerEntry<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
-        // Nothing is refused from here on. The frozen venue's holds do not lapse: whoever owns it next has that done.
+        // All checks passed; no rejection past this point. Stop expiring the frozen venue's holds; the next
+        // owner will expire them.
         for (id, hold) in self.holds_in(venue)? {
             self.memory.forget_hold(id, &hold);
         }
@@ -104,7 +105,7 @@ impl LedgerEntry<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if was_frozen {
             for (id, hold) in self.holds_in(venue)? {
                 self.memory.know_hold(id, &hold);
@@ -130,7 +131,7 @@ impl LedgerEntry<'_> {
         Ok(self.clear(venue, epoch, limit)?)
     }
 
-    // The destination.
+    // Steps applied at the destination.
 
     fn await_venue(&mut self, venue: u32, epoch: u64, attempt: u64) -> Decided {
         let known = self.memory.standing(venue);
@@ -144,13 +145,13 @@ impl LedgerEntry<'_> {
             Some((at, Stage::Gone)) if at < epoch => fresh,
             Some((at, Stage::Arriving(known))) if at == epoch && known.attempt == attempt => known,
             Some((at, Stage::Arriving(known))) if at == epoch && known.attempt < attempt => {
-                // What is here stays: rows that changed since are sent again.
+                // Keep the rows received so far. The new attempt resends those that have changed.
                 Arrival { attempt, pieces: 0, ..known }
             }
             Some((at, _stage)) if at >= epoch => return Err(Refusal::StaleStep.into()),
             Some((_at, _stage)) => return Err(Refusal::LeftOver.into()),
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         Ok(self.stand(venue, Standing { epoch, stage: Stage::Arriving(arrival) })?)
     }
 
@@ -173,7 +174,7 @@ impl LedgerEntry<'_> {
             return Ok(Outcome::Stands(standing));
         }
         arriving::check_next(venue, arrival, piece)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         arrival.digest = self.digest_with(venue, &piece.rows, arrival.digest)?;
         self.put_piece(venue, piece)?;
         arrival.pieces += 1;
@@ -202,7 +203,7 @@ impl LedgerEntry<'_> {
         if self.digest_with(venue, &last.rows, arrival.digest)? != settlement.digest {
             return Err(Refusal::Incomplete.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.put_piece(venue, last)?;
         self.numbers.id = self.numbers.id.max(settlement.departure.counter);
         self.number_tasks(venue)?;
@@ -235,9 +236,9 @@ impl LedgerEntry<'_> {
         Ok(self.clear(venue, epoch, limit)?)
     }
 
-    // What both have in common.
+    // Helpers for both sides.
 
-    /// Writes down where a venue stands from then on.
+    /// Stores a venue's new migration state and emits the change event.
     fn stand(&mut self, venue: u32, standing: Standing) -> Result<Outcome, Broken> {
         self.memory.set_standing(venue, standing);
         self.notebook.set(venue, standing.is_noted());
@@ -251,7 +252,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// All open holds of a venue. Reads the names of all open holds.
+    /// Returns all open holds of a venue. Scans the keys of all open holds.
     fn holds_in(&self, venue: u32) -> Result<Vec<(HoldId, Hold)>, Broken> {
         let mut holds = Vec::new();
         for row in self.tables.holds.range::<&tables::IdKey>(..)? {
@@ -264,7 +265,8 @@ impl LedgerEntry<'_> {
         Ok(holds)
     }
 
-    /// Whether anything of a venue is here that has no standing: then it was made here.
+    /// Returns whether the venue has layouts or performances here. If it has no migration state, that means
+    /// it was created in this group.
     fn has_rows(&self, venue: u32) -> Result<bool, Broken> {
         let is_its = |key: &[u8]| venue_in(key) == venue;
         for row in self.tables.layouts.range::<&SeatsKey>(..)? {

@@ -1,4 +1,4 @@
-//! A venue that was taken over from this group, and what it sold meanwhile.
+//! Giving up a venue after a forced takeover, and resolving the orders that this group sold in the meantime.
 
 use redb::ReadableTable;
 
@@ -15,11 +15,12 @@ use crate::record;
 use crate::refusal::Refusal;
 use crate::tables::{self, PairKey, order_key, split_pair};
 
-/// What a buyer reads of an order that was not kept.
+/// Cancellation reason shown to the buyer of an order that was not kept.
 const REASON: &str = "The box office that sold it was cut off, and the venue had been taken over.";
 
 impl LedgerEntry<'_> {
-    /// Reads every order of the venue, once: whoever waits for this group waits for that.
+    /// Stops selling the venue and records its conflicts. Reads every order of the venue once, which blocks
+    /// the group's other commands for that time.
     pub(super) fn yield_venue(&mut self, venue: u32, epoch: u64, base: Departure) -> Decided {
         let before = self.standing(venue);
         match before.stage {
@@ -33,7 +34,7 @@ impl LedgerEntry<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => return Err(Refusal::StaleStep.into()),
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let after = Standing { epoch, stage: Stage::Yielded(base) };
         for (id, hold) in self.holds_in(venue)? {
             match (before.has_lapse(hold.order), after.has_lapse(hold.order)) {
@@ -60,11 +61,12 @@ impl LedgerEntry<'_> {
             None => {}
         }
         let mut order = self.order(id)?;
-        // The id of a branch's order is as old as its allotment, and does not tell whether the owner has it.
+        // A branch order's id is reserved when the allotment is created, so the id does not show whether the
+        // new owner has the order.
         let may_be_late = verdict != Verdict::Leave
             && self.tables.offices.one::<Reported>(order.performance.0, id.0)?.is_some();
         check_verdict(&order, if may_be_late { Origin::Late } else { conflict.origin }, verdict)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if verdict == Verdict::Refund {
             self.give_back(&mut order)?;
         }
@@ -87,7 +89,8 @@ impl LedgerEntry<'_> {
                 self.note_at_gateway(id, Told { intent, name, amount: *amount, act: *act })?
             }
         };
-        // Nothing is refused from here on. Money that comes after the order was given up goes back at once.
+        // All checks passed; no rejection past this point. A payment that arrives after a refund verdict is
+        // refunded immediately.
         if conflict.verdict == Some(Verdict::Refund) {
             let mut order = self.order(id)?;
             self.give_back(&mut order)?;
@@ -100,7 +103,7 @@ impl LedgerEntry<'_> {
         if conflict.verdict != Some(Verdict::Keep) {
             return Err(Refusal::StaleStep.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         conflict.verdict = None;
         conflict.objection = Some(why.to_owned());
         self.save_conflict(venue, &conflict)?;
@@ -125,13 +128,13 @@ impl LedgerEntry<'_> {
         if !fits {
             return Err(Refusal::StaleStep.into());
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         conflict.end = Some(end);
         self.save_conflict(venue, &conflict)?;
         Ok(Outcome::Done)
     }
 
-    /// Prepares a yielded venue to be forgotten: no order of it may be in conflict.
+    /// Prepares a yielded venue for deletion. Rejects the command if any conflict is still open.
     pub(super) fn lay_down(&mut self, venue: u32) -> Result<(), Stop> {
         for row in self.tables.conflicts.range((venue, 0)..=(venue, u128::MAX))? {
             if record::decode::<Conflict>(row?.1.value())?.is_open() {
@@ -152,7 +155,8 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Gives up what an order has. What is being paid lapses: money that still comes is given back as well.
+    /// Cancels and refunds a booked order. For a pending order, expires the hold; a late payment is then
+    /// refunded too.
     fn give_back(&mut self, order: &mut Order) -> Result<(), Broken> {
         match order.status {
             OrderStatus::AwaitingPayment => {
@@ -211,7 +215,7 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Refuses what cannot become of an order.
+/// Rejects a verdict that is not allowed for this order.
 fn check_verdict(order: &Order, origin: Origin, verdict: Verdict) -> Result<(), Refusal> {
     let why = match (verdict, origin) {
         (Verdict::Refund, Origin::Late) => return Ok(()),

@@ -1,4 +1,5 @@
-//! The venue's side of allotments: seats go out, and come back. While they are out they are a kill that nobody can revive.
+//! The venue's side of allotments: granting seats to branches and reclaiming them. Allotted seats are stored
+//! as a kill that cannot be revived.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -21,7 +22,7 @@ use crate::refusal::Refusal;
 use crate::tables::{self, Kill, id_key};
 use crate::terms::Terms;
 
-/// A share takes at least so many seats of a row, so that families find theirs side by side.
+/// Minimum number of seats that a share takes from a row, so that a family can sit together.
 const RUN_SEATS_MIN: usize = 4;
 
 impl LedgerEntry<'_> {
@@ -63,13 +64,13 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Whether a branch may have sold seats of a performance without the venue knowing.
+    /// Returns whether a branch may have unreported sales for this performance.
     pub(in crate::apply) fn is_allotted(&self, performance: PerformanceId) -> Result<bool, Broken> {
         let allotments = self.tables.offices.allotments(performance)?;
         Ok(allotments.iter().any(|allotment| allotment.status != AllotmentStatus::Reclaimed))
     }
 
-    /// Refuses terms under which what a branch reports would mean something else.
+    /// Rejects a change of layout or currency that would change the meaning of a branch's pending reports.
     pub(in crate::apply) fn check_amendable(
         &self,
         performance: PerformanceId,
@@ -84,7 +85,7 @@ impl LedgerEntry<'_> {
         if is_in_the_way { Err(OfficeRefusal::Allotted.into()) } else { Ok(()) }
     }
 
-    /// Refuses a kill that is an allotment.
+    /// Rejects reviving a kill that backs an allotment.
     pub(in crate::apply) fn check_revivable(
         &self,
         performance: PerformanceId,
@@ -111,7 +112,7 @@ impl LedgerEntry<'_> {
                 )
             }
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.tables.offices.keep(office.0, id.0, branch)?;
         Ok(OfficeOutcome::Branch(id).into())
     }
@@ -126,7 +127,7 @@ impl LedgerEntry<'_> {
         self.tables.offices.one(office.0, branch.0)?.ok_or_else(|| unknown("branch"))
     }
 
-    /// How many seats of a performance a branch can be given at once.
+    /// Returns the maximum number of seats of a performance that the branch's next allotment may have.
     fn room(&self, id: OfficeId, branch: &Branch, performance: PerformanceId) -> Result<u32, Broken> {
         let own = self
             .tables
@@ -166,7 +167,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// The seats are free and in order: nothing is refused.
+    /// Creates an allotment. `seats` must be free and sorted; this function never rejects.
     fn allot(
         &mut self,
         (branch, known): (OfficeId, &Branch),
@@ -215,7 +216,7 @@ impl LedgerEntry<'_> {
         Ok(OfficeOutcome::Allotted(id).into())
     }
 
-    /// One that is not open stays as it is.
+    /// Sets the status of an open allotment. A closed allotment is left unchanged.
     fn advance(&mut self, office: OfficeId, id: AllotmentId, status: AllotmentStatus) -> Decided {
         let allotment: Allotment =
             self.tables.offices.one(office.0, id.0)?.ok_or_else(|| unknown("allotment"))?;
@@ -225,7 +226,8 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
-    /// The allotment that a branch speaks of. A venue that has changed hands may have lost it on the way: then it counts as seized.
+    /// Returns the allotment that a branch's claim refers to. If a takeover of the venue may have lost the
+    /// record, returns a placeholder with the status `Seized`.
     fn claimed(
         &mut self,
         branch: OfficeId,
@@ -254,7 +256,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Writes an allotment. What is left of one that is not open is for sale again.
+    /// Stores an allotment. If it is closed, puts its unsold seats back on sale.
     pub(super) fn save_allotment(&mut self, allotment: &Allotment) -> Result<(), Broken> {
         let (id, performance) = (allotment.id.0, allotment.performance);
         let office = performance.office().0;
@@ -278,7 +280,8 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// At most `max` vacant seats of a share, in order: from the beginnings of its rows, as evenly as they are vacant.
+/// Selects up to `max` vacant seats for a share and returns them sorted. Seats are taken from the start of
+/// each row, spread across the rows as evenly as vacancies allow.
 fn seats_of(inventory: &Inventory, layout: &Layout, share: &Share, max: usize) -> Vec<SeatIndex> {
     let mut by_section: BTreeMap<u16, Vec<(&str, Range<SeatIndex>)>> = BTreeMap::new();
     let mut first = 0;

@@ -1,4 +1,4 @@
-//! A branch's side of allotments: it accepts them, sells from them, and gives them up.
+//! The branch's side of allotments: accepting them, selling from them and returning them.
 
 use super::{invalid, unknown};
 use crate::apply::{Decided, LedgerEntry, Stop, selection};
@@ -18,7 +18,7 @@ pub(super) struct Pick {
     pub(super) consignment: Consignment,
     /// The branch's name.
     pub(super) channel: String,
-    /// Its seats before the sale.
+    /// The consignment's unsold seats before the sale.
     lots: Vec<Lot>,
 }
 
@@ -53,11 +53,12 @@ impl LedgerEntry<'_> {
         if allotment.branch != branch || allotment.performance.partition() != branch.venue() {
             return Err(unknown("allotment"));
         }
-        // A consignment is never removed, so that its seats are not accepted a second time.
+        // Consignments are never deleted, so the same seats cannot be accepted twice.
         let consignment = match self.tables.offices.one::<Consignment>(branch.0, id.0)? {
             Some(known) if known.seq >= *seq => return Ok(()),
             Some(known) => Consignment { terms: terms.clone(), seq: *seq, ..known },
-            // This ledger has forgotten what it sold.
+            // The venue has reports that this ledger has no record of, so accepting could sell those seats
+            // again.
             None if allotment.reported > 0 => return Err(unknown("allotment")),
             None => {
                 self.tables.offices.keep(branch.0, id.0, &Lots(lots.clone()))?;
@@ -80,14 +81,14 @@ impl LedgerEntry<'_> {
     fn resell(&mut self, branch: OfficeId, sale: &Sale) -> Decided {
         let (pick, places) = self.pick(branch, sale)?;
         selection::check_sale_times(&pick.consignment.terms, self.at.now_ms)?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let order = pick.order();
         let made = self.counter_sale(order, sale, places, "invoice", pick.channel.clone());
         self.sell_pick(branch, pick, made, None)?;
         Ok(OfficeOutcome::Resold(order).into())
     }
 
-    /// The places of a sale, all from one consignment.
+    /// Selects the seats for a sale. They must all come from one consignment.
     pub(super) fn pick(&self, branch: OfficeId, sale: &Sale) -> Result<(Pick, Vec<PricedPlace>), Stop> {
         let Wanted::Free(wanted) = &sale.places else { return Err(OfficeRefusal::OtherOffice.into()) };
         selection::check_quantity(wanted, self.limits.places_max())?;
@@ -131,7 +132,8 @@ impl LedgerEntry<'_> {
         self.log_entry(branch, consignment, &sold)
     }
 
-    /// An order is voided by the session that sold it, while entries can be made.
+    /// Checks that an order can be voided: only by the till session that sold it, and only until the
+    /// consignment is relinquished.
     pub(super) fn check_void(
         &self,
         branch: OfficeId,
@@ -165,7 +167,7 @@ impl LedgerEntry<'_> {
         sold: &BranchOrder,
     ) -> Result<(), Broken> {
         let (rows, id, order) = (&mut self.tables.offices, consignment.id, sold.sale.order);
-        // The other half of an exchange may have made an entry since the consignment was read.
+        // Reread the entry count, because the other half of an exchange may have added an entry.
         let number = rows.one::<Consignment>(branch.0, id.0)?.map_or(0, |stored| stored.entries);
         consignment.entries = number + 1;
         rows.keep(branch.0, order.0, sold)?;
@@ -185,7 +187,8 @@ impl LedgerEntry<'_> {
         if !consignment.is_relinquished {
             return Err(Refusal::StaleStep.into());
         }
-        // Nothing is refused from here on. The sales stay: a venue that is taken over from a copy may ask for them again.
+        // All checks passed; no rejection past this point. Keep the sales: a venue that is taken over from a
+        // stale replica may request them again.
         let rows = &mut self.tables.offices;
         for (order, mut sold) in rows.some::<BranchOrder>(branch.0, id.0, consignment.orders as usize)? {
             sold.sale.buyer = Buyer::default();
@@ -200,7 +203,7 @@ impl LedgerEntry<'_> {
 }
 
 impl Pick {
-    /// The id of the next order.
+    /// Returns the id for the next order.
     pub(super) const fn order(&self) -> OrderId {
         self.consignment.id.order(self.consignment.orders)
     }
@@ -220,7 +223,7 @@ impl Pick {
         })
     }
 
-    /// The first neighbours that fit a wish.
+    /// Returns the first adjacent seats that match the request.
     fn best(&self, wish: &BestAvailable) -> Option<Vec<PricedPlace>> {
         let fits = |lot: &Lot| {
             wish.section.is_none_or(|section| section == lot.section)

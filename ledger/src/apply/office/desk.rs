@@ -1,4 +1,4 @@
-//! Reservations by name, and notes for the door.
+//! Will-call reservations and order notes for door staff.
 
 use super::trades::check_counter_sale;
 use super::{check_venue, invalid};
@@ -14,7 +14,7 @@ use crate::office::till::{DeskAct, Reservation};
 use crate::refusal::Refusal;
 use crate::tables;
 
-/// Who holds what is reserved: the end of any other hold costs no look for a reservation.
+/// Sentinel holder of all reservations. It lets other holds end without a reservation lookup.
 pub(in crate::apply) const RESERVED: Holder = Holder::Guest(0);
 
 impl LedgerEntry<'_> {
@@ -44,7 +44,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// A reservation whose places are not free yet.
+    /// Returns a reservation and its hold, even if the hold is past its expiry time.
     pub(super) fn reservation(&self, office: OfficeId, id: HoldId) -> Result<(Hold, Reservation), Stop> {
         check_venue(office, id.partition(), Refusal::UnknownHold)?;
         let hold = tables::hold_of(&*self.tables.holds, id.0)?.filter(|hold| hold.order.is_none());
@@ -53,7 +53,7 @@ impl LedgerEntry<'_> {
         Ok((hold, reservation))
     }
 
-    /// Lets a performance's reservations last as long before another start.
+    /// Recomputes the expiry of a performance's reservations for a new start time.
     pub(in crate::apply) fn move_reservations(
         &mut self,
         performance: PerformanceId,
@@ -91,7 +91,7 @@ impl LedgerEntry<'_> {
             currency: terms.currency,
             expires_at_ms,
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
         self.save_hold(id, &hold)?;
         self.tables.offices.keep(request.performance.0, id.0, reservation)?;

@@ -1,4 +1,4 @@
-//! Deciding scans.
+//! Validating and recording ticket scans.
 
 use super::{check_venue, invalid};
 use crate::apply::{Decided, LedgerEntry, Stop};
@@ -26,10 +26,10 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Refuses tickets with which somebody came in: they are neither paid back for the asking, nor worth giving away.
+    /// Rejects tickets that were already used for entry. The buyer can neither cancel nor transfer them.
     pub(in crate::apply) fn check_unused(&self, order: &Order, tickets: &[usize]) -> Result<(), Stop> {
         for index in tickets {
-            // An order has at most 200 tickets.
+            // The cast is safe: an order has at most 200 tickets.
             let ticket = order.id.ticket(*index as u8);
             if self.tables.offices.one::<Attendance>(order.performance.0, ticket.0)?.is_some() {
                 return Err(OfficeRefusal::TicketUsed.into());
@@ -46,7 +46,7 @@ impl LedgerEntry<'_> {
         if rules.entries == 0 {
             return Err(invalid("a ticket admits at least once"));
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.tables.offices.keep(performance.map_or(office.0, |performance| performance.0), 0, rules)?;
         Ok(Outcome::Done)
     }
@@ -68,7 +68,7 @@ impl LedgerEntry<'_> {
         if denial.is_some() && (scan.is_exit || scan.passed_at_ms.is_none()) {
             return Ok(Verdict { denial, first, count });
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         if scan.is_exit {
             attendance.exits += 1;
             count.inside -= 1;
@@ -123,7 +123,7 @@ impl LedgerEntry<'_> {
             }
             Some(_other) => return Ok(Some(Denial::Unknown)),
             None => {
-                // A branch that is cut off may have sold it.
+                // An offline branch may have sold the ticket without reporting it yet.
                 let allotments = self.tables.offices.allotments(scan.performance)?;
                 if !allotments
                     .iter()

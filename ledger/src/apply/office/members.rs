@@ -1,4 +1,4 @@
-//! Enrolling members, and giving them keys.
+//! Enrolling box office members and issuing their access keys.
 
 use super::{invalid, unknown};
 use crate::apply::{Decided, LedgerEntry};
@@ -42,7 +42,7 @@ impl LedgerEntry<'_> {
         if members.len() >= MEMBERS_MAX {
             return Err(invalid(format!("an office has at most {MEMBERS_MAX} members: remove one")));
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         self.numbers.id += 1;
         let until_ms = self.at.now_ms.saturating_add(INVITATION_MS);
         let member = Member {
@@ -67,7 +67,7 @@ impl LedgerEntry<'_> {
             }
             None => (member.ok_or_else(|| unknown("member"))?, now_ms.saturating_add(SHIFT_MS)),
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         member.invitation = None;
         if member.keys.len() == KEYS_MAX {
             member.keys.remove(0);

@@ -1,4 +1,4 @@
-//! The rules of box offices; see [`office`](crate::office).
+//! Box office command handlers. See [`office`](crate::office) for the model.
 
 mod allotting;
 mod branches;
@@ -62,7 +62,7 @@ fn invalid(why: impl Into<String>) -> Stop {
     Refusal::Invalid(why.into()).into()
 }
 
-/// An office knows nothing of another venue, although the same ledger may sell it.
+/// Rejects an object of another venue as unknown, even if the same ledger sells that venue.
 fn check_venue(office: OfficeId, partition: u32, unknown: Refusal) -> Result<(), Refusal> {
     if partition == office.venue() { Ok(()) } else { Err(unknown) }
 }

@@ -1,4 +1,5 @@
-//! What a branch sold becomes orders of its venue. A branch is somebody else's machine: nothing that it says is taken unseen.
+//! Turning a branch's reported sales into orders at the venue. A branch runs on an untrusted machine, so
+//! every entry is validated.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +37,7 @@ impl LedgerEntry<'_> {
         for entry in entries {
             Self::check_entry(&allotment, seats.as_ref(), entry)?;
         }
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let mut kill = tables::record_of::<Kill>(&*self.tables.kills, allotment.id.0)?;
         for entry in entries {
             let (order, is_sound) = match entry {
@@ -62,7 +63,7 @@ impl LedgerEntry<'_> {
         seats: Option<&BTreeSet<SeatIndex>>,
         entry: &Entry,
     ) -> Result<(), Stop> {
-        // Of one that was lost it is not known which seats it had.
+        // If the allotment's record was lost, its seats are unknown, so only the global limit applies.
         let orders = if seats.is_none() { SEATS_MAX } else { allotment.seats };
         let is_sound = match entry {
             Entry::Voided(order) => allotment.id.has_order(*order, orders),
@@ -78,7 +79,7 @@ impl LedgerEntry<'_> {
         if is_sound { Ok(()) } else { Err(invalid("an entry is none of this allotment")) }
     }
 
-    /// Makes the order of a sale; tells whether it got its seats.
+    /// Creates the order for a reported sale. Returns whether the order got its seats.
     fn book_reported(
         &mut self,
         allotment: &mut Allotment,
@@ -86,7 +87,7 @@ impl LedgerEntry<'_> {
         sale: &CounterSale,
     ) -> Result<bool, Broken> {
         if let Some(known) = tables::order_of(&*self.tables.orders, sale.order)? {
-            // A person kept it as a conflict of a venue that was taken over.
+            // The order may already have been adopted when a conflict was resolved after a takeover.
             let is_same = known.first_secret() == sale.secret && known.is_paid_at_counter();
             if is_same {
                 self.tables.offices.keep(known.performance.0, sale.order.0, &Reported(allotment.id))?;
@@ -95,7 +96,7 @@ impl LedgerEntry<'_> {
         }
         let (performance, now_ms) = (allotment.performance, self.at.now_ms);
         let inventory = self.inventory_mut(performance)?;
-        // The branch's clock may be wrong: it sold between the allotment and the report.
+        // The branch's clock may be wrong, so clamp the sale time to between the allotment and this report.
         let sale = CounterSale { at_ms: sale.at_ms.max(allotment.id.millis()).min(now_ms), ..sale.clone() };
         let mut order = sale.to_order(performance, &inventory.offer.terms);
         let from = if allotment.is_open() { killed(allotment.id.0) } else { FREE };
@@ -133,7 +134,8 @@ impl LedgerEntry<'_> {
         Ok(gets_seats)
     }
 
-    /// Cancels an order that the branch paid back; tells whether it was unused, and just so much was owed for it.
+    /// Cancels an order that the branch voided and refunded. Returns whether its tickets were unused and
+    /// exactly its total was refundable.
     fn void_reported(&mut self, allotment: &Allotment, id: OrderId) -> Result<bool, Broken> {
         let scope = allotment.performance.0;
         let is_own = self.tables.offices.one(scope, id.0)?.is_some_and(|Reported(by)| by == allotment.id);
@@ -148,8 +150,8 @@ impl LedgerEntry<'_> {
         Ok(is_unused && is_owed)
     }
 
-    /// An order of a group that has yielded the venue is one that its branch has reported here as well: what was decided about it there is
-    /// done here, or refused.
+    /// Adopts an order from the venue's previous group when the branch has also reported it here. Applies
+    /// that group's verdict to the local order, or rejects it.
     pub(in crate::apply) fn adopt_reported(&mut self, mut known: Order, theirs: &Order) -> Decided {
         let valid: Vec<usize> = known.valid_tickets().map(|(index, _ticket)| index).collect();
         match (valid.is_empty(), theirs.is_live()) {

@@ -1,4 +1,4 @@
-//! Sessions and receipts.
+//! Till sessions and receipts.
 
 use super::{check_venue, invalid, unknown};
 use crate::apply::{Decided, LedgerEntry, Stop};
@@ -75,7 +75,7 @@ impl LedgerEntry<'_> {
                 (session.currency, (cash(*counted)?, Event::Closed { session }))
             }
         };
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let number = till.receipts + 1;
         let receipt = Receipt {
             number,
@@ -99,7 +99,7 @@ impl LedgerEntry<'_> {
         Ok(OfficeOutcome::Receipt(number).into())
     }
 
-    /// Refuses an order whose tickets are not to be handed out.
+    /// Rejects handing out the tickets of an order that is not booked or has an unconfirmed card payment.
     fn check_booked(&self, office: OfficeId, order: OrderId) -> Result<(), Stop> {
         check_venue(office, order.partition(), Refusal::UnknownOrder)?;
         let tills = self.tables.offices.all::<Till>(office.0)?;
@@ -151,7 +151,7 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// Refuses to take more out of a drawer than it holds.
+/// Rejects a change that would make the cash drawer's balance negative.
 pub(super) const fn check_drawer(session: &Session, change: i64) -> Result<(), OfficeRefusal> {
     let cash = session.drawer();
     if cash.saturating_add(change) < 0 { Err(OfficeRefusal::DrawerShort { cash }) } else { Ok(()) }

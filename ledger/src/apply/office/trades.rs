@@ -1,4 +1,4 @@
-//! Sales, returns and exchanges at a till. Both halves are checked before either is carried out.
+//! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
 use super::branches::Pick;
 use super::tills::check_drawer;
@@ -24,7 +24,7 @@ use crate::refusal::Refusal;
 use crate::tables::order_key;
 use crate::terms::{PRICE_MAX, Terms};
 
-/// A sale against which nothing speaks.
+/// A validated sale.
 struct CheckedSale<'s> {
     sale: &'s Sale,
     places: Vec<PricedPlace>,
@@ -32,15 +32,15 @@ struct CheckedSale<'s> {
     source: Source,
 }
 
-/// Where the places of a sale come from.
+/// Source of the seats in a sale.
 enum Source {
     Free,
-    /// With the name that they were kept under.
+    /// A reservation, with the name it was made under.
     Reserved(HoldId, Hold, String),
     Allotted(Box<Pick>),
 }
 
-/// A return against which nothing speaks.
+/// A validated return.
 struct CheckedReturn {
     lines: Lines,
     currency: Currency,
@@ -48,14 +48,14 @@ struct CheckedReturn {
     undo: Undo,
 }
 
-/// What a return takes back.
+/// The tickets or branch order that a return cancels.
 enum Undo {
     Tickets(Box<Order>, Vec<usize>),
     Allotted(Box<(Consignment, BranchOrder)>),
 }
 
 impl LedgerEntry<'_> {
-    /// Carries a trade out, and says what its receipt is to say.
+    /// Applies a trade and returns the amount and event for its receipt.
     pub(super) fn trade(
         &mut self,
         id: TillId,
@@ -67,14 +67,14 @@ impl LedgerEntry<'_> {
         let sale = trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender)).transpose()?;
         let back = trade.back.as_ref().map(|back| self.check_return(id, till, back)).transpose()?;
         let due = check_money(till, session, trade, sale.as_ref(), back.as_ref())?;
-        // Nothing is refused from here on.
+        // All checks passed; no rejection past this point.
         let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         let returned = back.map(|back| self.take_back(office, back, &reason)).transpose()?;
         let sold = sale.map(|sale| self.sell(id, till, sale, tender)).transpose()?;
         if *tender == Tender::Card
             && let Some(lines) = sold.as_ref().or(returned.as_ref())
         {
-            // What the card never paid for the returned order is not paid back to it.
+            // If the returned order's card payment was never confirmed, do not refund it to the card.
             let is_undone = |unpaid: &mut Unpaid| {
                 unpaid.amount > 0 && returned.as_ref().is_some_and(|lines| lines.order == unpaid.order)
             };
@@ -190,7 +190,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Writes an order that an office sold, for the first time.
+    /// Stores and indexes a new box office order, and enqueues its notification.
     pub(super) fn list_order(&mut self, order: &mut Order, notice: Notice) -> Result<(), Broken> {
         self.tables.performance_orders.insert(&order_key(order.performance, order.id), ())?;
         self.notify(order, notice)?;
@@ -236,7 +236,7 @@ impl LedgerEntry<'_> {
         Ok(CheckedReturn { lines, currency, method, undo: Undo::Tickets(Box::new(order), chosen) })
     }
 
-    /// Refuses to pay back what another till still waits for.
+    /// Rejects a return while another till has an unconfirmed card payment for the order.
     fn check_paid_elsewhere(&self, here: TillId, order: OrderId) -> Result<(), Stop> {
         let tills = self.tables.offices.all::<Till>(here.office().0)?;
         let mut others = tills.iter().filter(|(number, _till)| *number != u128::from(here.number()));
@@ -256,7 +256,8 @@ impl LedgerEntry<'_> {
         Ok(back.lines)
     }
 
-    /// Cancels these tickets, which are valid, and notes that an office has paid all that it owed for the order.
+    /// Cancels `tickets`, which must be valid, and records that the box office paid out everything it owed
+    /// for the order.
     pub(super) fn pay_out(
         &mut self,
         order: &mut Order,
@@ -267,7 +268,7 @@ impl LedgerEntry<'_> {
             let why = Why { reason, by: None };
             let (refund, _amount) = self.cancel(order, tickets, CancelGround::Seller, &why)?;
             if refund.is_none() {
-                // An order has at most 200 tickets.
+                // The cast is safe: an order has at most 200 tickets.
                 self.remark(order, Deed::Cancelled { tickets: tickets.len() as u16 }, &why);
             }
             self.notify(order, Notice::Cancelled { refund })?;
@@ -282,7 +283,8 @@ impl LedgerEntry<'_> {
     }
 }
 
-/// What the customer pays, or gets if it is negative; refused unless the till can take or give it so.
+/// Validates the currency and tender of a trade. Returns the amount due from the customer, which is negative
+/// for a payout.
 fn check_money(
     till: &Till,
     session: &Session,
@@ -309,7 +311,7 @@ fn check_money(
         |unpaid: &Unpaid| unpaid.amount > 0 && back.is_some_and(|back| back.lines.order == unpaid.order);
     let leaves_some = back.is_some_and(|back| matches!(&back.undo, Undo::Tickets(order, chosen) if chosen.len() < order.valid_tickets().count()));
     if sale.is_some() && leaves_some && till.unpaid.iter().any(undoes) {
-        // One open payment would be for two orders.
+        // Otherwise, one unconfirmed card payment would cover two orders.
         return Err(OfficeRefusal::CardsOpen.into());
     }
     match trade.tender {
@@ -325,7 +327,7 @@ fn check_money(
     Ok(due)
 }
 
-/// Refuses a performance that no till sells at this instant.
+/// Rejects a till sale outside the box office sales window.
 pub(super) const fn check_counter_sale(terms: &Terms, now_ms: u64) -> Result<(), Refusal> {
     if now_ms < terms.on_sale_from_ms {
         return Err(Refusal::NotOnSaleYet { from_ms: terms.on_sale_from_ms });

@@ -1,4 +1,4 @@
-//! The auditor's idea of a hall: rows of cells, with walls where seats are parted.
+//! The reference model's hall: rows of seats, with gaps for aisles.
 
 use marquee_ledger::change::SeatStatus;
 
@@ -8,19 +8,19 @@ pub(crate) const ADULT: i64 = 1_000;
 const CHILD: i64 = 500;
 const BETTER: i64 = 2_000;
 
-/// A seat, as the letter that stands for it in `stage::hall`.
+/// A seat, represented by its character in the `stage::hall` notation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Cell(char);
 
 pub(crate) struct Hall {
     pub(crate) seats: Vec<Cell>,
-    /// Each row from end to end: a seat's number, or none for an aisle.
+    /// The cells of each row: a seat index, or `None` for an aisle.
     rows: Vec<Vec<Option<u32>>>,
     pub(crate) area_capacity: u32,
 }
 
 impl Cell {
-    /// What a seat costs; children sit only in the first category.
+    /// Returns the seat's price. Child tickets exist only in the first category.
     pub(crate) fn price(self, child: bool) -> Option<i64> {
         match (self.0, child) {
             (',', true) => None,
@@ -51,9 +51,9 @@ impl Hall {
         hall
     }
 
-    /// The best seats, by trying all there are: without an orphan before with one, then by row, then (for an accessible
-    /// wish) by the accessible places and ordinary seats that it costs, then by nearness to the row's centre, then from
-    /// the row's start.
+    /// Finds the best seats by brute force. Windows are ranked by whether they create an orphan, then by row,
+    /// then (for an accessible request) by the wheelchair spaces and standard seats they use, then by
+    /// distance from the row's center, and finally by position.
     pub(crate) fn best(
         &self,
         now: &[SeatStatus],
@@ -94,7 +94,7 @@ impl Hall {
         Some(window.into_iter().map(priced).collect())
     }
 
-    /// Which vacant seats of a row are alone, if these were taken too.
+    /// Returns the vacant seats of a row that would be isolated if `taken` were also occupied.
     fn orphans(&self, now: &[SeatStatus], row: &[Option<u32>], taken: &[u32]) -> Vec<u32> {
         let vacant = |cell: &Option<u32>| {
             cell.is_some_and(|seat| {

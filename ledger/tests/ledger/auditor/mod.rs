@@ -1,8 +1,9 @@
-//! The auditor: a second, simple telling of the rules, that shares no code with the ledger.
+//! A simple reference model of the rules, implemented independently of the ledger.
 //!
-//! It remembers only who claims what: open holds, orders with their tickets, kills. What a seat is, is derived from
-//! these claims each time anew, and two claims on one seat are a panic. For each [`Act`] it says what the answer must be.
-//! It is written from the design and the documentation of the commands, and is allowed to be slow.
+//! It stores only claims: open holds, orders with their tickets, and kills. Seat statuses are recomputed from
+//! the claims on every query, and two claims on one seat cause a panic. For each [`Act`], the model predicts
+//! the ledger's response. It follows the design and the command documentation, and makes no attempt to be
+//! fast.
 
 mod hall;
 
@@ -12,16 +13,16 @@ pub(crate) use hall::Hall;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::order::OrderStatus;
 
-/// How long things last, in milliseconds.
+/// Lifetimes in milliseconds.
 pub(crate) const HOLD_MS: u64 = 600_000;
 pub(crate) const EXTENSION_MS: u64 = 300_000;
 pub(crate) const PAYMENT_MS: u64 = 400_000;
-/// The most live tickets of a customer.
+/// Maximum number of live tickets per customer.
 pub(crate) const LIMIT: usize = 6;
-/// What comes back of a price when the buyer cancels, in percent.
+/// Percentage of the price refunded when the buyer cancels.
 pub(crate) const SHARE_PERCENT: i64 = 80;
 
-/// Something that somebody asks for. Holds and orders are named by their number; people by theirs.
+/// A test action. Holds, orders and people are identified by index.
 #[derive(Debug, Clone)]
 pub(crate) enum Act {
     Hold {
@@ -90,7 +91,7 @@ pub(crate) enum Act {
         ticket: usize,
         to: u8,
     },
-    /// With the serial of so many steps ago.
+    /// Accepts a transfer, using the serial from `late` steps ago.
     Accept {
         order: usize,
         ticket: usize,
@@ -120,7 +121,7 @@ pub(crate) enum Act {
     Restart,
 }
 
-/// What must be answered.
+/// The expected response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Refused(u16),
@@ -134,7 +135,7 @@ pub(crate) enum Verdict {
     Serial(u32),
 }
 
-/// A place: a seat by its number, or one admission to the area.
+/// A seat index, or one admission to the area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Spot {
     Seat(u32),
@@ -149,7 +150,7 @@ pub(crate) struct HoldClaim {
     extended: bool,
     ordered_by: Option<usize>,
     open: bool,
-    /// Whether it counts towards the limit of who holds.
+    /// Whether the hold counts toward the holder's ticket limit.
     counted: bool,
 }
 
@@ -158,24 +159,24 @@ pub(crate) struct OrderClaim {
     hold: usize,
     buyer: u8,
     pub(crate) status: OrderStatus,
-    /// What it is for, its price, and whether it admits.
+    /// Seat, price and validity of each ticket.
     pub(crate) tickets: Vec<(Spot, i64, bool)>,
     captured: i64,
-    /// Whose each ticket is.
+    /// Transfer state of each ticket.
     pub(crate) hands: Vec<Hands>,
-    /// Each with its amount and what became of it.
+    /// Amount and status of each refund.
     pub(crate) refunds: Vec<(i64, RefundFate)>,
-    /// Whether it counts towards the limit of who buys, and of who held.
+    /// Whether the order counts toward the buyer's ticket limit. The next field does the same for the holder.
     counted: bool,
     counted_for_holder: bool,
 }
 
-/// How often a ticket was offered, accepted or called back, whether it is on offer, and who accepted it.
+/// Transfer state of a ticket: its serial, whether an offer is pending, and the recipient who accepted it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Hands {
     pub(crate) serial: u32,
     pub(crate) is_offered: bool,
-    /// Somebody who was anonymised is none of them.
+    /// `None` if the ticket was not transferred; `Some(None)` if the recipient was anonymized.
     pub(crate) holder: Option<Option<u8>>,
 }
 
@@ -214,7 +215,7 @@ impl Auditor {
         Self { hall, now_ms, cancel_until_ms, holds, orders, killed, called_off: false, orders_treated: 0 }
     }
 
-    /// The status of every seat, derived from who claims it.
+    /// Derives the status of every seat from the claims.
     pub(crate) fn seats(&self) -> Vec<SeatStatus> {
         let mut seats = vec![SeatStatus::Free; self.hall.seats.len()];
         let mut claim = |seat: u32, status: SeatStatus| {
@@ -234,7 +235,7 @@ impl Auditor {
         self.hall.area_capacity - self.taken().filter(|(spot, _status)| *spot == Spot::Area).count() as u32
     }
 
-    /// When the first open hold lapses.
+    /// Returns the earliest expiry of an open hold.
     pub(crate) fn next_expiry_ms(&self) -> u64 {
         self.holds.iter().filter(|hold| hold.open).map(|hold| hold.until_ms).min().unwrap_or(u64::MAX)
     }
@@ -245,7 +246,7 @@ impl Auditor {
         held.map(|place| (place.0, SeatStatus::Held)).chain(booked.map(|t| (t.0, SeatStatus::Booked)))
     }
 
-    /// What must be answered; afterwards it is so.
+    /// Applies an action to the model and returns the expected response.
     pub(crate) fn judge(&mut self, act: &Act) -> Verdict {
         self.decide(act).unwrap_or_else(Verdict::Refused)
     }
@@ -509,7 +510,7 @@ impl Auditor {
         Ok(Verdict::Settled(order.status))
     }
 
-    /// What somebody does with a ticket that admits; it has another serial afterwards.
+    /// Applies a transfer step to a valid ticket and increments its serial.
     fn passed(
         &mut self,
         number: usize,
@@ -561,7 +562,7 @@ impl Auditor {
         self.orders.get(number).ok_or(60)
     }
 
-    /// Live tickets of a guest's session: what they hold, and what became of what they held.
+    /// Counts a guest session's live tickets: its held seats and the valid tickets from its earlier holds.
     fn live_as_holder(&self, who: u8) -> usize {
         let held = self.holds.iter().filter(|hold| hold.who == who && hold.open && hold.counted);
         let held: usize = held.map(|hold| hold.places.len()).sum();
@@ -570,7 +571,7 @@ impl Auditor {
         held + booked.map(|order| order.tickets.iter().filter(|ticket| ticket.2).count()).sum::<usize>()
     }
 
-    /// Live tickets under an e-mail address: what is ordered with it.
+    /// Counts the live tickets ordered with a buyer's e-mail address.
     fn live_as_buyer(&self, buyer: u8) -> usize {
         let orders = self.orders.iter().filter(|order| order.counted && order.buyer == buyer);
         orders

@@ -1,9 +1,10 @@
-//! A block of two seats is allotted by the group that owns it to one of two others, and comes back.
+//! Model of an owner that allots a block of two seats to one of two receivers and later reclaims it.
 //!
-//! The owner commits `Allot` and from then on does not own the seats; the receiver commits `Accept` before it sells. On
-//! return the receiver commits `Relinquish` first, with what it sold, then the owner `Reclaim`. Each names the epoch of
-//! the allotment, which is never given again. A receiver that never accepted may relinquish as well: it will not accept
-//! then. Nothing is reclaimed by a timeout or a suspicion.
+//! The owner commits `Allot` and stops selling the seats. The receiver commits `Accept` before it sells. To
+//! return the block, the receiver first commits `Relinquish` with its sales, and then the owner commits
+//! `Reclaim`. Each step carries the allotment's epoch, which is never reused. A receiver may also relinquish
+//! a block that it never accepted, after which it will not accept it. A timeout or a suspected failure never
+//! triggers a reclaim.
 
 use std::collections::BTreeSet;
 
@@ -14,25 +15,25 @@ use super::check;
 const RECEIVERS: u8 = 2;
 const SEATS: u8 = 2;
 
-/// A step that is left out.
+/// A deliberate protocol bug that the checker must detect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flaw {
     None,
-    /// The owner reclaims what it thinks is lost.
+    /// The owner reclaims a block that it believes lost, without a `Relinquish`.
     ReclaimsUnasked,
-    /// A receiver sells what it was told of, without having written down that it accepts.
+    /// A receiver does not persist its acceptance, so it accepts a duplicate message again.
     AcceptsAgain,
-    /// The owner takes the return of an earlier allotment for that of this one.
+    /// The owner mistakes the return of an earlier allotment for that of the current one.
     AnyEpoch,
-    /// What was sold does not come back with the seats.
+    /// The receiver's sales are lost when the block is reclaimed.
     SalesForgotten,
-    /// The owner goes on selling what it allotted.
+    /// The owner keeps selling allotted seats.
     SellsAllotted,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Held {
-    /// The receiver has not written anything down, or not of this epoch.
+    /// The receiver has no record for this epoch.
     Nothing,
     Accepted,
     Relinquished,
@@ -56,7 +57,7 @@ enum Message {
 struct World {
     /// The epoch of the last allotment.
     epoch: u8,
-    /// Who has the block just now; none while the owner has it.
+    /// The receiver that currently has the block, or `None` if the owner has it.
     allotted_to: Option<u8>,
     sold: u8,
     receivers: [Receiver; RECEIVERS as usize],
@@ -83,7 +84,7 @@ enum Action {
         epoch: u8,
         sold: u8,
     },
-    /// The receiver gives the block back, of its own accord or because it is asked to.
+    /// The receiver returns the block, voluntarily or after a recall.
     Relinquish {
         by: u8,
         epoch: u8,
@@ -241,7 +242,7 @@ impl World {
             return None;
         }
         if receiver.epoch < epoch {
-            // It was never accepted, and will not be: nothing of it was sold.
+            // The block was never accepted and now never will be, so nothing was sold.
             if receiver.held == Held::Accepted {
                 return None;
             }

@@ -1,12 +1,12 @@
-//! The protocols that pass seats from one group to another, as models that are checked in every state.
+//! Exhaustively checked models of the protocols that transfer seats between groups.
 //!
-//! **Messages** may be lost, late, doubled and in any order; **coordinators** may crash anywhere, and any number of them
-//! may be at work. Both are said in one way: what was once answered is remembered for ever, and whatever the protocol lets
-//! a coordinator do that has seen some of these answers may happen at any later time, as often as it likes. A message that
-//! never comes is a step that is never taken.
+//! **Messages** may be lost, delayed, duplicated or reordered. **Coordinators** may crash at any point, and
+//! any number of them may run at once. The models express both in the same way: every response is remembered
+//! forever, and any action that the protocol allows after some of those responses may happen at any later
+//! time, any number of times. A lost message is an action that is never taken.
 //!
-//! Each model is also checked with a step left out, in turn, and must be refuted then: a model that nothing refutes says
-//! nothing.
+//! Each model is also checked with deliberate flaws, one at a time, and must then fail. This shows that its
+//! properties can detect real bugs.
 
 mod allotment;
 mod passage;
@@ -17,7 +17,8 @@ use std::hash::Hash;
 
 use stateright::{Checker, Model};
 
-/// Checks every state of a model; tells how many there are, and the properties that do not hold, in order.
+/// Explores every state of a model. Returns the number of states and the sorted names of the violated
+/// properties.
 fn check<M>(model: M) -> (usize, Vec<&'static str>)
 where
     M: Model + Send + Sync + 'static,

@@ -1,4 +1,4 @@
-//! A venue of two seats moves between three groups: see [`marquee_ledger::migration`].
+//! Model of a two-seat venue that migrates between three groups. See [`marquee_ledger::migration`].
 
 use std::collections::BTreeSet;
 
@@ -9,25 +9,25 @@ use super::check;
 const GROUPS: u8 = 3;
 const SEATS: u8 = 2;
 
-/// A step that is left out.
+/// A deliberate protocol bug that the checker must detect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flaw {
     None,
-    /// The venue settles without having been frozen where it was.
+    /// The cutover happens without freezing the source.
     NotFrozen,
-    /// The destination does not compare what it has with what the source had.
+    /// The destination does not compare its digest with the source's.
     NotCompared,
-    /// The source sells again without having asked the destination.
+    /// The source resumes sales without confirmation from the destination.
     StaysUnasked,
-    /// A destination that shut a move out does not remember it.
+    /// The destination does not remember that it discarded a migration.
     ShutsOutForNow,
-    /// An epoch that was called off is given to the next move.
+    /// The epoch of an aborted migration is reused.
     EpochReused,
-    /// The source forgets before the destination has settled.
+    /// The source deletes its rows before the cutover.
     ForgetsEarly,
 }
 
-/// How a group stands to the venue.
+/// The venue's migration stage in one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Stage {
     Never,
@@ -38,7 +38,7 @@ enum Stage {
     Gone,
 }
 
-/// A group's ledger: seats are bits.
+/// A group's ledger. `sold` has one bit per seat.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 struct Ledger {
     epoch: u8,
@@ -52,10 +52,10 @@ impl Ledger {
     }
 }
 
-/// What was answered once. An attempt is named by its epoch and number.
+/// A response that was sent at some point. An attempt is identified by its epoch and number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Answered {
-    /// The directory's placement: a move from one group to another.
+    /// The directory's decision to migrate the venue from one group to another.
     Placed {
         epoch: u8,
         from: u8,
@@ -69,7 +69,7 @@ enum Answered {
         epoch: u8,
         attempt: u8,
     },
-    /// What a coordinator read after the departure.
+    /// The data that a coordinator read from the frozen source.
     Rest {
         epoch: u8,
         attempt: u8,
@@ -93,7 +93,7 @@ struct World {
     epoch: u8,
     moving_to: Option<u8>,
     answered: BTreeSet<Answered>,
-    /// Seats that somebody was told they have.
+    /// Seats whose sale was confirmed to a customer.
     told: u8,
     sold_twice: bool,
 }
@@ -114,7 +114,7 @@ enum Action {
         epoch: u8,
         attempt: u8,
     },
-    /// Puts aside what was read at the source, just now or some sales ago.
+    /// Stores data read from the source, which may be stale.
     Arrive {
         epoch: u8,
         attempt: u8,
@@ -128,7 +128,7 @@ enum Action {
         epoch: u8,
         attempt: u8,
     },
-    /// Sends what the copy lacks; some of it may not have been noted.
+    /// Sends the remaining changes. Some may be missing because they were not tracked.
     Settle {
         epoch: u8,
         attempt: u8,
@@ -159,7 +159,7 @@ struct Moves {
 }
 
 impl Moves {
-    /// Where a move leads from and to.
+    /// Returns the source and destination of each migration with this epoch.
     fn way(world: &World, epoch: u8) -> impl Iterator<Item = (u8, u8)> + '_ {
         world.answered.iter().filter_map(move |answered| {
             let Answered::Placed { epoch: at, from, to } = *answered else { return None };
@@ -171,7 +171,7 @@ impl Moves {
         Self::way(world, epoch).map(|(from, _to)| from).collect()
     }
 
-    /// The groups that a step of the destination may come to.
+    /// Returns the groups that may receive a destination step for this epoch.
     fn destinations(world: &World, epoch: u8) -> Vec<u8> {
         Self::way(world, epoch).map(|(_from, to)| to).collect()
     }
@@ -220,7 +220,7 @@ impl Model for Moves {
                     actions.push(Action::Depart { epoch, attempt });
                     let parts = (0..1 << SEATS).filter(|sold| sold & world.told == *sold);
                     actions.extend(parts.map(|sold| Action::Arrive { epoch, attempt, sold }));
-                    // Whoever is at work may give up at any time.
+                    // A coordinator may abort at any time.
                     actions.push(Action::Discard { epoch });
                     if self.flaw == Flaw::NotFrozen {
                         actions.push(Action::ReadRest { epoch, attempt });
@@ -253,7 +253,7 @@ impl Model for Moves {
             Action::ReadRest { epoch, attempt } => {
                 for from in Self::sources(last, epoch) {
                     let ledger = last.ledgers[from as usize];
-                    // Once it is forgotten there is nothing to read.
+                    // There is nothing to read once the source has deleted its rows.
                     if ledger.epoch == epoch && ledger.stage != Stage::Gone {
                         world.answered.insert(Answered::Rest { epoch, attempt, sold: ledger.sold });
                     }
@@ -285,7 +285,7 @@ impl Model for Moves {
                 world.ledgers.iter().any(|ledger| ledger.sold & world.told == world.told)
             }),
         ];
-        // A model that gets nowhere is safe, too.
+        // A model that makes no progress is trivially safe, so also check reachability.
         if self.epochs_max > 1 {
             properties.push(Property::sometimes("a venue moves twice, and sells", |_, world: &World| {
                 let at_home = world.ledgers[2].sells() && world.owner == 2 && world.moving_to.is_none();
@@ -469,7 +469,7 @@ impl World {
         }
         self.moving_to = None;
         if flaw == Flaw::EpochReused {
-            // The source must be willing to begin anew, as it would be.
+            // Reset the source's epoch too, so that it accepts the reused one.
             let owner = self.owner;
             self.ledger(owner).epoch = self.epoch;
         } else {
@@ -479,7 +479,7 @@ impl World {
     }
 }
 
-/// Two moves, each by coordinators of one attempt; and one move, by coordinators of three.
+/// Returns two configurations: two migrations with one attempt each, and one migration with three attempts.
 fn models(flaw: Flaw) -> [Moves; 2] {
     [Moves { flaw, epochs_max: 2, attempts_max: 1 }, Moves { flaw, epochs_max: 1, attempts_max: 3 }]
 }

@@ -1,5 +1,6 @@
-//! Within one allotment of two seats: the branch sells and voids, and reports that while it goes on; the venue cancels what was reported,
-//! and sells it again. Every report may arrive at any time, and any number of times.
+//! Model of sales reports within one two-seat allotment. The branch sells and voids while it reports. The
+//! venue cancels reported orders and resells their seats. Any report may arrive at any time, any number of
+//! times.
 
 use stateright::{Model, Property};
 
@@ -8,26 +9,26 @@ use super::check;
 const SEATS: usize = 2;
 const ENTRIES_MAX: usize = 5;
 
-/// A rule that is left out.
+/// A deliberate protocol bug that the checker must detect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flaw {
     None,
-    /// The branch sells a seat again whose sale it voided.
+    /// The branch resells a seat after voiding its sale.
     ResellsVoided,
-    /// The venue takes an entry although it lacks the one before.
+    /// The venue accepts an entry although the previous one is missing.
     SkipsEntries,
-    /// The venue reclaims before it has every entry.
+    /// The venue reclaims the allotment before it has every entry.
     ReclaimsEarly,
-    /// A void frees the seat, whoever has it by then.
+    /// A void frees the seat even if another buyer has it by then.
     VoidsAnybody,
 }
 
-/// A seat, as the venue has it.
+/// The state of a seat at the venue.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 enum Seat {
     #[default]
     Allotted,
-    /// By the entry with this number.
+    /// Sold by the entry with this number.
     Reported(usize),
     Free,
     Sold,
@@ -47,7 +48,7 @@ struct World {
     entries: Vec<Entry>,
     is_gone_at_branch: [bool; SEATS],
     is_relinquished: bool,
-    /// Who believes to have which seat: by an entry's number, or from the venue.
+    /// Confirmed purchases: the seat, and the branch's entry number or `None` for a sale by the venue.
     buyers: Vec<(usize, Option<usize>)>,
 }
 

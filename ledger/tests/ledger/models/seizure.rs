@@ -1,7 +1,9 @@
-//! A venue of two seats is taken over from copies of a box office that goes on selling: see [`marquee_ledger::migration`].
+//! Model of a forced takeover of a two-seat venue from a box office that keeps selling. See
+//! [`marquee_ledger::migration`].
 //!
-//! Two nodes have copies, each of which may be as old as it likes; the directory names one of them, later perhaps the other. What
-//! they brought may settle at any time. The box office may hear of it at any time, or never.
+//! Two nodes have copies of the box office's ledger, each arbitrarily stale. The directory chooses one copy
+//! and may later choose the other. The cutover may happen at any time. The box office may learn of it at any
+//! time, or never.
 
 use std::collections::BTreeSet;
 
@@ -10,33 +12,33 @@ use stateright::{Model, Property};
 use super::check;
 
 const SEATS: u8 = 2;
-/// The directory gives out so many epochs.
+/// Number of epochs that the directory issues.
 const EPOCHS: u8 = 3;
-/// And so many verdicts are spoken about an order.
+/// Maximum number of `Keep` verdicts per order.
 const VERDICTS: u8 = 2;
 
-/// A step that is left out.
+/// A deliberate protocol bug that the checker must detect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flaw {
     None,
-    /// A copy settles that the directory has not written down.
+    /// The cutover uses a copy that the directory has not recorded.
     BaseNotWritten,
-    /// Another copy is written down for an epoch whose pieces are not shut out.
+    /// The directory records a second copy for an epoch without fencing off the first.
     NotShutOut,
-    /// The box office lists nothing: it forgets.
+    /// The box office records no conflicts.
     ListsNothing,
-    /// It forgets while orders are in conflict.
+    /// The box office deletes its rows while conflicts are open.
     ForgetsEarly,
-    /// The owner does not remember that it refused an order.
+    /// The new owner does not remember that it rejected an order.
     RefusalForgotten,
-    /// An order that is kept may be refunded as well.
+    /// An order with a `Keep` verdict can also be refunded.
     JudgedTwice,
 }
 
-/// What became of an order of the box office's.
+/// The conflict state of an order sold by the box office.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Late {
-    /// Nobody has asked, or the list does not have it.
+    /// No conflict is recorded for the order.
     Unlisted,
     Open {
         verdicts: u8,
@@ -48,21 +50,21 @@ enum Late {
     Kept,
 }
 
-/// Who has a seat at the venue's owner.
+/// The state of a seat at the new owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Seat {
     Free,
-    /// The box office's order.
+    /// Booked by the box office's order.
     Old,
-    /// One that was sold here.
+    /// Booked by an order placed at the new owner.
     New,
 }
 
-/// How far the owner-to-be is.
+/// The migration stage at the new owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum There {
     Nothing,
-    /// A copy, and the epoch at which it came.
+    /// A copy has arrived at this epoch.
     Arriving {
         epoch: u8,
         copy: u8,
@@ -77,24 +79,24 @@ enum There {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct World {
-    /// What the box office sold: seats are bits.
+    /// Seats sold by the box office, one bit per seat.
     sold: u8,
-    /// What its copies may be.
+    /// All values of `sold` that a stale copy may have.
     copies: BTreeSet<u8>,
     yielded: bool,
     forgotten: bool,
     late: [Late; SEATS as usize],
-    /// The epoch that the seizure leads to.
+    /// Target epoch of the takeover.
     epoch: u8,
-    /// Whether the directory knows that it is over.
+    /// Whether the directory has recorded the takeover as complete.
     is_over: bool,
-    /// What it has written down for that epoch.
+    /// The copy that the directory recorded for this epoch.
     base: Option<u8>,
     there: There,
     seats: [Seat; SEATS as usize],
-    /// Which adoptions the owner refused: the seat and the verdict.
+    /// Adoptions that the new owner rejected, as seat and verdict number.
     refused: BTreeSet<(u8, u8)>,
-    /// Which it was asked for.
+    /// Adoptions that were requested, as seat and verdict number.
     asked: BTreeSet<(u8, u8)>,
 }
 
@@ -104,19 +106,19 @@ enum Action {
     SellHere {
         seat: u8,
     },
-    /// So does the owner.
+    /// The new owner sells a seat.
     SellThere {
         seat: u8,
     },
-    /// Or takes it back.
+    /// The new owner cancels one of its own sales.
     CancelThere {
         seat: u8,
     },
-    /// The directory writes a copy down for the epoch.
+    /// The directory records a copy as the base for the epoch.
     SetBase {
         copy: u8,
     },
-    /// A coordinator's copy comes.
+    /// A coordinator delivers a copy.
     Arrive {
         epoch: u8,
         copy: u8,
@@ -135,7 +137,7 @@ enum Action {
         seat: u8,
         keep: bool,
     },
-    /// The owner is asked to adopt an order, now or as often as a message comes again.
+    /// The new owner receives an adoption request, possibly a duplicate.
     Adopt {
         seat: u8,
         verdict: u8,
@@ -322,8 +324,8 @@ impl World {
         Some(())
     }
 
-    /// Whether the box office sold a seat of which nobody knows any more: its owner does not have the order, and it is neither
-    /// listed nor paid back.
+    /// Returns whether a sale by the box office was lost: the new owner does not have the order, and it is
+    /// neither an open conflict nor refunded.
     fn is_lost(&self, seat: u8) -> bool {
         let (is_sold, at) = (self.sold & (1 << seat) != 0, usize::from(seat));
         if !is_sold || !self.yielded || self.seats[at] == Seat::Old {
@@ -339,7 +341,7 @@ impl World {
 
 impl Seizing {
     fn arrive(&self, next: &mut World, epoch: u8, copy: u8) -> Option<()> {
-        // A coordinator sends what it had written down, however long ago; a later epoch's base is none of its own.
+        // A coordinator sends only the copy that the directory recorded for its own epoch.
         let is_written = epoch == next.epoch && next.base == Some(copy);
         if !is_written && self.0 != Flaw::BaseNotWritten {
             return None;
@@ -382,7 +384,7 @@ impl Seizing {
     }
 
     fn adopt(&self, next: &mut World, seat: u8, verdict: u8) -> Option<()> {
-        // Once it was asked, the message may come again at any time.
+        // Once sent, the request may be delivered again at any time.
         let is_asked = next.late[usize::from(seat)] == Late::Keep { verdicts: verdict };
         if !is_asked && !next.asked.contains(&(seat, verdict)) {
             return None;

@@ -1,4 +1,4 @@
-//! Seats that go to a branch and come back.
+//! Allotting seats to a branch and reclaiming them.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Who comes in.
+//! Ticket scans and door rules.
 
 use super::language::check;
 

@@ -1,6 +1,9 @@
-//! A line is `DEED => WHAT COMES OF IT`. Deeds are done at the venue's own office, and behind `branch` at a branch in another ledger.
-//! Orders and allotments are counted from 0 as they are made; `0.1` is the second ticket of the first order. Both ledgers are audited and
-//! opened anew after each line.
+//! A small scripting language for box office tests.
+//!
+//! Each line has the form `ACTION => EXPECTED RESULT`, and the result defaults to `ok`. Actions run at the
+//! venue's own office, or at a branch in a second ledger if prefixed with `branch`. Orders and allotments are
+//! numbered from 0 in creation order; `0.1` is the second ticket of the first order. Both ledgers are audited
+//! and reopened after each line.
 
 use marquee_ledger::command::{BestAvailable, CancelGround, Selection};
 use marquee_ledger::office::allotment::{
@@ -31,7 +34,7 @@ pub(super) struct House {
     pub(super) branch: OfficeId,
     pub(super) orders: Vec<OrderId>,
     pub(super) allotments: Vec<AllotmentId>,
-    /// What the venue said of each allotment last, so that it can arrive late.
+    /// The original grant of each allotment, saved to simulate late delivery.
     grants: Vec<Grant>,
     reservation: HoldId,
     scans: u128,
@@ -51,7 +54,7 @@ pub(super) fn check(layout: &str, table: &str) -> House {
     house
 }
 
-/// A deed's words. A value follows its name.
+/// The words of an action. Each value follows its keyword.
 struct Words<'w>(Vec<&'w str>);
 
 impl Words<'_> {
@@ -94,7 +97,7 @@ impl Words<'_> {
         })
     }
 
-    /// Minutes after the start, as an instant.
+    /// Parses a value in minutes after the performance's start and returns it as a timestamp.
     fn instant(&self, name: &str) -> Option<u64> {
         self.after(name).map(|minutes: i64| SHOW_MS.saturating_add_signed(minutes * MINUTE_MS))
     }
@@ -281,7 +284,8 @@ impl House {
             }
             "reclaim" => {
                 let held = self.away.read(|ledger| ledger.consignment(branch, id())).unwrap();
-                // Without the branch's word there is no such message.
+                // The branch sends this only after relinquishing. Otherwise, use a count that the venue
+                // rejects.
                 claim(Claim::Reclaim(
                     id(),
                     held.filter(|held| held.is_relinquished).map_or(u32::MAX, |held| held.entries),
@@ -303,7 +307,7 @@ impl House {
         })
     }
 
-    /// What is done outside of offices.
+    /// Runs an action that is not a box office command.
     fn beside(&mut self, office: OfficeId, words: &Words<'_>) -> String {
         let (performance, reason) = (PERFORMANCE, String::new());
         let command = match words.0[0] {
@@ -462,7 +466,7 @@ impl House {
     }
 }
 
-/// A refusal's name.
+/// Returns the name of a rejection's variant.
 fn refused(refusal: &Refusal) -> String {
     format!("{refusal:?}")
         .trim_start_matches("Office(")

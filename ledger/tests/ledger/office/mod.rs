@@ -1,4 +1,4 @@
-//! Tills, doors and allotments, as tables of what is done and what comes of it.
+//! Scripted tests for tills, doors and allotments.
 
 mod allotments;
 mod doors;

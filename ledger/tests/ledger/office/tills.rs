@@ -1,4 +1,4 @@
-//! Sessions, trades and reservations.
+//! Till sessions, sales, returns and reservations.
 
 use super::language::check;
 
@@ -102,7 +102,7 @@ fn what_is_cancelled_elsewhere_is_owed_until_a_till_pays_it() {
 
 #[test]
 fn a_reservation_keeps_its_end_when_the_time_is_set_back() {
-    // The log's time is 300 minutes ahead: at 269 after the start by it, the start is 31 minutes away.
+    // Log time is 300 minutes ahead, so log time 269 minutes after the start is really 31 minutes before it.
     check("..", "reserve 0 \n set-back 300 \n time 269 \n seats => h. \n time 270 \n seats => ..");
     check("..", "earlier-rules \n reserve 0 \n set-back 300 \n time 269 \n seats => ..");
 }

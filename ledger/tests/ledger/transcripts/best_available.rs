@@ -1,4 +1,4 @@
-//! Which seats best-available chooses. Rows are written from the best to the worst.
+//! Best-available seat selection. Rows are listed from best to worst.
 
 use super::language::transcript;
 
@@ -24,7 +24,8 @@ fn the_best_row_first_and_in_it_the_centre() {
 
 #[test]
 fn no_single_seat_is_left_where_that_can_be_avoided() {
-    // The centre of the first row would leave one seat on each side; the second row keeps the rule.
+    // The center of the first row would leave an orphan on each side, so the window shifts to the row's
+    // start.
     transcript(
         "
         > hall .... ......

@@ -1,4 +1,4 @@
-//! Orders that get another name or address, and what is kept of who did what.
+//! Changing an order's buyer, and the audit remarks stored with an order.
 
 use super::language::transcript;
 

@@ -1,4 +1,4 @@
-//! Tickets given back, and money given back while they stay valid.
+//! Ticket cancellations and goodwill refunds.
 
 use super::language::transcript;
 

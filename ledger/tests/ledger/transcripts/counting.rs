@@ -1,4 +1,4 @@
-//! What performances sold, counted as they sell it. Every transcript ends with an audit, which counts the orders again.
+//! Incrementally maintained sales totals. The audit after each command recomputes them from the orders.
 
 use super::language::transcript;
 

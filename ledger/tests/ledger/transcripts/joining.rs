@@ -1,4 +1,4 @@
-//! What a guest bought becomes an account's.
+//! Linking guest orders to an account.
 
 use super::language::transcript;
 

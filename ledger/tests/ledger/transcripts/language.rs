@@ -1,35 +1,36 @@
-//! The language of the transcripts.
+//! The scripting language for transcript tests.
 //!
-//! A line that starts with `>` is a command; the lines below it are what the ledger says. [`transcript`] runs the
-//! commands and compares everything. The first hold is `h1`, the first order `o1`; people are known by their names, and
-//! their secret and e-mail address follow from these. Money is in minor units, time in seconds from the start.
+//! A line that starts with `>` is a command, and the lines below it are the expected output. [`transcript`]
+//! runs the commands and compares the whole output. The first hold is `h1` and the first order is `o1`.
+//! People are identified by name, from which their secret and e-mail address are derived. Amounts are in
+//! minor units, and times are in seconds since the start of the test.
 //!
 //! ```text
 //! > hall ROWS                  see `stage::hall`
 //! > sale [limit=N] [hold=S] [extension=S] [pay=S] [share=PERCENT] [until=S] [free] [from=S] [to=S]
-//! > amend …                    like sale, for the performance that is on sale
-//! > at S                       the clock moves
-//! > hold WHO SEAT[c],…         `c` after a seat: for a child
+//! > amend …                    like sale, but changes the existing performance
+//! > at S                       sets the clock
+//! > hold WHO SEAT[c],…         `c` after a seat selects the child price
 //! > areas WHO AREAxN[c],…
 //! > best WHO N [children=N] [section=N] [category=N] [accessible]
 //! > buy WHO SEAT,…
 //! > order hN WHO | release hN WHO | extend hN WHO | expire [LIMIT]
 //! > captured oN AMOUNT | declined oN | processing oN | action oN
 //! > cancel oN buyer|seller [TICKET,…] | refund oN [AMOUNT] | refunded oN N | refund-failed oN N
-//! > give-back oN buyer|seller [TICKET,…]   cancels, and keeps why
+//! > give-back oN buyer|seller [TICKET,…]   cancels and records the reason
 //! > transfer oN TICKET WHO | change oN WHO | anonymise oN | join oN WHO
 //! > kill SEAT,… | revive SEAT,… | call-off | cancel-orders LIMIT | withdraw | announce S
-//! > map                        the seats: . free, h held, B booked, x killed; areas as free/capacity
+//! > map                        prints the seats: . free, h held, B booked, x killed; areas as free/capacity
 //! > show oN | tasks
-//! > programs                   from here on, sellers' programs hear of what happens
-//! > to-all                     from here on, whoever has a ticket is written to
-//! > coming oN | expected       the buyer comes although the start was moved; how many tickets do
-//! > count LIMIT [AHEAD]        counts what was sold; the venue's clocks are so many seconds ahead of UTC
-//! > sold                       what was counted
-//! > copy EPOCH ATTEMPT         what the other ledger lacks is read here and put aside there
+//! > programs                   enables webhook events
+//! > to-all                     enables notifications for transfer recipients and late declines
+//! > coming oN | expected       confirms attendance after a rescheduling; prints the confirmed count
+//! > count LIMIT [AHEAD]        backfills the turnover; AHEAD is the venue's UTC offset in seconds
+//! > sold                       prints the turnover
+//! > copy EPOCH ATTEMPT         sends the missing rows to the other ledger
 //! > prepare EPOCH | depart EPOCH ATTEMPT | stay EPOCH | forget EPOCH LIMIT
 //! > await EPOCH ATTEMPT | settle EPOCH ATTEMPT | discard EPOCH LIMIT
-//! > there …                    any of these, at the other ledger; `settle` takes the digest from the one beside it
+//! > there …                    runs a command on the other ledger; `settle` reads the opposite ledger's digest
 //! ```
 
 use std::fmt::Write as _;
@@ -49,7 +50,7 @@ use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, Turnover};
 use crate::mover::{self, Mover};
 use crate::stage::{self, HALL, PERFORMANCE, START_MS, Stage};
 
-/// Runs a transcript and compares it with what happens.
+/// Runs a transcript and asserts that the output matches.
 #[track_caller]
 pub(crate) fn transcript(expected: &str) {
     let expected: Vec<&str> = expected.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
@@ -323,7 +324,7 @@ impl Play {
         text
     }
 
-    /// Whose each ticket is, from whom, and to whom it is offered.
+    /// Describes each ticket's holder, sender and pending recipient.
     fn hands(&self, id: OrderId) -> String {
         let order = self.stage.read(|reader| reader.order(id)).unwrap().expect("the order exists");
         let named = |who: &Buyer| if who.name.is_empty() { "nobody".to_owned() } else { who.name.clone() };
@@ -335,7 +336,7 @@ impl Play {
         tickets.collect::<Vec<_>>().join(", ")
     }
 
-    /// What the performance sold; days are counted from that on which the test begins.
+    /// Formats the performance's turnover. Day 0 is the day on which the test starts.
     fn sold(&self) -> String {
         let Some(turnover) = self.stage.read(|reader| reader.turnover(PERFORMANCE)).unwrap() else {
             return "nobody counts".to_owned();
@@ -437,7 +438,8 @@ fn stands(standing: Standing) -> String {
     }
 }
 
-/// Somebody; with `@` before their name, they have an account, with `~` they are written to.
+/// Parses a person. The prefix `@` gives them an account, and `~` gives them a language so that they get
+/// notifications.
 fn person(word: &str) -> Buyer {
     if let Some(name) = word.strip_prefix('~') {
         return Buyer { language: "en".to_owned(), ..stage::buyer(name) };

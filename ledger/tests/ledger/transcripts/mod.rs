@@ -1,4 +1,4 @@
-//! The rules, told as transcripts.
+//! The business rules, specified as transcripts of commands and expected output.
 
 mod best_available;
 mod buyers;

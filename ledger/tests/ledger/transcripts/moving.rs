@@ -1,4 +1,4 @@
-//! A venue goes from this ledger to the one beside it.
+//! Migrating a venue to a second ledger.
 
 use super::language::transcript;
 

@@ -1,4 +1,4 @@
-//! What the gateway says, early, late, twice or never; and what goes back.
+//! Payment and refund results that arrive early, late, twice or never.
 
 use super::language::transcript;
 

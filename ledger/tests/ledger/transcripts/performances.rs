@@ -1,4 +1,4 @@
-//! Layouts, terms, and seats out of sale.
+//! Layouts, sales terms and killed seats.
 
 use super::language::transcript;
 

@@ -1,4 +1,4 @@
-//! Holding and ordering.
+//! Holds, orders, ticket limits and ticket transfers.
 
 use super::language::transcript;
 

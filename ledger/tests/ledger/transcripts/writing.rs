@@ -1,4 +1,4 @@
-//! Who is written to, and what about.
+//! Customer notifications and webhook events.
 
 use super::language::transcript;
 
