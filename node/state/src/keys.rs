@@ -1,12 +1,13 @@
-//! The secrets of a data folder: made at the first start, readable by the node's user only.
+//! The secret keys in a data directory. They are generated on first start and readable only by the node's
+//! user.
 //!
-//! Each secret is 32 random bytes in a file of its own under `keys/`, written as hexadecimal text. A signing key of
-//! which there may be several, so that it can be replaced while what it signed is still about, has its number in the
-//! file's name: `access-1.key`. The highest number signs, all of them verify; remove a file when nothing that it signed
-//! is of use any more.
+//! Each secret is 32 random bytes, stored as hexadecimal text in its own file under `keys/`. Signing keys
+//! that can be rotated while their signatures are still in use are numbered: `access-1.key`. The key with the
+//! highest number signs, and all of them verify. Remove a file once nothing it signed is needed.
 //!
-//! A digit that rots makes another key, which would sign tickets that no door takes. So a key's hash stands beside it (`access-1.sum`), by
-//! which one wrong bit is turned back. A well-formed key that is further from its hash was replaced on purpose, and gets another.
+//! A corrupted digit would yield a different key, which would sign tickets that no door accepts. Each key
+//! therefore has a checksum file (`access-1.sum`), which is used to repair a single flipped bit. A
+//! well-formed key that differs by more is assumed to have been replaced on purpose, and gets a new checksum.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -21,27 +22,27 @@ use zeroize::Zeroizing;
 
 const SECRET_BYTES: usize = 32;
 
-/// A secret key. Its bytes are wiped when it is dropped.
+/// A secret key, zeroed on drop.
 pub type SecretKey = Zeroizing<[u8; SECRET_BYTES]>;
 
-/// A key file that cannot be used.
+/// An error loading or storing a key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The file system refuses.
+    /// A file system operation failed.
     #[error("cannot use the key file {}: {source}", path.display())]
     Io {
-        /// Which file or folder.
+        /// The affected file or directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file is there and holds something else.
+    /// The file exists but does not contain a valid key.
     #[error("{} is not a key: it must hold 64 hexadecimal digits; restore it from a backup", path.display())]
     Malformed {
-        /// Which file.
+        /// The key file.
         path: PathBuf,
     },
-    /// There are sales, and not what signed their tickets.
+    /// The node has run before, but the key that signed its tickets is missing.
     #[error(
         "{} has no ticket key, although this node was started before: put the folder's files back from a backup. If they are lost, \
          make a key with `umask 077; openssl rand -hex 32 > {}`; doors then refuse the tickets that were sold before",
@@ -49,33 +50,34 @@ pub enum KeyError {
         path.join("ticket-2.key").display()
     )]
     Lost {
-        /// The folder of the keys.
+        /// The key directory.
         path: PathBuf,
     },
-    /// The system has no randomness to give.
+    /// The operating system's random number generator failed.
     #[error("the operating system gives no randomness: {0}")]
     Randomness(getrandom::Error),
 }
 
-/// The folder of a node's secrets.
+/// The directory that holds a node's secret keys.
 #[derive(Debug, Clone)]
 pub struct KeyFolder {
     path: PathBuf,
 }
 
 impl KeyFolder {
-    /// The folder `keys/` in a data folder; made if it is missing.
+    /// Opens `keys/` in a data directory, creating it if needed.
     ///
     /// # Errors
-    /// When it cannot be made.
+    /// Fails if the directory cannot be created.
     pub fn open(data_dir: &Path) -> Result<Self, KeyError> {
         Self::named(data_dir, "keys")
     }
 
-    /// The folder of this name in a data folder, for secrets that are not shared with other nodes; made if it is missing.
+    /// Opens the named subdirectory of a data directory, creating it if needed. Used for secrets that are not
+    /// shared with other nodes.
     ///
     /// # Errors
-    /// When it cannot be made.
+    /// Fails if the directory cannot be created.
     pub fn named(data_dir: &Path, name: &str) -> Result<Self, KeyError> {
         let path = data_dir.join(name);
         fs::DirBuilder::new()
@@ -86,26 +88,26 @@ impl KeyFolder {
         Ok(Self { path })
     }
 
-    /// Whether it has numbered secrets of this name.
+    /// Checks that at least one numbered key with this name exists.
     ///
     /// # Errors
-    /// [`KeyError::Lost`] if not.
+    /// [`KeyError::Lost`] if there is none.
     pub fn must_have(&self, name: &str) -> Result<(), KeyError> {
         if self.numbers(name)?.is_empty() { Err(KeyError::Lost { path: self.path.clone() }) } else { Ok(()) }
     }
 
-    /// The secret of this name; made if it is missing.
+    /// Returns the secret with this name, generating it if it is missing.
     ///
     /// # Errors
-    /// When the file cannot be read, made or understood.
+    /// Fails if the file cannot be read, created or parsed.
     pub fn secret(&self, name: &str) -> Result<SecretKey, KeyError> {
         self.read_or_make(&format!("{name}.key"))
     }
 
-    /// The numbered secrets of this name, in ascending order; number 1 is made if there is none.
+    /// Returns the numbered secrets with this name in ascending order. Generates number 1 if there is none.
     ///
     /// # Errors
-    /// When a file cannot be read, made or understood.
+    /// Fails if a file cannot be read, created or parsed.
     pub fn numbered(&self, name: &str) -> Result<Vec<(u32, SecretKey)>, KeyError> {
         let mut numbers = self.numbers(name)?;
         if numbers.is_empty() {
@@ -117,10 +119,10 @@ impl KeyFolder {
             .collect()
     }
 
-    /// The public keys of the numbered signing keys of this name.
+    /// Returns the public keys of the numbered signing keys with this name.
     ///
     /// # Errors
-    /// As [`numbered`](Self::numbered).
+    /// Same as [`numbered`](Self::numbered).
     pub fn public(&self, name: &str) -> Result<PublicKeys, KeyError> {
         let public = |secret: &SecretKey| SigningKey::from_bytes(secret).verifying_key().to_bytes();
         Ok(self.numbered(name)?.iter().map(|(number, secret)| (*number, public(secret))).collect())
@@ -140,10 +142,10 @@ impl KeyFolder {
         Ok(numbers)
     }
 
-    /// The files of all secrets, for a node that joins the cluster.
+    /// Returns the file name and contents of every secret, to send to a node that joins the cluster.
     ///
     /// # Errors
-    /// When they cannot be read.
+    /// Fails if they cannot be read.
     pub fn shared(&self) -> Result<Vec<(String, Bytes)>, KeyError> {
         let io_error = |source| KeyError::Io { path: self.path.clone(), source };
         let mut shared = Vec::new();
@@ -156,11 +158,11 @@ impl KeyFolder {
         Ok(shared)
     }
 
-    /// Takes over the secrets of a cluster. What is there under the same name is replaced: a node that joins has signed
-    /// nothing yet.
+    /// Stores the cluster's secrets. Overwrites keys with the same name, which is safe because a joining node
+    /// has not signed anything yet.
     ///
     /// # Errors
-    /// When a name or a secret is none, or cannot be written.
+    /// Fails if a name or secret is invalid, or a file cannot be written.
     pub fn adopt(&self, shared: &[(String, Bytes)]) -> Result<(), KeyError> {
         for (name, bytes) in shared {
             let is_name = name.strip_suffix(".key").is_some_and(|stem| {
@@ -177,10 +179,10 @@ impl KeyFolder {
         Ok(())
     }
 
-    /// Removes the folder with all that is in it.
+    /// Removes the directory and its contents.
     ///
     /// # Errors
-    /// When it cannot be removed.
+    /// Fails if it cannot be removed.
     pub fn remove(self) -> Result<(), KeyError> {
         fs::remove_dir_all(&self.path).map_err(|source| KeyError::Io { path: self.path, source })
     }
@@ -199,7 +201,7 @@ impl KeyFolder {
         }
     }
 
-    /// Writes beside and renames, so that a power cut leaves no half a key.
+    /// Writes a temporary file and renames it, so that a power failure cannot leave a partial key.
     fn write(&self, path: &Path, secret: &SecretKey) -> io::Result<()> {
         let draft = path.with_extension("draft");
         let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&draft)?;
@@ -212,18 +214,18 @@ impl KeyFolder {
     }
 }
 
-/// The key in a file's text, mended if a bit of it has rotted.
+/// Parses a key file and verifies it against its checksum, repairing a single flipped bit.
 fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
     let known = fs::read(path.with_extension("sum")).unwrap_or_default();
     let known_in = |text: &[u8]| parse(text).filter(|secret| sum_of(secret)[..] == known);
     if let Some(secret) = known_in(text) {
         return Some(secret);
     }
-    // The digits, and the end of their line.
+    // Try every bit of the digits and the line ending.
     for bit in 0..text.len().min(2 * SECRET_BYTES + 2) * 8 {
         text[bit / 8] ^= 1 << (bit % 8);
         if let Some(secret) = known_in(text) {
-            // In place, so that it keeps its owner. If that fails, it is mended again at the next reading.
+            // Write in place to preserve the file's owner. If that fails, the next read repeats the repair.
             let _ = OpenOptions::new().write(true).open(path).and_then(|file| file.write_all_at(text, 0));
             tracing::warn!(file = %path.display(), "a bit of a key had rotted; mended");
             return Some(secret);
@@ -239,7 +241,7 @@ fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
 }
 
 fn note_sum(key: &Path, secret: &SecretKey) {
-    // Keys may be mounted read-only: they are as good without.
+    // Ignore errors: the keys may be mounted read-only, and they work without a checksum.
     let _ = fs::write(key.with_extension("sum"), sum_of(secret));
 }
 
@@ -254,35 +256,38 @@ fn parse(text: &[u8]) -> Option<SecretKey> {
     Some(secret)
 }
 
-/// The private key with which a confined box office signs tickets. Full nodes derive it; it tells nothing of the cluster's.
+/// Derives the private key that a confined box office uses to sign tickets. Full nodes can derive it too. It
+/// reveals nothing about the cluster's key.
 #[must_use]
 pub fn office_ticket_key(of_cluster: &[u8; SECRET_BYTES], salt: &[u8; 32]) -> SecretKey {
     let root = Zeroizing::new(blake3::derive_key("marquee 2026 ticket keys of box offices", of_cluster));
     SecretKey::new(blake3::keyed_hash(&root, salt).into())
 }
 
-/// The key of form tokens that confined box offices share with all nodes: one node shows a form, and another takes it.
+/// Derives the key for form tokens. Confined box offices share it with all nodes, because one node may render
+/// a form that is submitted to another.
 #[must_use]
 pub fn form_key(of_requests: &SecretKey) -> SecretKey {
     SecretKey::new(blake3::derive_key("marquee 2026 form tokens", &**of_requests))
 }
 
-/// Public Ed25519 keys by their number.
+/// Ed25519 public keys by key number.
 pub type PublicKeys = BTreeMap<u32, [u8; 32]>;
 
-/// Those of the keys that are well-formed, ready for use.
+/// Converts the keys to verifying keys, skipping malformed ones.
 pub fn verifying(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
     keys.iter().filter_map(|(number, key)| Some((*number, VerifyingKey::from_bytes(key).ok()?)))
 }
 
-/// Random bytes from the operating system.
+/// Returns random bytes from the operating system.
 ///
 /// # Panics
-/// When the operating system has none to give: a node cannot make secrets then, and must not guess them.
+/// Panics if the operating system's generator fails, because a node must never fall back to predictable
+/// secrets.
 #[must_use]
 pub fn random<const BYTES: usize>() -> [u8; BYTES] {
     let mut bytes = [0; BYTES];
-    // On the systems we run on, getrandom(2) cannot fail once it has answered at the start, for the keys.
+    // On supported systems, getrandom(2) cannot fail after it has succeeded once, for the keys at startup.
     getrandom::fill(&mut bytes).expect("the operating system gives randomness");
     bytes
 }

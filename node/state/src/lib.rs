@@ -1,12 +1,13 @@
-//! The replicated state of a group: what is kept, and the rules by which commands change it.
+//! The replicated state of a Raft group: the stored data, and the rules by which commands change it.
 //!
-//! The [`machine`] composes the parts: the seat ledger (a crate of its own), [`catalog`], [`accounts`], [`directory`],
-//! [`reviews`], [`messages`], [`support`], [`wallets`] and [`webhooks`]. Each is a [`part`]: it has its commands, its tables and its refusals, and goes by the rules
-//! of the group's [level](levels). [`partition`] says whose a command is, [`keys`] keeps the secrets of a data folder, and
-//! [`visible`] clears texts before they get here.
+//! The state [`machine`] combines the seat ledger (a separate crate) with [`catalog`], [`accounts`],
+//! [`directory`], [`reviews`], [`messages`], [`support`], [`wallets`] and [`webhooks`]. Each of these is a
+//! [`part`]: it has its own commands, tables and refusals, and follows the rules of the group's [feature
+//! level](levels). [`partition`] determines which group handles a command, [`keys`] manages the secrets in a
+//! data directory, and [`visible`] strips invisible characters from text before it enters the log.
 //!
-//! **Architecture invariant**: what a command is answered, and what it leaves, depends on the log alone: on no setting,
-//! clock, random number or version of the node that applies it.
+//! **Architecture invariant**: a command's result and its effect on the state depend only on the log, never
+//! on the settings, clock, random numbers or software version of the node that applies it.
 
 pub mod accounts;
 pub mod catalog;

@@ -1,12 +1,12 @@
-//! What a part of a group's state is.
+//! The interface that each part of a group's state implements.
 //!
-//! A part is a subject beside the ledger, such as the accounts: a folder with its commands, what they are answered, its
-//! tables, and the rules by which commands change them. It comes to the others by its line in
-//! `machine/parts.rs`, and is made in `Machine::new`; all that they have in common is done there: keys that make a repetition
-//! harmless, the journal, who decides, and news for every node.
+//! A part is a subject area outside the ledger, such as accounts. It is a module with its own commands,
+//! results and tables, and the rules by which commands change them. It is registered in `machine/parts.rs`
+//! and constructed in `Machine::new`. The machine handles everything that parts share: idempotency keys, the
+//! journal, ownership checks and publishing changes to every node.
 //!
-//! **Architecture invariant**: parts do not see each other. What one must know of another it asks by [`Entry`], within the
-//! same entry of the log.
+//! **Architecture invariant**: parts cannot access each other. A part that needs another's data gets it
+//! through [`Entry`], within the same log entry.
 
 use marquee_ledger::migration::KeptAnswer;
 use marquee_ledger::{Broken, Position, TableVisitor};
@@ -18,50 +18,50 @@ use crate::directory::Residents;
 use crate::machine::Public;
 use crate::partition::Partition;
 
-/// What came of a command: it was carried out, or refused and touched nothing.
+/// The result of a command: either it was applied, or it was refused and changed nothing.
 pub type Decision<P> = Result<<P as Part>::Outcome, <P as Part>::Refusal>;
 
-/// The entry of the log at hand.
+/// The log entry being applied.
 pub struct Entry<'e> {
-    /// The state that it changes.
+    /// The write transaction on the state.
     pub state: &'e WriteTransaction,
-    /// Its index and time.
+    /// The entry's index and time.
     pub at: Position,
-    /// The rules that it goes by.
+    /// The feature level whose rules apply.
     pub level: Level,
-    /// The ledger, for the catalog.
+    /// Access to the ledger, for the catalog.
     pub sales: &'e mut dyn Sales,
-    /// The accounts, for the directory.
+    /// Access to the account shards in use, for the directory.
     pub residents: &'e dyn Residents,
 }
 
 /// A part of a group's state.
 pub trait Part: Sized {
-    /// What it is asked.
+    /// The commands that the part accepts.
     type Command;
-    /// What is answered when a command was carried out.
+    /// The result of a successful command.
     type Outcome;
-    /// Why a command is not carried out.
+    /// The reason why a command was refused.
     type Refusal;
-    /// What a command changes, for those who follow.
+    /// A change made by a command, reported to subscribers.
     type Change;
 
-    /// Creates missing tables, and tells what is in them as if it had just been made.
+    /// Creates missing tables, and reports existing records in `all` as if they had just been created.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Self::Change>) -> Result<(), Broken>;
 
-    /// Shows all tables, in an order that does not change.
+    /// Visits all tables in a fixed order.
     ///
     /// # Errors
-    /// What the visitor says.
+    /// Returns the visitor's error.
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error>;
 
     /// Applies a command.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     fn apply(
         &mut self,
         entry: &mut Entry<'_>,
@@ -69,21 +69,21 @@ pub trait Part: Sized {
         changes: &mut Vec<Self::Change>,
     ) -> Result<Decision<Self>, Broken>;
 
-    /// Who decides about a command.
+    /// Returns the partition that handles a command.
     fn partition(command: &Self::Command) -> Partition;
 
-    /// Takes note of a change, and makes the news of it that every node may know.
+    /// Processes a change, and returns its public form if it is shared with every node.
     fn tell(&mut self, change: Self::Change, now_ms: u64) -> Option<Public>;
 
-    /// All that every node may know of what a group has, as of one commit.
+    /// Returns all of this part's public data as of one commit.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     fn news(_state: &ReadTransaction, _namespace: &str) -> Result<Vec<Public>, Broken> {
         Ok(Vec::new())
     }
 
-    /// Whether a command may be sent more than once without a key.
+    /// Returns whether a command is safe to retry without an idempotency key.
     fn may_repeat(_command: &Self::Command) -> bool {
         false
     }
@@ -93,18 +93,20 @@ pub trait Part: Sized {
         Level::FIRST
     }
 
-    /// Whether the same command may be answered otherwise a moment later, by another group. Such a refusal is not kept.
+    /// Returns whether a retry may get a different answer shortly, from another group. Such a refusal is not
+    /// recorded in the journal.
     fn is_transient(_refusal: &Self::Refusal) -> bool {
         false
     }
 
-    /// A venue that a command brings, with the answers that keys were given where it was.
+    /// If the command moves a venue into this group, returns the venue's number and the idempotency records
+    /// from its previous group.
     fn brings(_command: &Self::Command) -> Option<(u32, &[KeptAnswer])> {
         None
     }
 }
 
-/// For tests of one part: there is nothing beside it.
+/// A stand-in for the ledger and the other parts, for testing one part in isolation.
 #[cfg(test)]
 pub(crate) struct Nobody;
 

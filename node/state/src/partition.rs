@@ -1,25 +1,26 @@
-//! Whose something is: every command, id and request names its owner, and the directory knows the owner's group.
+//! Partitions: every command, id and request names the partition that owns it, and the directory maps each
+//! partition to a group.
 
 use marquee_replication::GroupId;
 
 use crate::directory::{DIRECTORY, View};
 use crate::machine::Command;
 
-/// Who decides about something.
+/// The owner of a command or record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Partition {
-    /// The group at hand, whichever it is.
+    /// The current group, whichever it is.
     Here,
-    /// The group that a venue is placed in; events and what else belongs to no venue have the number 0.
+    /// The group that a venue is placed in. Events and other records without a venue use the number 0.
     Venue(u32),
-    /// The group that has an account shard.
+    /// The group that owns an account shard.
     Shard(u32),
     /// The directory's group.
     Directory,
 }
 
 impl Partition {
-    /// The owner's group, as far as this node knows.
+    /// Returns the owning group according to this node's view of the directory.
     #[must_use]
     pub fn group(self, view: &View, here: GroupId) -> GroupId {
         match self {
@@ -30,7 +31,7 @@ impl Partition {
         }
     }
 
-    /// The number of the venue that decides; 0 if none does.
+    /// Returns the venue number, or 0 if the partition is not a venue.
     #[must_use]
     pub const fn venue(self) -> u32 {
         match self {
@@ -39,7 +40,7 @@ impl Partition {
         }
     }
 
-    /// Who decides about a command.
+    /// Returns the partition that handles a command.
     #[must_use]
     pub fn of(command: &Command) -> Self {
         command.partition()

@@ -1,12 +1,12 @@
-//! Texts of people within messages.
+//! Quoting of user-supplied text in messages.
 
 use std::fmt;
 
-/// A text in quotes, as it reads: only what nobody would see in it is written as its number.
+/// Displays text in double quotes, escaping only invisible characters.
 #[derive(Debug, Clone, Copy)]
 pub struct Quoted<'t>(pub &'t str);
 
-/// Signs that take no room, or turn the direction of what follows.
+/// Returns whether a character is a control or zero-width character, or changes the text direction.
 fn is_unseen(letter: char) -> bool {
     letter.is_control()
         || matches!(letter, '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}')

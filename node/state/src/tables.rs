@@ -1,13 +1,13 @@
-//! How parts of the state machine read their tables.
+//! Read access to the tables of the state machine's parts.
 
 use marquee_ledger::Broken;
 use redb::{Key, ReadOnlyTable, ReadTransaction, TableDefinition, TableError, Value};
 
-/// A table as of one commit. One that does not exist yet is an empty one, and none: the group has not been opened for the
-/// first time.
+/// Opens a table as of one commit. Returns `None`, to be treated as empty, if the table does not exist
+/// because the group has never been opened.
 ///
 /// # Errors
-/// When the storage broke.
+/// Fails on a storage error.
 pub(crate) fn read_table<K: Key + 'static, V: Value + 'static>(
     state: &ReadTransaction,
     name: &str,

@@ -1,12 +1,15 @@
-//! Text as people see it: without characters that show nothing.
+//! Removal of invisible characters from text.
 //!
-//! They come along when something is copied from a chat, a table or a page, and nobody notices. Then two names look the same
-//! and are not, an address cannot be found again, and marks of direction turn around what stands beside a title.
+//! Invisible characters slip in unnoticed when text is pasted from a chat, spreadsheet or web page. They make
+//! identical-looking names differ, break lookups by e-mail address, and, in the case of directional marks,
+//! reverse the text next to a title.
 //!
-//! Texts are cleared where they come in. What is in the log stays as it was written: nothing here may be used to apply a command.
+//! Text is cleaned on input. Text in the log stays as it was written, so this module must never be used while
+//! applying a command.
 
-/// The text without what nobody sees. Lines end with `\n`, a tab is a blank. What is between letters for a reason stays: joiners of
-/// Persian and Hindi, and what makes one emoji or ideograph out of several characters.
+/// Returns the text without invisible characters, with line breaks normalized to `\n` and tabs replaced by
+/// spaces. Keeps those that affect rendering: joiners in Persian and Hindi, and characters that are part of
+/// an emoji or ideograph sequence.
 #[must_use]
 pub fn visible(text: &str) -> String {
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~' | b'\n')) {
@@ -16,9 +19,9 @@ pub fn visible(text: &str) -> String {
     let mut before = None;
     for letter in text.replace("\r\n", "\n").chars() {
         let letter = match letter {
-            // Programs that set text break lines in many ways.
+            // Word processors use many different line break characters.
             '\r' | '\u{b}' | '\u{c}' | '\u{85}' | '\u{2028}' | '\u{2029}' => '\n',
-            // The braille pattern without dots.
+            // U+2800 is the blank braille pattern.
             '\t' | '\u{2800}' => ' ',
             other => other,
         };
@@ -35,13 +38,13 @@ pub fn visible(text: &str) -> String {
     seen
 }
 
-/// Clears a text in its place.
+/// Removes invisible characters in place.
 pub fn clear(text: &mut String) {
     *text = visible(text);
 }
 
-/// A number, day or code as a plain keyboard types it: ASCII for full-width forms, dashes and the digits of other scripts, single
-/// blanks, and none at its ends. Not for names. Unlike NFKC, it does not make `4550` of `45⁵⁰`.
+/// Normalizes a number, date or code. Converts full-width forms, dashes and non-Latin digits to ASCII,
+/// collapses whitespace and trims both ends. Not for names. Unlike NFKC, it does not turn `45⁵⁰` into `4550`.
 #[must_use]
 pub fn plain(text: &str) -> String {
     let text: String = visible(text).chars().map(plain_letter).collect();
@@ -49,7 +52,7 @@ pub fn plain(text: &str) -> String {
 }
 
 fn plain_letter(letter: char) -> char {
-    /// Arabic, Persian, Devanagari, Bengali, Thai, Myanmar.
+    /// The digit zero in Arabic, Persian, Devanagari, Bengali, Thai and Myanmar.
     const ZEROS: [u32; 6] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0x1040];
     let code = u32::from(letter);
     match letter {
@@ -66,20 +69,21 @@ fn plain_letter(letter: char) -> char {
 const NON_JOINER: char = '\u{200c}';
 const JOINER: char = '\u{200d}';
 
-/// Takes a non-joiner away behind which nothing follows that could be joined.
+/// Removes a trailing non-joiner, which has no effect at the end of a word.
 fn part(seen: &mut String) {
     if seen.ends_with(NON_JOINER) {
         seen.pop();
     }
 }
 
-/// Whether a letter shows, or changes how the one before it does.
+/// Returns whether a character is visible or changes how the previous one is rendered.
 fn shows(letter: char, before: Option<char>) -> bool {
     let follows = |fits: fn(char) -> bool| before.is_some_and(fits);
     match letter {
         '\n' => true,
         NON_JOINER | JOINER => follows(can_join),
-        // Variants of Mongolian letters, of emoji and digits, and of ideographs, as in Japanese names.
+        // Variation selectors for Mongolian letters, for emoji and digits, and for ideographs (used in
+        // Japanese names).
         '\u{180b}'..='\u{180f}' => {
             follows(|before| matches!(before, '\u{1800}'..='\u{180a}' | '\u{1820}'..='\u{18aa}'))
         }
@@ -90,7 +94,7 @@ fn shows(letter: char, before: Option<char>) -> bool {
         '\u{e0100}'..='\u{e01ef}' => follows(
             |before| matches!(before, '\u{2e80}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}'),
         ),
-        // The flags of England, Scotland and Wales are a black one with invisible letters.
+        // The flags of England, Scotland and Wales are a black flag followed by invisible tag characters.
         '\u{e0020}'..='\u{e007f}' => {
             follows(|before| matches!(before, '\u{1f3f4}' | '\u{e0020}'..='\u{e007e}'))
         }
@@ -98,17 +102,19 @@ fn shows(letter: char, before: Option<char>) -> bool {
     }
 }
 
-/// Letters of scripts that join, and emoji: not Latin, Greek or Cyrillic.
+/// Returns whether a character is an emoji or belongs to a script that uses joiners, unlike Latin, Greek or
+/// Cyrillic.
 const fn can_join(letter: char) -> bool {
     matches!(letter, '\u{590}'..='\u{1dff}' | '\u{2190}'..) && !is_format(letter)
 }
 
-/// Signs that are an emoji in one of their variants.
+/// Returns whether a symbol has an emoji variant.
 const fn is_sign(letter: char) -> bool {
     matches!(letter, '#' | '*' | '©' | '®' | '‼' | '⁉' | '™' | 'ℹ')
 }
 
-/// Characters that show nothing by themselves (Unicode calls most of them default ignorable) or turn the direction of others.
+/// Returns whether a character is invisible on its own (mostly Unicode's default ignorable code points) or
+/// changes the text direction.
 const fn is_format(letter: char) -> bool {
     matches!(
         letter,

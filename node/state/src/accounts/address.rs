@@ -1,8 +1,10 @@
-//! How an account stands with its e-mail address: whether it is proved, which one it is to get, and which one it has left.
+//! The state of an account's e-mail address: whether it is verified, any pending new address, and the
+//! previous one.
 //!
-//! An address is proved by a link that was sent to it. Another one takes the place of a proved or unproved one once it is proved itself.
-//! Whoever has got hold of somebody's session and password could do that as well, so the account goes back to the address that it had, for
-//! [`RETURN_MS`], by a link that was sent there. Until then nobody else can have that address.
+//! An address is verified through a link sent to it. A new address replaces the current one, verified or not,
+//! once it is verified itself. An attacker with the user's session and password could do this too, so a link
+//! sent to the previous address can revert the change for [`RETURN_MS`]. During that time no other account
+//! can use the previous address.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -10,33 +12,34 @@ use serde::Deserialize;
 use super::email::EmailAddress;
 use super::entity::Account;
 
-/// For how long an account can go back to the address that it had, in milliseconds: a week.
+/// How long a change of e-mail address can be reverted, in milliseconds: one week.
 pub const RETURN_MS: u64 = 7 * 24 * 3_600_000;
 
-/// How an account stands with its address. Accounts that were made below level 6 have not proved theirs.
+/// The verification state of an account's e-mail address. Accounts created below feature level 6 start
+/// unverified.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct AddressState {
-    /// Whether whoever has the account has read a letter that went there.
+    /// Whether the account holder has verified the address through an e-mail sent to it.
     pub is_proved: bool,
-    /// The address that it gets once that is proved.
+    /// The pending new address, which takes effect once it is verified.
     pub next: Option<EmailAddress>,
-    /// The address to which it can go back.
+    /// The previous address, to which the account can revert.
     pub left: Option<Left>,
 }
 
-/// An address that an account had.
+/// An account's previous e-mail address.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Left {
-    /// Which.
+    /// The previous address.
     pub email: EmailAddress,
-    /// Until when the account can go back to it, in milliseconds since 1970.
+    /// The deadline for reverting to it, in Unix milliseconds.
     pub until_ms: u64,
 }
 
 impl AddressState {
-    /// The address to which the account can go back at an instant.
+    /// Returns the e-mail address that the account can revert to at `now_ms`.
     #[must_use]
     pub fn returns_to(&self, now_ms: u64) -> Option<&EmailAddress> {
         self.left.as_ref().filter(|left| left.until_ms > now_ms).map(|left| &left.email)
@@ -44,14 +47,15 @@ impl AddressState {
 }
 
 impl Account {
-    /// Whether an address, folded, was the account's and is free again.
+    /// Returns whether the case-folded e-mail address used to be this account's and is no longer reserved for
+    /// it.
     pub(super) fn has_left(&self, folded: &str, now_ms: u64) -> bool {
         let left = self.address.left.as_ref().filter(|left| left.email.folded() == folded);
         left.is_some_and(|left| left.until_ms <= now_ms) && self.email.folded() != folded
     }
 
-    /// The account with the next address in the place of the present one. Of several that it leaves in a row it can go back to the first:
-    /// the others may be those of whoever took it over.
+    /// Returns the account with its e-mail address changed to `next`. After several changes in a row it can
+    /// revert only to the first address, because the others may be an attacker's.
     pub(super) fn moved_on(&self, next: EmailAddress, now_ms: u64) -> Self {
         let kept = self.address.left.clone().filter(|left| left.until_ms > now_ms);
         let left = kept.unwrap_or_else(|| Left {

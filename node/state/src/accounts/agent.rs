@@ -1,49 +1,50 @@
-//! What somebody signed in with, as their program names itself.
+//! The user agent that a session was started with.
 
 use std::fmt;
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// What is kept of a program's name for itself, in bytes.
+/// The maximum stored length of a user agent, in bytes.
 const BYTES_MAX: usize = 256;
 
-/// A `User-Agent`, cut to what is worth keeping; empty if the program said nothing. It is what the program claims: good
-/// for people to recognise their devices by, and for nothing else.
+/// A truncated `User-Agent` header; empty if the client sent none. The value is unverified, so use it only to
+/// help users recognize their devices.
 #[derive(Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct UserAgent(String);
 
 impl UserAgent {
-    /// What a header says, without what does not print.
+    /// Creates a user agent from a header value, dropping everything but printable ASCII.
     #[must_use]
     pub fn new(said: &[u8]) -> Self {
         let printed = said.iter().filter(|byte| (b' '..=b'~').contains(byte)).take(BYTES_MAX);
         Self(printed.map(|byte| char::from(*byte)).collect::<String>().trim().to_owned())
     }
 
-    /// What it said.
+    /// Returns the sanitized header value.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether it calls itself a browser, as all of them do since the first.
+    /// Returns whether the client claims to be a browser. Every browser's user agent starts with `Mozilla/`.
     #[must_use]
     pub fn is_browser(&self) -> bool {
         self.0.starts_with("Mozilla/")
     }
 
-    /// Whether it is a browser that somebody sits before. Crawlers that call themselves browsers add where to read about them.
+    /// Returns whether the client looks like a browser used by a person. Crawlers that claim to be browsers
+    /// add a URL or a similar marker.
     #[must_use]
     pub fn is_person(&self) -> bool {
         self.is_browser() && !["compatible;", "http", "bot/", "Bot/"].iter().any(|mark| self.0.contains(mark))
     }
 
-    /// The browser, or the name that another program gives itself.
+    /// Returns the browser's name, or the product name of another client.
     #[must_use]
     pub fn program(&self) -> Option<&str> {
-        // Browsers name those that they want to be taken for as well: the rarer name comes first.
+        // Browsers also list others for compatibility, so the more specific names come first.
         const BROWSERS: [(&str, &str); 9] = [
             ("Edg", "Edge"),
             ("OPR/", "Opera"),
@@ -59,10 +60,10 @@ impl UserAgent {
         browser.or_else(|| self.0.split(['/', ' ']).next().filter(|name| !name.is_empty()))
     }
 
-    /// What the program runs on.
+    /// Returns the client's operating system or device type.
     #[must_use]
     pub fn system(&self) -> Option<&'static str> {
-        // Phones call themselves Linux or Mac OS X too.
+        // Phones come first, because they also claim to be Linux or Mac OS X.
         const SYSTEMS: [(&str, &str); 8] = [
             ("Android", "Android"),
             ("iPhone", "iPhone"),
@@ -79,7 +80,7 @@ impl UserAgent {
 
 impl fmt::Debug for UserAgent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // It says something of a person, which logs need not know.
+        // The user agent is personal data, so keep it out of logs.
         f.write_str("UserAgent(..)")
     }
 }

@@ -1,4 +1,4 @@
-//! What can be asked of the accounts, and what they answer.
+//! Account commands and their results.
 
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_schema::Stored;
@@ -14,150 +14,155 @@ use super::refresh::RefreshHash;
 use super::roles::Roles;
 use super::tokens::SessionId;
 
-/// The most sessions of an account: another one ends the one that was used least recently.
+/// The maximum number of sessions per account. Opening another ends the least recently used one.
 pub const SESSIONS_MAX: usize = 20;
-/// The most orders that one [`Command::FinishDeletion`] names.
+/// The maximum number of orders in one [`Command::FinishDeletion`].
 pub const ORDERS_MAX: usize = 200;
-/// For how long a refresh token that was exchanged can be handed in again, in milliseconds: the answer may be lost, and
-/// a browser's tabs may exchange the same token at the same time.
+/// How long a used refresh token may be presented again, in milliseconds. The response may have been lost, or
+/// several browser tabs may refresh at once.
 pub const REFRESH_GRACE_MS: u64 = 30_000;
 
-/// What is asked. Where a `version` is named, the command is refused as [`Refusal::Stale`] when the account has another.
-/// Where a `credential` is named, it is the number of the password that was checked, and the command is refused as
-/// [`Refusal::CredentialChanged`] when the account has another.
+/// An account command.
+///
+/// If `version` is given and differs from the account's, the command is refused with [`Refusal::Stale`].
+/// `credential` is the number of the password that the caller verified. If it is given and the password has
+/// changed since, the command is refused with [`Refusal::CredentialChanged`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Makes an account.
+    /// Creates an account.
     #[stored(since = 0)]
     Create(Create),
-    /// Changes what is told, or else nothing.
+    /// Updates the given fields atomically.
     #[stored(since = 0)]
     Update(Update),
-    /// Removes an account with everything that is known of the person, and ends its sessions. Its orders are listed as
-    /// unfinished until they have been anonymised too.
+    /// Deletes an account with all its personal data, and ends its sessions. The deletion is listed as
+    /// unfinished until the account's orders are anonymized too.
     #[stored(since = 0, fields = 3)]
     Delete {
-        /// Which.
+        /// The account to delete.
         account: AccountId,
-        /// Which version is removed.
+        /// The expected account version.
         version: Option<u64>,
-        /// Which password was checked.
+        /// The number of the password that the caller verified.
         credential: Option<u64>,
     },
-    /// Gives an account these roles. Its sessions end if it loses one.
+    /// Replaces an account's roles. Ends its sessions if it loses a role.
     #[stored(since = 0, fields = 3)]
     SetRoles {
-        /// Which.
+        /// The account to change.
         account: AccountId,
-        /// Which version is changed.
+        /// The expected account version.
         version: Option<u64>,
-        /// What it may do from then on.
+        /// The new roles.
         roles: Roles,
     },
-    /// Begins a session.
+    /// Starts a session.
     #[stored(since = 0)]
     OpenSession(OpenSession),
-    /// Exchanges a refresh token. One that was exchanged longer than [`REFRESH_GRACE_MS`] ago, or never issued, ends the
-    /// session: somebody else has a copy of it.
+    /// Exchanges a refresh token for a new one. A token that was never issued, or was used more than
+    /// [`REFRESH_GRACE_MS`] ago, ends the session, because it indicates a stolen copy.
     #[stored(since = 0)]
     RefreshSession(RefreshSession),
     /// Ends a session. Idempotent.
     #[stored(since = 0, fields = 2)]
     EndSession {
-        /// Whose.
+        /// The account that owns the session.
         account: AccountId,
-        /// Which.
+        /// The session to end.
         session: SessionId,
     },
-    /// Ends the sessions of an account.
+    /// Ends all sessions of an account.
     #[stored(since = 0, fields = 2)]
     EndSessions {
-        /// Whose.
+        /// The account to sign out.
         account: AccountId,
-        /// All but this one.
+        /// A session to keep.
         except: Option<SessionId>,
     },
-    /// Notes that an order is an account's. Idempotent. If the account is gone, the order waits to be anonymised.
+    /// Records that an order belongs to an account. Idempotent. If the account was deleted, the order is
+    /// queued for anonymization.
     #[stored(since = 0, fields = 2)]
     IndexOrder {
-        /// Whose.
+        /// The buyer's account.
         account: AccountId,
-        /// Which.
+        /// The order to record.
         order: OrderId,
     },
-    /// Notes that these orders of a deleted account were anonymised, and its reviews of these events removed. Idempotent.
+    /// Records that these orders of a deleted account were anonymized and its reviews of these events
+    /// removed. Idempotent.
     #[stored(since = 0, fields = 3)]
     FinishDeletion {
-        /// Whose they were.
+        /// The deleted account.
         account: AccountId,
-        /// Which: at most [`ORDERS_MAX`].
+        /// The anonymized orders, at most [`ORDERS_MAX`].
         orders: Vec<OrderId>,
-        /// Of which events: at most [`ORDERS_MAX`].
+        /// The events whose reviews were removed, at most [`ORDERS_MAX`].
         #[serde(default)]
         reviews: Vec<EventId>,
     },
-    /// Notes that an account has a review of an event, or is about to. Idempotent. If the account is gone, the review waits
-    /// to be removed.
+    /// Records that an account has reviewed an event, or is about to. Idempotent. If the account was deleted,
+    /// the review is queued for removal.
     #[stored(since = 0, fields = 2)]
     NoteReview {
-        /// Whose.
+        /// The author's account.
         account: AccountId,
-        /// Of which event.
+        /// The reviewed event.
         event: EventId,
     },
-    /// Follows something. Idempotent.
+    /// Follows an event, venue or performer. Idempotent.
     #[stored(since = 0, fields = 2)]
     Follow {
-        /// Who.
+        /// The follower's account.
         account: AccountId,
-        /// What.
+        /// The event, venue or performer to follow.
         what: Followed,
-        /// In which language they read news of it, as a BCP 47 tag; empty for no news. Of level 5.
+        /// The notification language as a BCP 47 tag; empty for no notifications. Requires feature level 5.
         #[stored(since = 5)]
         #[serde(default)]
         language: String,
     },
-    /// Follows something no more. Idempotent.
+    /// Unfollows an event, venue or performer. Idempotent.
     #[stored(since = 0, fields = 2)]
     Unfollow {
-        /// Who.
+        /// The follower's account.
         account: AccountId,
-        /// What.
+        /// The event, venue or performer to unfollow.
         what: Followed,
     },
-    /// An address is proved: the account's own, or the next one, which the account has from then on. Idempotent. Of level 6, as all below.
+    /// Marks the current or pending e-mail address as verified. A pending address then replaces the current
+    /// one. Idempotent. Requires feature level 6.
     #[stored(since = 6, fields = 2)]
     ProveAddress {
-        /// Whose.
+        /// The account to change.
         account: AccountId,
-        /// Which.
+        /// The verified e-mail address.
         email: EmailAddress,
     },
-    /// Whoever is at an address that the account has, or had lately, keeps it: the account gets no other one, or goes back to it. All
-    /// sessions end, and the password is another.
+    /// Cancels a pending change of e-mail address, or reverts a recent one, for the owner of the original
+    /// address. Also replaces the password and ends all sessions. Requires feature level 6.
     #[stored(since = 6, fields = 3)]
     KeepAddress {
-        /// Whose.
+        /// The account to recover.
         account: AccountId,
-        /// Which.
+        /// The e-mail address to keep or restore.
         email: EmailAddress,
-        /// The next password, hashed.
+        /// The hash of the new password.
         password: PasswordHash,
     },
-    /// Changes a list of events. Of level 8.
+    /// Edits a list of events. Requires feature level 8.
     #[stored(since = 8, fields = 3)]
     EditList {
-        /// Whose.
+        /// The account that owns the list.
         account: AccountId,
         /// The list's name.
         name: String,
-        /// What is changed.
+        /// The edit to apply.
         edit: ListEdit,
     },
 }
 
 impl Command {
-    /// The account shard that the command is for.
+    /// Returns the account shard that the command targets.
     #[must_use]
     pub const fn shard(&self) -> u32 {
         match self {
@@ -181,150 +186,153 @@ impl Command {
     }
 }
 
-/// The command [`Command::Create`].
+/// The arguments of [`Command::Create`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Create {
-    /// The number of the shard that its e-mail address belongs to; its id names it.
+    /// The shard of the e-mail address. It becomes part of the account id.
     pub shard: u32,
-    /// No other account has it, whatever its case.
+    /// The e-mail address, which must be unique ignoring case.
     pub email: EmailAddress,
     /// The person's name.
     pub name: PersonName,
-    /// Where the person looks for events.
+    /// The postal code for finding nearby events.
     pub zip: Option<ZipCode>,
-    /// What it may do.
+    /// The account's roles.
     pub roles: Roles,
-    /// The password, hashed.
+    /// The password hash.
     pub password: PasswordHash,
 }
 
-/// The command [`Command::Update`]. What is `None` stays as it is.
+/// The arguments of [`Command::Update`]. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Update {
-    /// Which account.
+    /// The account to change.
     pub account: AccountId,
-    /// Which version is changed.
+    /// The expected account version.
     pub version: Option<u64>,
-    /// Which password was checked.
+    /// The number of the password that the caller verified.
     pub credential: Option<u64>,
-    /// Another e-mail address, at once. It is not proved, and one that was to follow does not.
+    /// A new e-mail address that takes effect immediately. It is unverified, and any pending address is
+    /// discarded.
     pub email: Option<EmailAddress>,
-    /// Another name.
+    /// A new name.
     pub name: Option<PersonName>,
-    /// Another postal code, or none.
+    /// Sets or removes the postal code.
     pub zip: Option<ZipChange>,
-    /// Another password, hashed. All sessions end, except `keep`.
+    /// The hash of a new password. Ends all sessions except `keep`.
     pub password: Option<PasswordHash>,
-    /// The session in which the password is changed.
+    /// The session that changes the password, which stays signed in.
     pub keep: Option<SessionId>,
-    /// Another e-mail address, which it gets once that is proved. Of level 6.
+    /// A new e-mail address that takes effect once it is verified. Requires feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub next_email: Option<EmailAddress>,
 }
 
-/// What becomes of a postal code. (An option in an option would not survive the log: `MessagePack` has one nil.)
+/// A change to the postal code. A nested `Option` would not round-trip through the log, because MessagePack
+/// has only one nil.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum ZipChange {
-    /// It is this one.
+    /// Sets the postal code.
     #[stored(since = 0)]
     To(ZipCode),
-    /// There is none.
+    /// Removes the postal code.
     #[stored(since = 0)]
     Removed,
 }
 
-/// The command [`Command::OpenSession`].
+/// The arguments of [`Command::OpenSession`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 7)]
 pub struct OpenSession {
-    /// Whose.
+    /// The account that signs in.
     pub account: AccountId,
-    /// Which password was checked.
+    /// The number of the password that the caller verified.
     pub credential: u64,
-    /// The session's id, made at random.
+    /// The session's randomly generated id.
     pub session: SessionId,
     /// The hash of its first refresh token.
     pub refresh: RefreshHash,
-    /// How long its tokens are good for.
+    /// The lifetimes of its tokens.
     pub lifetimes: Lifetimes,
-    /// The same password, hashed at another cost.
+    /// A replacement hash of the same password, made with the current cost parameters.
     pub rehash: Option<PasswordHash>,
-    /// What it is begun with.
+    /// The client's user agent.
     #[serde(default)]
     pub agent: UserAgent,
 }
 
-/// The command [`Command::RefreshSession`].
+/// The arguments of [`Command::RefreshSession`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct RefreshSession {
-    /// Whose.
+    /// The account that owns the session.
     pub account: AccountId,
-    /// Which.
+    /// The session to refresh.
     pub session: SessionId,
-    /// The hash of the refresh token that was handed in.
+    /// The hash of the refresh token that the client presented.
     pub presented: RefreshHash,
-    /// The hash of the one that it is exchanged against.
+    /// The hash of the new refresh token.
     pub next: RefreshHash,
-    /// How long the tokens are good for.
+    /// The lifetimes of the new tokens.
     pub lifetimes: Lifetimes,
 }
 
-/// How long tokens are good for, in milliseconds. The settings say so; the command brings it along, since replicas must
-/// agree.
+/// Token lifetimes in milliseconds. They come from the settings, but are part of the command so that all
+/// replicas agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Lifetimes {
-    /// An access token.
+    /// The lifetime of an access token.
     pub access_ms: u64,
-    /// A refresh token, and with it the session.
+    /// The lifetime of a refresh token, and therefore of the session.
     pub refresh_ms: u64,
 }
 
-/// What came of a command that was not refused. There is nothing personal in it: it is kept with the command's key.
+/// The result of a successful command. It is stored with the idempotency key, so it contains no personal
+/// data.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// An account was made, at version 1.
+    /// The account was created with version 1.
     #[stored(since = 0)]
     Created(AccountId),
     /// The account was changed.
     #[stored(since = 0, fields = 1)]
     Updated {
-        /// The version that it has.
+        /// The account's current version.
         version: u64,
     },
-    /// The account is gone.
+    /// The account was deleted.
     #[stored(since = 0)]
     Deleted,
-    /// The session goes on: this is what its access token says.
+    /// The session was started or refreshed. Carries the claims for its access token.
     #[stored(since = 0)]
     Session(Continued),
-    /// A refresh token came a second time: the session was ended.
+    /// A refresh token was reused, so the session was ended.
     #[stored(since = 0)]
     Reused,
-    /// So many sessions were ended.
+    /// Sessions were ended.
     #[stored(since = 0, fields = 1)]
     Ended {
-        /// How many.
+        /// The number of ended sessions.
         count: u32,
     },
-    /// It is noted.
+    /// The change was recorded.
     #[stored(since = 0)]
     Noted,
 }
 
-/// A session that goes on.
+/// A session that was started or refreshed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Continued {
-    /// Whose.
+    /// The account that owns the session.
     pub account: AccountId,
-    /// Which.
+    /// The session's id.
     pub session: SessionId,
-    /// What the account may do.
+    /// The account's roles.
     pub roles: Roles,
     /// When its access token expires.
     pub access_until_ms: u64,
@@ -332,52 +340,54 @@ pub struct Continued {
     pub expires_ms: u64,
 }
 
-/// Why a command was not carried out. A refusal touches nothing.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// No such account. A retry is of no use.
+    /// The account does not exist. Not retryable.
     #[error("there is no such account")]
     #[stored(since = 0)]
     UnknownAccount,
-    /// No such session, or it has ended. A retry is of no use.
+    /// The session does not exist or has ended. Not retryable.
     #[error("there is no such session, or it has ended")]
     #[stored(since = 0)]
     UnknownSession,
-    /// Another account has the e-mail address. A retry is of no use.
+    /// Another account uses the e-mail address. Not retryable.
     #[error("there is an account with this e-mail address")]
     #[stored(since = 0)]
     EmailTaken,
-    /// The account was changed meanwhile. Read it again; a retry is useful with what is there then.
+    /// The account was modified concurrently. Reload it and retry.
     #[error("the account has version {version}")]
     #[stored(since = 0, fields = 1)]
     Stale {
-        /// The version that it has.
+        /// The account's current version.
         version: u64,
     },
-    /// The password was changed since it was checked. Check it again.
+    /// The password changed after it was verified. Verify it again.
     #[error("the password was changed meanwhile")]
     #[stored(since = 0)]
     CredentialChanged,
-    /// More orders or reviews than one command may name.
+    /// The command lists too many orders or reviews.
     #[error("at most {ORDERS_MAX} orders at once")]
     #[stored(since = 0)]
     TooManyOrders,
-    /// The account follows as much as it may.
+    /// The account has reached its limit of follows.
     #[error("at most {FOLLOWS_MAX} things can be followed")]
     #[stored(since = 0)]
     TooManyFollows,
-    /// The address is neither the account's nor to be. A retry is of no use. Of level 6.
+    /// The e-mail address is neither the account's current nor its pending one. Not retryable. Added in
+    /// feature level 6.
     #[error("the account has another e-mail address")]
     #[stored(since = 6)]
     OtherAddress,
-    /// There is no room for another list, or in this one. Remove something first. Of level 8.
+    /// The account has too many lists, or this list is full. Remove a list or an event before retrying. Added
+    /// in feature level 8.
     #[error("an account has at most {LISTS_MAX} lists of at most {LISTED_MAX} events")]
     #[stored(since = 8)]
     ListsFull,
 }
 
 impl Refusal {
-    /// The stable number.
+    /// Returns the refusal's stable numeric code.
     #[must_use]
     pub const fn code(&self) -> u16 {
         match self {
@@ -394,18 +404,18 @@ impl Refusal {
     }
 }
 
-/// What changed, for what is kept in memory and for who waits for work.
+/// A change notification for in-memory state and background workers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// An account was made, changed or removed.
+    /// An account was created, updated or deleted.
     Account(AccountId),
-    /// A session ended while access tokens of it may be within their time.
+    /// A session ended, and some of its access tokens may not have expired yet.
     SessionEnded {
-        /// Which.
+        /// The ended session.
         session: SessionId,
-        /// Until when access tokens of it must be refused, in milliseconds since 1970.
+        /// The time until which its access tokens must be rejected, in Unix milliseconds.
         until_ms: u64,
     },
-    /// A deleted account has orders that are to be anonymised.
+    /// A deleted account has orders that must be anonymized.
     DeletionUnfinished(AccountId),
 }

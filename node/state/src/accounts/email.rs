@@ -1,8 +1,8 @@
-//! E-mail addresses: written as people write them, compared without regard to case.
+//! E-mail addresses, stored as typed and compared case-insensitively.
 //!
-//! Domains with letters beyond ASCII have two forms, `bücher.example` and `xn--bcher-kva.example`, and programs send one or the other
-//! for what somebody typed. The second is kept, which all mail servers know. Earlier versions kept what came, so accounts are
-//! looked for in all forms.
+//! An internationalized domain has two forms, `bücher.example` and `xn--bcher-kva.example`, and clients may
+//! send either. The ASCII form is stored, because every mail server supports it. Earlier versions stored the
+//! form they received, so account lookups try all forms.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,43 +14,44 @@ use unicode_normalization::UnicodeNormalization;
 use crate::directory::SHARDS;
 use crate::visible::{plain, visible};
 
-/// RFC 5321, 4.5.3.1.3: a path has 256 octets, its two brackets among them.
+/// The maximum length of an e-mail address. RFC 5321, 4.5.3.1.3 limits a path to 256 octets, including its
+/// two angle brackets.
 pub const BYTES_MAX: usize = 254;
 /// RFC 5321, 4.5.3.1.1.
 const LOCAL_BYTES_MAX: usize = 64;
 /// RFC 1035, 2.3.4.
 const LABEL_BYTES_MAX: usize = 63;
 
-/// An e-mail address that could be one: `somebody@some.domain`. Whether mail arrives there, only mail tells.
+/// A syntactically valid e-mail address, such as `somebody@some.domain`. It may still be undeliverable.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct EmailAddress(String);
 
-/// Text that is no e-mail address.
+/// The error for an invalid e-mail address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be an e-mail address, such as name@example.com")]
 pub struct NotAnEmailAddress;
 
 impl EmailAddress {
-    /// The address as it is kept.
+    /// Returns the address as stored.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The address as it is compared: no two accounts have the same one. Strictly, mail servers may tell `Ann@` from
-    /// `ann@`; none does, and people do not either.
+    /// Returns the case-folded address, which is unique among accounts. Mail servers may in theory
+    /// distinguish `Ann@` from `ann@`, but in practice neither servers nor users do.
     #[must_use]
     pub fn folded(&self) -> String {
         self.0.nfkc().flat_map(char::to_lowercase).nfc().collect()
     }
 
-    /// Every form in which an account with this address may be kept, first the one that was typed: should there be two accounts of
-    /// former times, each is found by its own.
+    /// Returns every form under which an account with this address may be stored. The typed form comes first,
+    /// so that two legacy accounts with different forms can each be found.
     ///
     /// # Errors
-    /// When it is no address.
+    /// Fails if the text is not an e-mail address.
     pub fn known_as(text: &str) -> Result<Vec<Self>, NotAnEmailAddress> {
         let address: Self = text.parse()?;
         let readable = address.readable();
@@ -63,7 +64,7 @@ impl EmailAddress {
         Ok(forms)
     }
 
-    /// The address with its domain in the letters that people read; none if it has no others.
+    /// Returns the address with its domain in Unicode, or `None` if the domain has no non-ASCII form.
     #[must_use]
     pub fn readable(&self) -> Option<Self> {
         let (local, domain) = self.0.rsplit_once('@')?;
@@ -71,7 +72,7 @@ impl EmailAddress {
         (!read.is_ascii()).then(|| Self(format!("{local}@{read}")))
     }
 
-    /// The address with its domain as mail servers know it. A name that can be no domain there stays as it is.
+    /// Converts the domain to its ASCII form. Leaves it unchanged if the result would be invalid.
     fn plain(self) -> Self {
         let Some((local, domain)) = self.0.rsplit_once('@').filter(|(_local, domain)| !domain.is_ascii())
         else {
@@ -89,7 +90,7 @@ impl EmailAddress {
         let text = text.trim();
         let (local, domain) = text.rsplit_once('@').ok_or(NotAnEmailAddress)?;
         let fit = text.len() <= BYTES_MAX && is_local(local) && is_domain(domain);
-        // Compatibility forms must not hide an `@` or a blank that only shows when the address is folded.
+        // Compatibility characters must not hide an `@` or a space that appears only after folding.
         let address = Self(text.nfc().collect());
         let folded = address.folded();
         let stays =
@@ -102,13 +103,13 @@ impl FromStr for EmailAddress {
     type Err = NotAnEmailAddress;
 
     fn from_str(text: &str) -> Result<Self, NotAnEmailAddress> {
-        // A keyboard in full width writes no `@` that mail knows.
+        // Full-width input has no ASCII `@`, so convert it first.
         let text = if text.contains('@') { visible(text) } else { plain(text) };
         Self::as_written(&text).map(Self::plain)
     }
 }
 
-/// Quoted local parts, which nobody has, are not taken.
+/// Validates the local part. Quoted local parts are rejected, since they are practically unused.
 fn is_local(local: &str) -> bool {
     (1..=LOCAL_BYTES_MAX).contains(&local.len())
         && local.split('.').all(|atom| !atom.is_empty())
@@ -137,12 +138,12 @@ impl fmt::Display for EmailAddress {
 
 impl fmt::Debug for EmailAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Commands are printed when something breaks; whom they are about is not for logs.
+        // Commands are logged on failure, and personal data must stay out of logs.
         f.write_str("EmailAddress(…)")
     }
 }
 
-/// The number of the shard that an e-mail address belongs to, whatever its case.
+/// Returns the account shard of an e-mail address, ignoring case.
 #[must_use]
 pub fn shard_of(email: &EmailAddress) -> u32 {
     let hash = blake3::hash(email.folded().as_bytes());
@@ -226,7 +227,7 @@ mod tests {
         assert_eq!(forms(plain), [plain, read]);
         assert_eq!(forms("ann@example.com"), ["ann@example.com"]);
         assert_eq!(forms("ann@example.com\u{200b}"), ["ann@example.com\u{200b}", "ann@example.com"]);
-        // Nobody's: too long for a domain.
+        // Still accepted, although the label's ASCII form is too long for a real domain.
         let long = format!("a@{}.example", "ü".repeat(31));
         assert!(long.parse::<EmailAddress>().is_ok());
     }

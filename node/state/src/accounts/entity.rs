@@ -1,4 +1,4 @@
-//! What is kept of an account and of a session.
+//! The stored records for accounts and sessions.
 
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
@@ -17,60 +17,60 @@ use super::tokens::SessionId;
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct Account {
-    /// Its id.
+    /// The unique id of the account.
     pub id: AccountId,
-    /// Grows with every change.
+    /// Incremented on every change.
     pub version: u64,
-    /// When it was made, in milliseconds since 1970.
+    /// The creation time, in Unix milliseconds.
     pub created_ms: u64,
-    /// When it was changed last, in milliseconds since 1970.
+    /// The time of the last change, in Unix milliseconds.
     pub updated_ms: u64,
-    /// The e-mail address, as it was written.
+    /// The e-mail address in its original case.
     pub email: EmailAddress,
     /// The person's name.
     pub name: PersonName,
-    /// Where the person looks for events.
+    /// The postal code for finding nearby events.
     pub zip: Option<ZipCode>,
-    /// What the account may do.
+    /// The account's roles.
     pub roles: Roles,
-    /// How it stands with its address. Of level 6.
+    /// The verification state of the e-mail address. Added in feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub address: AddressState,
 }
 
-/// What proves that somebody is who has the account. Apart from it, so that whoever shows accounts has no hashes at hand.
+/// An account's password. Stored separately, so that code that displays accounts never loads a hash.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Credential {
-    /// Grows with every change of the password. Who checked a password names the number that they checked, so that
-    /// nothing comes of a password that was changed meanwhile.
+    /// Incremented on every password change. Commands carry the number that was verified, so they fail if the
+    /// password has changed since.
     pub number: u64,
-    /// The hash.
+    /// The password hash.
     pub password: PasswordHash,
 }
 
-/// A stay: begins with a sign-in, ends with a sign-out or some time after the last visit.
+/// A session. It starts at sign-in, and ends at sign-out or after a period of inactivity.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct Session {
-    /// Its id.
+    /// The unique id of the session.
     pub id: SessionId,
-    /// Whose it is.
+    /// The account that owns the session.
     pub account: AccountId,
-    /// The refresh token that continues it.
+    /// The hash of the current refresh token.
     pub refresh: RefreshHash,
-    /// The refresh token that was exchanged last.
+    /// The hash of the most recently used refresh token.
     pub exchanged: Option<RefreshHash>,
-    /// When it began, in milliseconds since 1970.
+    /// The start time, in Unix milliseconds.
     pub opened_ms: u64,
-    /// When a refresh token was exchanged last, or else when it began.
+    /// The time of the last refresh, or the start time if there was none.
     pub refreshed_ms: u64,
-    /// When it ends unless it is continued.
+    /// When the session expires unless it is refreshed.
     pub expires_ms: u64,
-    /// When the last access token that was issued in it expires.
+    /// When its most recent access token expires.
     pub access_until_ms: u64,
-    /// What somebody signed in with.
+    /// The client's user agent at sign-in.
     #[serde(default)]
     pub agent: UserAgent,
 }

@@ -1,11 +1,11 @@
-//! What an account follows, and which events it has reviewed.
+//! The events, venues and performers that an account follows, and the events it has reviewed.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `accounts_follows` | account id, [`Followed`] as bytes | instant since when |
-//! | `accounts_reviews` | account id, event id | – : the account has a review of the event, or had |
+//! | `accounts_follows` | account id, [`Followed`] as bytes | the follow, with its start time |
+//! | `accounts_reviews` | account id, event id | none; the account has or had a review of the event |
 //!
-//! They are opened by the commands that need them only: most commands are about sessions and orders.
+//! These tables are opened only on demand, because most commands concern sessions and orders.
 
 use std::fmt;
 use std::str::FromStr;
@@ -18,12 +18,12 @@ use serde::Deserialize;
 
 use super::lists::ListKey;
 
-/// The most that an account follows.
+/// The maximum number of follows per account.
 pub const FOLLOWS_MAX: usize = 500;
-/// The longest name of a performer.
+/// The maximum length of a performer's name, in characters.
 pub const PERFORMER_CHARS_MAX: usize = 200;
 
-/// What can be followed.
+/// The target of a follow.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Followed {
     /// An event.
@@ -32,30 +32,30 @@ pub enum Followed {
     /// A venue.
     #[stored(since = 0)]
     Venue(VenueId),
-    /// Somebody who performs, by name.
+    /// A performer, identified by name.
     #[stored(since = 0)]
     Performer(Performer),
 }
 
-/// The name of somebody who performs; names that differ in case and accents only are one.
+/// A performer's name. Comparisons ignore case and accents.
 #[derive(Debug, Clone, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct Performer(String);
 
-/// Text that is no performer's name.
+/// The error for an invalid performer name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be one line of 1 to 200 characters")]
 pub struct NoPerformer;
 
 impl Performer {
-    /// The name as it was written.
+    /// Returns the name as it was entered.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// What names are compared by.
+    /// Returns the name folded for comparison.
     #[must_use]
     pub fn folded(&self) -> String {
         fold(&self.0)
@@ -100,7 +100,7 @@ impl fmt::Display for Performer {
 }
 
 impl Followed {
-    /// A kind byte and the id, or the folded name.
+    /// Returns the table key: a type byte followed by the id or the folded name.
     fn key(&self) -> Vec<u8> {
         match self {
             Self::Event(id) => [&[1], &id.0.to_be_bytes()[..]].concat(),
@@ -110,15 +110,15 @@ impl Followed {
     }
 }
 
-/// Something that is followed, and since when.
+/// An account's subscription to an event, venue or performer.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Follow {
-    /// What.
+    /// The followed event, venue or performer.
     pub what: Followed,
-    /// Since when, in milliseconds since 1970.
+    /// When the account started following, in Unix milliseconds.
     pub since_ms: u64,
-    /// In which language news of it are written, as a BCP 47 tag; nobody writes any if it is empty. Of level 5.
+    /// The language for notifications as a BCP 47 tag; empty for no notifications. Added in feature level 5.
     #[stored(since = 5)]
     #[serde(default)]
     pub language: String,
@@ -126,7 +126,7 @@ pub struct Follow {
 
 type FollowKey = (u128, &'static [u8]);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     pub(super) follows: String,
@@ -159,19 +159,19 @@ impl Names {
     }
 }
 
-/// The tables, open for writing.
+/// The follow and review tables, open for writing.
 pub(super) struct Likes<'t> {
     follows: Table<'t, FollowKey, &'static [u8]>,
     reviews: Table<'t, (u128, u128), ()>,
 }
 
 impl<'t> Likes<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self { follows: state.open_table(names.follows())?, reviews: state.open_table(names.reviews())? })
     }
 
-    /// Whether there is room for another one that is followed, or it is followed already.
+    /// Returns whether the account already follows `what` or is below its limit.
     pub(super) fn has_room(&self, account: AccountId, what: &Followed) -> Result<bool, Broken> {
         if self.follows.get((account.0, what.key().as_slice()))?.is_some() {
             return Ok(true);
@@ -184,7 +184,7 @@ impl<'t> Likes<'t> {
         let known = self.follows.get((account.0, key.as_slice()))?;
         let known: Option<Follow> =
             known.map(|known| marquee_ledger::record::decode(known.value())).transpose()?;
-        // Since when stays what it was.
+        // Keep the original start time.
         let follow = match known {
             Some(known) if follow.language.is_empty() || follow.language == known.language => return Ok(()),
             Some(known) => Follow { language: follow.language.clone(), ..known },
@@ -233,7 +233,7 @@ pub(super) fn follows_of(
     Ok(follows)
 }
 
-/// What accounts follow of which they want news: of at most `limit` accounts after one.
+/// Returns the follows with notifications enabled, for up to `limit` accounts after `after`.
 pub(super) fn followers(
     table: &impl ReadableTable<FollowKey, &'static [u8]>,
     after: Option<AccountId>,

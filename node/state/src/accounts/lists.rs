@@ -1,10 +1,10 @@
-//! An account's lists of events: its watchlist, and others that it names. Of level 8.
+//! An account's event lists: its watchlist and its own named lists. Requires feature level 8.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `accounts_lists` | account id, name | [`EventList`] |
 //!
-//! A list begins with its first event. Every edit can be repeated.
+//! A list is created when its first event is added. Every edit is idempotent.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::record::{decode, encode};
@@ -15,43 +15,43 @@ use serde::Deserialize;
 
 use super::command::Refusal;
 
-/// The name of the list of what somebody wants to see. Pages translate it.
+/// The stored name of the watchlist. Pages translate it for display.
 pub const WATCHLIST: &str = "watchlist";
-/// The most lists of an account.
+/// The maximum number of lists per account.
 pub const LISTS_MAX: usize = 30;
-/// The most events in a list.
+/// The maximum number of events per list.
 pub const LISTED_MAX: usize = 500;
-/// The longest name of a list.
+/// The maximum length of a list's name, in characters.
 pub const LIST_NAME_CHARS_MAX: usize = 80;
 
-/// Events that somebody has collected.
+/// A named list of events.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 3)]
 pub struct EventList {
-    /// Unique within its account, as it is written.
+    /// The name, case-sensitive and unique within the account.
     pub name: String,
-    /// In the order in which they were added.
+    /// The events, in the order they were added.
     pub events: Vec<EventId>,
-    /// What lets others read it; none while it is private.
+    /// The secret of the sharing link; `None` while the list is private.
     pub link: Option<Secret>,
 }
 
-/// A change of a list.
+/// An edit to a list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum ListEdit {
-    /// Adds an event, and begins the list if there is none.
+    /// Adds an event, creating the list if needed.
     #[stored(since = 8)]
     Add(EventId),
-    /// Takes an event out.
+    /// Removes an event.
     #[stored(since = 8)]
     Remove(EventId),
-    /// Gives it this link, unless it has one.
+    /// Shares the list under this secret, unless it is already shared.
     #[stored(since = 8)]
     Share(Secret),
-    /// Ends its link for good.
+    /// Permanently revokes the sharing link.
     #[stored(since = 8)]
     Unshare,
-    /// Removes it.
+    /// Deletes the list.
     #[stored(since = 8)]
     Delete,
 }
@@ -100,7 +100,7 @@ impl Lists<'_> {
     }
 }
 
-/// The watchlist first, then by name.
+/// Returns an account's lists: the watchlist first, then the others by name.
 pub(super) fn lists_of(
     table: &impl ReadableTable<ListKey, &'static [u8]>,
     account: AccountId,

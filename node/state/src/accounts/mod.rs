@@ -1,22 +1,24 @@
-//! Accounts: who people are, how they prove it, and what they may do.
+//! Accounts: identity, authentication and roles.
 //!
-//! An account is an e-mail address, a name and [`Roles`]. Who signs in begins a session and gets two tokens: an *access
-//! token*, signed and short-lived, that any node checks by itself ([`tokens`]); and a *refresh token* ([`refresh`]), good
-//! for one exchange against new ones at the account's home. A refresh token that comes a second time has been copied:
-//! its session ends. What ended while access tokens of it are within their time stands in [`Revocations`].
+//! An account has an e-mail address, a name and [`Roles`]. Signing in starts a session and returns two
+//! tokens. The *access token* is signed and short-lived, and any node can verify it locally ([`tokens`]). The
+//! *refresh token* ([`refresh`]) can be exchanged once for new tokens, at the account's home node. A reused
+//! refresh token is treated as stolen and ends its session. [`Revocations`] tracks ended sessions whose
+//! access tokens have not expired yet.
 //!
-//! Accounts are a [part](Accounts) of the group's state machine. Time, ids and hashes come with the commands; the
-//! service makes them and says who may do what. [`passwords`] are hashed beside, since that takes long on purpose.
+//! Accounts are a [part](Accounts) of the group's state machine. Times, ids and hashes arrive with the
+//! commands: the service layer generates them and checks permissions. [`passwords`] are hashed outside the
+//! state machine, because hashing is deliberately slow.
 //!
-//! Deleting an account takes two steps, for the orders are the ledger's: the account, its sessions and the person's data
-//! go at once, and its orders are listed as an unfinished [`Deletion`] by the same commit, until the ledger has made
-//! them anonymous too. A crash between the two leaves the list, never a name.
+//! Deleting an account takes two steps, because its orders are in the ledger. One commit removes the account,
+//! its sessions and its personal data, and records an unfinished [`Deletion`]. That record remains until the
+//! ledger has anonymized the orders, so a crash between the steps cannot leave a name behind for good.
 //!
-//! Reading order: [`email`], [`person`], [`roles`], [`passwords`], [`tokens`], [`refresh`], [`agent`], [`address`], [`entity`], [`command`],
-//! `part` with its `tables`, [`follows`], [`lists`], [`revocations`].
+//! Reading order: [`email`], [`person`], [`roles`], [`passwords`], [`tokens`], [`refresh`], [`agent`],
+//! [`address`], [`entity`], [`command`], `part` with its `tables`, [`follows`], [`lists`], [`revocations`].
 //!
-//! **Architecture invariant**: nothing here knows JSON or status codes, and personal data is in no outcome, change or log
-//! line.
+//! **Architecture invariant**: this module does not deal with JSON or status codes, and no outcome, change or
+//! log line contains personal data.
 
 pub mod address;
 pub mod agent;

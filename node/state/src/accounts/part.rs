@@ -1,4 +1,4 @@
-//! The accounts' part of the state machine: every write to its tables.
+//! The accounts part of the state machine. All writes to its tables happen here.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,7 +24,8 @@ use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
-/// How many sessions whose time is over a command clears away: more than a command makes, so that they do not pile up.
+/// The maximum number of expired sessions that one command cleans up. It exceeds the number a command can
+/// create, so they cannot accumulate.
 const SWEPT_MAX: usize = 8;
 
 /// The accounts of one group.
@@ -34,16 +35,16 @@ pub struct Accounts {
 }
 
 impl Accounts {
-    /// Accounts whose tables have names under `namespace`; `revocations` are filled when they are opened.
+    /// Creates the part with its tables under `namespace`. Opening it populates `revocations`.
     #[must_use]
     pub fn new(namespace: &str, revocations: Arc<Revocations>) -> Self {
         Self { names: Names::new(namespace), revocations }
     }
 
-    /// The shards that an account lives in. Reads all accounts.
+    /// Returns the shards that contain at least one account. Scans all accounts.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         Tables::open(state, &self.names)?.shards()
     }
@@ -55,7 +56,7 @@ impl Part for Accounts {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Fills the revocations; nothing else is told.
+    /// Loads the revocations. Reports no changes.
     fn open(&mut self, state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
         for (session, until_ms) in Tables::open(state, &self.names)?.ended()? {
             self.revocations.add(session, until_ms, 0);
@@ -91,7 +92,7 @@ impl Part for Accounts {
         command.required_level()
     }
 
-    /// Sessions end here at once, elsewhere by the feed.
+    /// Revokes ended sessions on this node immediately. Other nodes learn of them through the feed.
     fn tell(&mut self, change: Change, now_ms: u64) -> Option<Public> {
         self.revocations.follow([&change], now_ms);
         match change {
@@ -101,7 +102,7 @@ impl Part for Accounts {
     }
 }
 
-/// Why a command ends early.
+/// The reason why a command was aborted.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
@@ -119,7 +120,8 @@ impl From<Broken> for Stop {
     }
 }
 
-/// One command being applied. Every method checks first and writes last: from the first write on nothing is refused.
+/// The context for applying one command. Every method validates before it writes, and never refuses after its
+/// first write.
 struct Step<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
@@ -191,7 +193,7 @@ impl Step<'_, '_> {
         for email in [&update.email, &update.next_email].into_iter().flatten() {
             self.free_email(email, Some(account.id))?;
         }
-        // Nothing is refused from here on.
+        // No refusals past this point.
         if let Some(email) = &update.email {
             let before = account.clone();
             account.address = match email.folded() == account.email.folded() {
@@ -244,7 +246,7 @@ impl Step<'_, '_> {
         }
         let next = before.address.next.clone().filter(is_it).ok_or(Refusal::OtherAddress)?;
         self.free_email(&next, Some(id))?;
-        // Nothing is refused from here on.
+        // No refusals past this point.
         let account = before.moved_on(next, self.now_ms);
         self.tables.move_emails(&before, &account)?;
         self.save(account)
@@ -262,7 +264,7 @@ impl Step<'_, '_> {
         let known = [present, before.address.returns_to(self.now_ms)].into_iter().flatten();
         let kept = known.into_iter().find(|known| known.folded() == email.folded()).cloned();
         let kept = kept.ok_or(Refusal::OtherAddress)?;
-        // Nothing is refused from here on: nobody else could have it meanwhile.
+        // No refusals past this point. The address was reserved, so no other account can have it.
         let address = AddressState { is_proved: true, ..AddressState::default() };
         let account = Account { email: kept, address, ..before.clone() };
         self.tables.move_emails(&before, &account)?;
@@ -292,7 +294,7 @@ impl Step<'_, '_> {
 
     fn set_roles(&mut self, id: AccountId, version: Option<u64>, roles: Roles) -> Result<Outcome, Stop> {
         let mut account = self.account_of_version(id, version)?;
-        // Access tokens say what their holder may do, so those that say too much must not be used any more.
+        // Access tokens carry roles, so revoke those that include a removed role.
         if account.roles.iter().any(|role| !roles.contains(role)) {
             self.end_all(id, None)?;
         }
@@ -333,7 +335,7 @@ impl Step<'_, '_> {
             access_until_ms: self.now_ms.saturating_add(open.lifetimes.access_ms),
             agent: open.agent.clone(),
         };
-        // An id made at random is there only if the command comes a second time without a key.
+        // The id is random, so it already exists only if the command was retried without an idempotency key.
         let before = others.into_iter().find(|session| session.id == open.session);
         self.tables.put_session(&session, before.as_ref())?;
         Ok(continued(&session, account.roles))
@@ -360,7 +362,8 @@ impl Step<'_, '_> {
                 return Ok(Outcome::Reused);
             }
         }
-        // The same token is exchanged against the same one, unless by nodes with different keys: then the later counts.
+        // A repeated exchange yields the same token, unless the nodes have different keys. In that case the
+        // later one wins.
         session.refresh = refresh.next;
         session.access_until_ms =
             session.access_until_ms.max(self.now_ms.saturating_add(refresh.lifetimes.access_ms));
@@ -395,10 +398,12 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    /// Clears away what time has ended. Nobody sees a difference: what is over is passed over everywhere.
+    /// Deletes expired sessions and revocations. This has no visible effect, because expired records are
+    /// ignored everywhere.
     fn sweep(&mut self) -> Result<(), Broken> {
         for session in self.tables.expired(self.now_ms, SWEPT_MAX)? {
-            // Access tokens do not outlive their session by the settings; should they, they end with it.
+            // The settings keep access tokens from outliving their session. If one does anyway, it is revoked
+            // here.
             self.end(&session)?;
         }
         self.tables.sweep_ended(self.now_ms, SWEPT_MAX + SESSIONS_MAX)
@@ -409,7 +414,7 @@ impl Step<'_, '_> {
     fn index_order(&mut self, account: AccountId, order: OrderId) -> Result<Outcome, Stop> {
         self.tables.put_order(account, order)?;
         if self.tables.account(account)?.is_none() {
-            // It was deleted while the order was under way.
+            // The account was deleted while the order was in progress.
             self.tables.put_deletion(account, self.now_ms)?;
             self.changes.push(Change::DeletionUnfinished(account));
         }
@@ -425,7 +430,7 @@ impl Step<'_, '_> {
         if orders.len().max(reviews.len()) > ORDERS_MAX {
             return Err(Refusal::TooManyOrders.into());
         }
-        // Of an account that is there nothing was anonymised.
+        // The account still exists, so nothing was anonymized.
         if self.tables.account(account)?.is_some() {
             return Ok(Outcome::Noted);
         }
@@ -441,12 +446,12 @@ impl Step<'_, '_> {
         Ok(Outcome::Noted)
     }
 
-    // What people like.
+    // Reviews and follows.
 
     fn note_review(&mut self, account: AccountId, event: EventId) -> Result<Outcome, Stop> {
         self.tables.likes()?.note_review(account, event)?;
         if self.tables.account(account)?.is_none() {
-            // It was deleted while the review was under way.
+            // The account was deleted while the review was being submitted.
             self.tables.put_deletion(account, self.now_ms)?;
             self.changes.push(Change::DeletionUnfinished(account));
         }
@@ -464,7 +469,7 @@ impl Step<'_, '_> {
         Ok(Outcome::Noted)
     }
 
-    // What several have in common.
+    // Shared helpers.
 
     fn account(&self, id: AccountId) -> Result<Account, Stop> {
         self.tables.account(id)?.ok_or_else(|| Refusal::UnknownAccount.into())
@@ -491,7 +496,7 @@ impl Step<'_, '_> {
         }
     }
 
-    /// The address folded, if nobody else has it.
+    /// Returns the case-folded e-mail address, or refuses if another account holds it.
     fn free_email(&self, email: &EmailAddress, of: Option<AccountId>) -> Result<String, Stop> {
         let folded = email.folded();
         let Some(holder) = self.tables.holder_of(&folded)?.filter(|holder| Some(*holder) != of) else {

@@ -1,9 +1,11 @@
-//! Passwords: hashed with argon2id, off the threads that answer requests, a bounded number at a time.
+//! Password hashing with argon2id, on blocking threads and with bounded concurrency.
 //!
-//! A hash takes tens of milliseconds and megabytes on purpose. So that a crowd that signs in does not take the processor
-//! away from those who buy, at most half of the processors hash, a bounded number waits, and more are refused at once.
+//! A hash deliberately takes tens of milliseconds and megabytes of memory. To keep a surge of sign-ins from
+//! starving ticket sales, at most half of the CPUs hash at once. A bounded number of requests wait, and the
+//! rest are rejected immediately.
 //!
-//! Signing in takes the same work whether the e-mail address is known or not: an unknown one is checked against a decoy.
+//! Signing in takes the same work whether or not the e-mail address exists: for an unknown address, the
+//! password is checked against a decoy hash.
 
 use std::fmt;
 use std::sync::Arc;
@@ -20,11 +22,11 @@ use zeroize::Zeroizing;
 
 use super::email::EmailAddress;
 
-/// The shortest password.
+/// The minimum password length, in characters.
 pub const CHARS_MIN: usize = 8;
-/// The longest password.
+/// The maximum password length, in characters.
 pub const CHARS_MAX: usize = 256;
-/// What is tried first, in small letters.
+/// The most commonly guessed passwords, in lowercase.
 const COMMON: &[&str] = &[
     "00000000",
     "11111111",
@@ -80,42 +82,42 @@ const COMMON: &[&str] = &[
 const SALT_BYTES: usize = 16;
 const HASH_BYTES: usize = 32;
 
-/// A password as somebody typed it. Never shown, and wiped from memory when dropped.
+/// A plaintext password. Redacted in debug output and zeroed on drop.
 ///
-/// It is normalised (NFC), since keyboards differ in how they write accented letters.
+/// It is normalized to NFC, because keyboards encode accented letters differently.
 #[derive(Clone)]
 pub struct Password(Zeroizing<String>);
 
-/// A password that cannot be chosen.
+/// The error for a password that does not meet the requirements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a password has 8 to 256 characters, is not the e-mail address and none that is guessed first")]
 pub struct UnfitPassword;
 
 impl Password {
-    /// What somebody typed.
+    /// Creates a password from user input.
     #[must_use]
     pub fn new(text: &str) -> Self {
-        // More than anybody's password has is not looked at: this bounds the work.
+        // Ignore input beyond the maximum length, to bound the work.
         let mut normal = String::with_capacity(text.len().min(4 * CHARS_MAX) + 8);
         normal.extend(text.chars().take(CHARS_MAX + 1).nfc());
         Self(Zeroizing::new(normal))
     }
 
-    /// A password for somebody who did not choose one: 120 random bits in 24 letters and digits.
+    /// Generates a password with 120 random bits, as 24 letters and digits.
     #[must_use]
     pub fn random() -> Self {
         Self(Zeroizing::new(data_encoding::BASE32_DNSCURVE.encode(&crate::keys::random::<15>())))
     }
 
-    /// Whether it can be chosen by who has this e-mail address.
+    /// Checks that the password is acceptable for an account with this e-mail address.
     ///
     /// # Errors
-    /// When it is too short or too long, is the address, or one of the most common.
+    /// Fails if it is too short, too long, equal to the address, or a common password.
     pub fn fits(&self, email: &EmailAddress) -> Result<(), UnfitPassword> {
         self.fits_name(&email.folded())
     }
 
-    /// The same for who signs in by this name, in small letters.
+    /// Checks that the password is acceptable for a user with this lowercase sign-in name.
     pub fn fits_name(&self, name: &str) -> Result<(), UnfitPassword> {
         let small = Zeroizing::new(self.0.to_lowercase());
         let is_guessed = *small == name || COMMON.contains(&small.as_str());
@@ -123,7 +125,7 @@ impl Password {
         if is_fit { Ok(()) } else { Err(UnfitPassword) }
     }
 
-    /// The password itself, to be shown once to who must know it.
+    /// Returns the plaintext, so that it can be shown once to its owner.
     #[must_use]
     pub fn expose(&self) -> &str {
         &self.0
@@ -136,7 +138,7 @@ impl fmt::Debug for Password {
     }
 }
 
-/// A hashed password, with its salt and what the hash cost.
+/// A password hash with its salt and cost parameters.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct PasswordHash {
@@ -155,7 +157,7 @@ impl fmt::Debug for PasswordHash {
 
 impl PasswordHash {
     pub(super) fn make(password: &Password, cost: &PasswordCost) -> Result<Self, HashingFailed> {
-        // The settings keep memory within 1 GiB.
+        // The settings limit the memory cost to 1 GiB.
         let memory_kib = u32::try_from(cost.memory.as_u64() / 1_024).unwrap_or(u32::MAX);
         let salt = crate::keys::random();
         let (iterations, parallelism) = (cost.iterations, cost.parallelism);
@@ -181,33 +183,33 @@ impl PasswordHash {
     }
 }
 
-/// The numbers that a hash was made with are none that argon2 takes.
+/// The error for cost parameters that argon2 rejects.
 #[derive(Debug, thiserror::Error)]
 #[error("argon2 refuses: {0}")]
 pub struct HashingFailed(argon2::Error);
 
-/// Why a password was not hashed or checked.
+/// The reason why a password could not be hashed or checked.
 #[derive(Debug, thiserror::Error)]
 pub enum PasswordError {
-    /// As many as the settings allow are waiting already. Nothing was done; a retry is useful after a while.
+    /// The wait queue is at its configured limit. Nothing was done; retry later.
     #[error("too many passwords are waiting to be checked")]
     Overloaded,
-    /// The hash could not be made.
+    /// Hashing failed.
     #[error("a password could not be hashed")]
     Failed(#[from] HashingFailed),
-    /// The thread that hashed broke.
+    /// The hashing task panicked or was canceled.
     #[error("the thread that hashed a password broke")]
     Thread(#[from] tokio::task::JoinError),
 }
 
-/// What came of a check.
+/// The result of checking a password.
 #[derive(Debug)]
 pub enum Checked {
-    /// It is another password.
+    /// The password does not match.
     Wrong,
-    /// It is the password.
+    /// The password matches.
     Right {
-        /// The same password hashed as the settings want it, if the hash at hand was made otherwise.
+        /// A new hash with the configured cost, if the stored hash used a different one.
         rehash: Option<PasswordHash>,
     },
 }
@@ -219,17 +221,17 @@ pub struct Passwords(Arc<Pool>);
 struct Pool {
     cost: PasswordCost,
     decoy: PasswordHash,
-    /// One permit for each that hashes or waits.
+    /// One permit per running or waiting request.
     places: Semaphore,
-    /// One permit for each that hashes.
+    /// One permit per running hash.
     hashing: Arc<Semaphore>,
 }
 
 impl Passwords {
-    /// A pool in which at most `waiting_max` wait. Takes as long as one hash.
+    /// Creates a pool in which at most `waiting_max` requests can wait. Blocks for the duration of one hash.
     ///
     /// # Errors
-    /// When argon2 cannot work at this cost.
+    /// Fails if argon2 rejects the cost parameters.
     pub fn new(cost: &PasswordCost, waiting_max: u32) -> Result<Self, HashingFailed> {
         let threads = (available_parallelism().map_or(1, usize::from) / 2).max(1);
         let waiting_max = usize::try_from(waiting_max).unwrap_or(usize::MAX);
@@ -244,16 +246,16 @@ impl Passwords {
     /// Hashes a password.
     ///
     /// # Errors
-    /// [`PasswordError::Overloaded`] when too many wait.
+    /// [`PasswordError::Overloaded`] if the wait queue is full.
     pub async fn hash(&self, password: Password) -> Result<PasswordHash, PasswordError> {
         let cost = self.0.cost.clone();
         self.work(move || PasswordHash::make(&password, &cost)).await
     }
 
-    /// Checks a password against a hash. Without a hash it does the same work, and the answer is [`Checked::Wrong`].
+    /// Checks a password against a hash. Without a hash, does the same work and returns [`Checked::Wrong`].
     ///
     /// # Errors
-    /// [`PasswordError::Overloaded`] when too many wait.
+    /// [`PasswordError::Overloaded`] if the wait queue is full.
     pub async fn check(
         &self,
         password: Password,
@@ -278,9 +280,9 @@ impl Passwords {
         work: impl FnOnce() -> Result<T, HashingFailed> + Send + 'static,
     ) -> Result<T, PasswordError> {
         let _place = self.0.places.try_acquire().map_err(|_full| PasswordError::Overloaded)?;
-        // Nobody closes the semaphore.
+        // The semaphore is never closed.
         let hashing = Arc::clone(&self.0.hashing).acquire_owned().await;
-        // The permit goes along: should the client leave meanwhile, the thread is still busy.
+        // Move the permit into the task, because the thread stays busy even if the client disconnects.
         let worked = tokio::task::spawn_blocking(move || {
             let _hashing = hashing;
             work()

@@ -1,4 +1,4 @@
-//! What is known of a person besides the e-mail address.
+//! Personal data other than the e-mail address.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,24 +8,24 @@ use serde::Deserialize;
 
 use crate::visible::{plain, visible};
 
-/// The longest name.
+/// The maximum length of a name, in characters.
 pub const NAME_CHARS_MAX: usize = 200;
-/// The longest postal code.
+/// The maximum length of a postal code, in characters.
 pub const ZIP_CHARS_MAX: usize = 20;
 
-/// A person's name, as it stands on tickets.
+/// A person's name, as printed on tickets.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct PersonName(String);
 
-/// Text that is no name.
+/// The error for an invalid name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be one line of 1 to 200 characters")]
 pub struct NotAName;
 
 impl PersonName {
-    /// The name.
+    /// Returns the name.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -43,19 +43,19 @@ impl FromStr for PersonName {
     }
 }
 
-/// A postal code, for what is on nearby.
+/// A postal code, used to find nearby events.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
 pub struct ZipCode(String);
 
-/// Text that is no postal code.
+/// The error for an invalid postal code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be a postal code of up to 20 letters, digits, blanks and hyphens")]
 pub struct NotAZipCode;
 
 impl ZipCode {
-    /// The code, in capital letters.
+    /// Returns the postal code in uppercase.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -80,7 +80,7 @@ macro_rules! private {
     ($($name:ident)*) => {
         $(impl fmt::Debug for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                // Personal data is not for logs.
+                // Keep personal data out of logs.
                 f.write_str(concat!(stringify!($name), "(…)"))
             }
         })*

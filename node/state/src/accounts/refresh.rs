@@ -1,10 +1,10 @@
-//! Refresh tokens: long-lived secrets that are good for one exchange.
+//! Refresh tokens: long-lived, single-use secrets.
 //!
-//! A token is `r1.` and, in base64url, account (16 bytes), session (16) and a secret (32). The account is in it so that
-//! any node finds the session's home. Only a hash of the token is kept.
+//! A token is `r1.` followed by these bytes in base64url: account (16), session (16) and a secret (32). The
+//! account id lets any node route the request to the session's home node. Only a hash of the token is stored.
 //!
-//! The next token of a session is a keyed hash of the one that was handed in: whoever repeats an exchange because its
-//! answer was lost gets the same answer, and nothing but the node's key has to be remembered for it.
+//! A session's next token is a keyed hash of the presented one. A client that retries after a lost response
+//! therefore gets the same token, and the node needs to store only its key.
 
 use std::fmt;
 use std::str::FromStr;
@@ -23,31 +23,31 @@ const BYTES: usize = 16 + 16 + 32;
 /// A refresh token.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RefreshToken {
-    /// Whose it is.
+    /// The account that owns the session.
     pub account: AccountId,
-    /// Which session it continues.
+    /// The session that this token refreshes.
     pub session: SessionId,
     secret: [u8; 32],
 }
 
-/// What is kept of a refresh token.
+/// The hash of a refresh token, which is stored in place of the token.
 #[derive(Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct RefreshHash([u8; 32]);
 
-/// Text that is no refresh token.
+/// The error for a malformed refresh token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the refresh token is not one of ours")]
 pub struct NotARefreshToken;
 
 impl RefreshToken {
-    /// The first token of a session.
+    /// Creates the first token of a session.
     #[must_use]
     pub const fn new(account: AccountId, session: SessionId, secret: [u8; 32]) -> Self {
         Self { account, session, secret }
     }
 
-    /// The token that this one is exchanged against.
+    /// Derives the token that replaces this one.
     #[must_use]
     pub fn next(&self, key: &SecretKey) -> Self {
         let mut hasher = blake3::Hasher::new_keyed(key);
@@ -55,13 +55,13 @@ impl RefreshToken {
         Self { secret: *hasher.finalize().as_bytes(), ..self.clone() }
     }
 
-    /// What is kept of it.
+    /// Returns the hash to store.
     #[must_use]
     pub fn hash(&self) -> RefreshHash {
         RefreshHash(blake3::derive_key("marquee 2026 refresh token", &self.bytes()))
     }
 
-    /// The token as its holder gets it.
+    /// Encodes the token for the client.
     #[must_use]
     pub fn text(&self) -> String {
         format!("{VERSION}{}", BASE64URL_NOPAD.encode(&self.bytes()))

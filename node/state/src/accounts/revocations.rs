@@ -1,4 +1,4 @@
-//! Which sessions ended while access tokens of them are still within their time.
+//! Ended sessions whose access tokens have not expired yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,19 +7,20 @@ use parking_lot::RwLock;
 use super::command::Change;
 use super::tokens::SessionId;
 
-/// Sessions that ended early. Bounded: an entry goes when the last access token of its session has expired by itself.
+/// The set of revoked sessions. It is bounded, because an entry is dropped after the session's last access
+/// token expires.
 #[derive(Debug, Default)]
 pub struct Revocations(RwLock<Ended>);
 
 #[derive(Debug, Default)]
 struct Ended {
-    /// Session → until when it must be remembered, in milliseconds since 1970.
+    /// The time until which each session must be remembered, in Unix milliseconds.
     sessions: BTreeMap<SessionId, u64>,
     by_end: BTreeSet<(u64, SessionId)>,
 }
 
 impl Revocations {
-    /// From now on tokens of this session are refused. Entries that are of no use at `now_ms` are dropped.
+    /// Revokes a session's tokens, and drops entries that have expired by `now_ms`.
     pub fn add(&self, session: SessionId, until_ms: u64, now_ms: u64) {
         let mut ended = self.0.write();
         while let Some(&(until_ms, session)) = ended.by_end.first()
@@ -34,7 +35,7 @@ impl Revocations {
         ended.by_end.insert((until_ms, session));
     }
 
-    /// Takes note of what a commit changed.
+    /// Revokes the sessions that these changes ended.
     pub fn follow<'c>(&self, changes: impl IntoIterator<Item = &'c Change>, now_ms: u64) {
         for change in changes {
             match change {
@@ -44,7 +45,7 @@ impl Revocations {
         }
     }
 
-    /// Whether the session ended early.
+    /// Returns whether the session is revoked.
     #[must_use]
     pub fn contains(&self, session: SessionId) -> bool {
         self.0.read().sessions.contains_key(&session)

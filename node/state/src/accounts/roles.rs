@@ -1,4 +1,4 @@
-//! What people may do.
+//! Account roles.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,16 +13,16 @@ pub enum Role {
     /// Buys tickets. Everyone is a customer.
     #[stored(since = 0)]
     Customer = 1,
-    /// Lists events of their own and sells them.
+    /// Lists and sells their own events.
     #[stored(since = 0)]
     Organizer = 2,
     /// Sells and scans at a venue's counter.
     #[stored(since = 0)]
     BoxOffice = 4,
-    /// Helps customers: sees accounts and orders, refunds.
+    /// Helps customers: views accounts and orders, and issues refunds.
     #[stored(since = 0)]
     Support = 8,
-    /// Runs the cluster; may do everything.
+    /// Operates the cluster, and has every permission.
     #[stored(since = 0)]
     Operator = 16,
 }
@@ -32,7 +32,7 @@ impl Role {
     pub const ALL: [Self; 5] =
         [Self::Customer, Self::Organizer, Self::BoxOffice, Self::Support, Self::Operator];
 
-    /// The word for it.
+    /// Returns the role's name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -51,7 +51,7 @@ impl fmt::Display for Role {
     }
 }
 
-/// A word that names no role.
+/// The error for an unknown role name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a role: choose one of customer, organizer, box_office, support, operator")]
 pub struct NotARole;
@@ -65,7 +65,7 @@ impl FromStr for Role {
     }
 }
 
-/// The roles of an account; at least that of a customer.
+/// The roles of an account, always including the customer role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct Roles(#[stored(level = level_of_roles)] u8);
@@ -82,36 +82,37 @@ impl Default for Roles {
 }
 
 impl Roles {
-    /// These roles too.
+    /// Returns the set with `role` added.
     #[must_use]
     pub const fn with(self, role: Role) -> Self {
         Self(self.0 | role as u8)
     }
 
-    /// Whether the account has this role itself. To ask what it may do, use [`may_act_as`](Self::may_act_as).
+    /// Returns whether the account has exactly this role. For permission checks, use
+    /// [`may_act_as`](Self::may_act_as).
     #[must_use]
     pub const fn contains(self, role: Role) -> bool {
         self.0 & role as u8 != 0
     }
 
-    /// Whether the account may do what this role may: it has the role, or is an operator.
+    /// Returns whether the account has this role or is an operator.
     #[must_use]
     pub const fn may_act_as(self, role: Role) -> bool {
         self.contains(role) || self.contains(Role::Operator)
     }
 
-    /// The roles, in order.
+    /// Iterates over the roles in order.
     pub fn iter(self) -> impl Iterator<Item = Role> {
         Role::ALL.into_iter().filter(move |role| self.contains(*role))
     }
 
-    /// As one byte, for tokens.
+    /// Returns the roles as a bit set, for access tokens.
     #[must_use]
     pub const fn bits(self) -> u8 {
         self.0
     }
 
-    /// From one byte; bits that are no role are dropped.
+    /// Creates roles from a bit set, ignoring unknown bits.
     #[must_use]
     pub fn from_bits(bits: u8) -> Self {
         Role::ALL.into_iter().filter(|role| bits & *role as u8 != 0).collect()

@@ -1,18 +1,19 @@
-//! The accounts' tables.
+//! The tables of the accounts part.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `accounts_accounts` | account id | [`Account`] |
 //! | `accounts_credentials` | account id | [`Credential`] |
-//! | `accounts_emails` | folded e-mail address | account id; also of the address to which an account can go back |
+//! | `accounts_emails` | case-folded e-mail address, current or previous | account id |
 //! | `accounts_sessions` | account id, session id | [`Session`] |
-//! | `accounts_expiries` | instant, account id, session id | – : when which session ends by itself |
-//! | `accounts_ended` | instant, session id | – : until when tokens of a session that ended early must be refused |
-//! | `accounts_orders` | account id, order id | – : an account's orders |
-//! | `accounts_deletions` | account id | instant of its deletion, while it has orders that name the person |
-//! | `accounts_meta` | `last_counter` | the last one given |
+//! | `accounts_expiries` | expiry time, account id, session id | none; indexes sessions by expiry |
+//! | `accounts_ended` | time, session id | none; the ended session's tokens are rejected until that time |
+//! | `accounts_orders` | account id, order id | none; indexes an account's orders |
+//! | `accounts_deletions` | account id | deletion time, while orders still identify the person |
+//! | `accounts_meta` | `last_counter` | the last id counter issued |
 //!
-//! What accounts like is in the tables of [`follows`](super::follows). All names stand under the group's namespace. Values are records with a checksum.
+//! See [`follows`](super::follows) for the follow and review tables. All table names are prefixed with the
+//! group's namespace. Values are checksummed records.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +34,7 @@ type Pair = (u128, u128);
 
 const LAST_COUNTER: &str = "last_counter";
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     accounts: String,
@@ -67,7 +68,7 @@ impl Names {
 }
 
 impl Names {
-    /// Shows all tables.
+    /// Visits all tables.
     pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table::<u128, Records>(TableDefinition::new(&self.accounts))?;
         visitor.table::<u128, Records>(TableDefinition::new(&self.credentials))?;
@@ -98,7 +99,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             accounts: state.open_table(TableDefinition::new(&names.accounts))?,
@@ -115,17 +116,17 @@ impl<'t> Tables<'t> {
         })
     }
 
-    /// What accounts like. One at a time.
+    /// Opens the follow and review tables. Only one handle can be open at a time.
     pub(super) fn likes(&self) -> Result<Likes<'t>, Broken> {
         Likes::open(self.state, &self.names)
     }
 
-    /// The lists of accounts. One at a time.
+    /// Opens the table of event lists. Only one handle can be open at a time.
     pub(super) fn lists(&self) -> Result<Lists<'t>, Broken> {
         Ok(Lists(self.state.open_table(self.names.lists())?))
     }
 
-    /// The next number of an id.
+    /// Allocates the next counter value for an id.
     pub(super) fn next_counter(&mut self) -> Result<u64, Broken> {
         let last = self.meta.get(LAST_COUNTER)?.map_or(0, |last| last.value());
         self.meta.insert(LAST_COUNTER, last + 1)?;
@@ -143,7 +144,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// The shards that the accounts' ids name.
+    /// Returns the shards that contain at least one account.
     pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = BTreeSet::new();
         for row in self.accounts.range::<u128>(..)? {
@@ -161,7 +162,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Who has an e-mail address.
+    /// Returns the account that holds a case-folded e-mail address.
     pub(super) fn holder_of(&self, folded: &str) -> Result<Option<AccountId>, Broken> {
         Ok(self.emails.get(folded)?.map(|id| AccountId(id.value())))
     }
@@ -171,13 +172,14 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Lets an account be found by the addresses that it has, and not by those that it had before.
+    /// Updates the e-mail index from an account's old addresses to its new ones.
     pub(super) fn move_emails(&mut self, before: &Account, after: &Account) -> Result<(), Broken> {
         self.remove_emails(before)?;
         addresses_of(after).try_for_each(|folded| self.put_email(&folded, after.id))
     }
 
-    /// Somebody else may have one that the account has left.
+    /// Removes an account's addresses from the index, except a previous address that another account now
+    /// holds.
     fn remove_emails(&mut self, of: &Account) -> Result<(), Broken> {
         for folded in addresses_of(of) {
             if self.holder_of(&folded)? == Some(of.id) {
@@ -205,7 +207,7 @@ impl<'t> Tables<'t> {
         rows.map(|row| decode(row?.1.value())).collect()
     }
 
-    /// Writes a session; `before` is how it stands there.
+    /// Stores a session. `before` is the currently stored version, if any.
     pub(super) fn put_session(&mut self, session: &Session, before: Option<&Session>) -> Result<(), Broken> {
         if let Some(before) = before {
             self.expiries.remove((before.expires_ms, before.account.0, before.id.0))?;
@@ -221,7 +223,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Sessions whose time is over, the longest gone first.
+    /// Returns up to `max` expired sessions, earliest expiry first.
     pub(super) fn expired(&self, now_ms: u64, max: usize) -> Result<Vec<Session>, Broken> {
         let mut expired = Vec::new();
         for row in self.expiries.range(..=(now_ms, u128::MAX, u128::MAX))?.take(max) {
@@ -248,7 +250,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// All sessions that ended early, with the instant until which they must be remembered.
+    /// Returns all revoked sessions, each with the time until which it must be remembered.
     pub(super) fn ended(&self) -> Result<Vec<(SessionId, u64)>, Broken> {
         let mut ended = Vec::new();
         for row in self.ended.range::<(u64, u128)>(..)? {
@@ -270,7 +272,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Whether orders or reviews of an account are known.
+    /// Returns whether any orders or reviews are recorded for the account.
     pub(super) fn has_traces(&self, account: AccountId) -> Result<bool, Broken> {
         let first = self.orders.range((account.0, 0)..=(account.0, u128::MAX))?.next().transpose()?;
         Ok(first.is_some() || self.likes()?.has_reviews(account)?)
@@ -289,69 +291,69 @@ impl<'t> Tables<'t> {
     }
 }
 
-/// The addresses by which an account is found, folded: its own, and the one to which it can go back.
+/// Returns the case-folded e-mail addresses that an account is indexed by: the current and the previous one.
 fn addresses_of(account: &Account) -> impl Iterator<Item = String> {
     let left = account.address.left.as_ref().map(|left| left.email.folded());
     std::iter::once(account.email.folded()).chain(left)
 }
 
-/// An account that is gone while some of its orders and reviews still name the person.
+/// A deleted account whose orders or reviews still identify the person.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletion {
-    /// The account.
+    /// The deleted account.
     pub account: AccountId,
-    /// When it was deleted, in milliseconds since 1970.
+    /// The deletion time, in Unix milliseconds.
     pub deleted_ms: u64,
-    /// The first of the orders that are to be anonymised: at most [`ORDERS_MAX`].
+    /// The next orders to anonymize, at most [`ORDERS_MAX`].
     pub orders: Vec<OrderId>,
-    /// The first of the events whose reviews are to be removed: at most [`ORDERS_MAX`].
+    /// The next events whose reviews must be removed, at most [`ORDERS_MAX`].
     pub reviews: Vec<EventId>,
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The accounts of the group that has this namespace.
+    /// Creates a view of the accounts in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// An account.
+    /// Looks up an account by id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn account(&self, id: AccountId) -> Result<Option<Account>, Broken> {
         self.record(&self.names.accounts, id.0)
     }
 
-    /// The account that has an e-mail address at an instant, or could go back to it, given as it is
-    /// [folded](super::EmailAddress::folded).
+    /// Returns the account that has this e-mail address at `now_ms`, or can still revert to it. The address
+    /// must be [folded](super::EmailAddress::folded).
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn account_by_email(&self, folded: &str, now_ms: u64) -> Result<Option<Account>, Broken> {
         let Some(emails) = self.table::<&'static str, u128>(&self.names.emails)? else { return Ok(None) };
         let Some(id) = emails.get(folded)?.map(|id| AccountId(id.value())) else { return Ok(None) };
         Ok(self.account(id)?.filter(|account| !account.has_left(folded, now_ms)))
     }
 
-    /// What proves that somebody is who has the account.
+    /// Returns an account's password hash and its number.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn credential(&self, id: AccountId) -> Result<Option<Credential>, Broken> {
         self.record(&self.names.credentials, id.0)
     }
 
-    /// The sessions of an account, the oldest first, those among them whose time is over.
+    /// Returns an account's sessions, oldest first, including expired ones.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn sessions(&self, account: AccountId) -> Result<Vec<Session>, Broken> {
         let Some(sessions) = self.table::<Pair, Records>(&self.names.sessions)? else {
             return Ok(Vec::new());
@@ -360,10 +362,11 @@ impl<'t> Snapshot<'t> {
         rows.map(|row| decode(row?.1.value())).collect()
     }
 
-    /// At most `limit` orders of an account, the latest first; those before `before`, if that is given.
+    /// Returns up to `limit` of an account's orders, newest first. If `before` is given, returns only older
+    /// orders.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn orders(
         &self,
         account: AccountId,
@@ -379,12 +382,11 @@ impl<'t> Snapshot<'t> {
         rows.rev().take(limit).map(|row| Ok(OrderId(row?.0.value().1))).collect()
     }
 
-    /// At most `limit` accounts that are gone while some of their orders still name the person. Each is finished by
-    /// asking the ledger to anonymise its orders, then the accounts with
-    /// [`Command::FinishDeletion`](super::Command::FinishDeletion).
+    /// Returns up to `limit` deleted accounts whose orders still identify the person. To finish one, have the
+    /// ledger anonymize its orders, then submit [`Command::FinishDeletion`](super::Command::FinishDeletion).
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn unfinished_deletions(&self, limit: usize) -> Result<Vec<Deletion>, Broken> {
         let Some(deletions) = self.table::<u128, u64>(&self.names.deletions)? else { return Ok(Vec::new()) };
         let Some(orders) = self.table::<Pair, ()>(&self.names.orders)? else { return Ok(Vec::new()) };
@@ -401,10 +403,11 @@ impl<'t> Snapshot<'t> {
         Ok(unfinished)
     }
 
-    /// What accounts follow of which they want news: of at most `limit` accounts after one. Accounts that want none are there too.
+    /// Returns the follows with notifications enabled, for up to `limit` accounts after `after`. Followers
+    /// with no notifications enabled appear with an empty list.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn followers(
         &self,
         after: Option<AccountId>,
@@ -414,28 +417,28 @@ impl<'t> Snapshot<'t> {
         table.map_or_else(|| Ok(Vec::new()), |table| follows::followers(&table, after, limit))
     }
 
-    /// What an account follows: events, then venues, then performers.
+    /// Returns an account's follows: events, then venues, then performers.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn follows(&self, account: AccountId) -> Result<Vec<Follow>, Broken> {
         let table = self.table(&self.names.likes.follows)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::follows_of(&table, account))
     }
 
-    /// An account's lists: the watchlist first, then by name.
+    /// Returns an account's lists: the watchlist first, then the others by name.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn lists(&self, account: AccountId) -> Result<Vec<EventList>, Broken> {
         let table = self.table(&self.names.likes.lists)?;
         table.map_or_else(|| Ok(Vec::new()), |table| lists_of(&table, account))
     }
 
-    /// At most `limit` of the events that an account has reviewed, or had.
+    /// Returns up to `limit` events that an account has reviewed, including those whose review was deleted.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn reviewed(&self, account: AccountId, limit: usize) -> Result<Vec<EventId>, Broken> {
         let table = self.table(&self.names.likes.reviews)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::reviewed(&table, account, limit))

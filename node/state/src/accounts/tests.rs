@@ -1,4 +1,4 @@
-//! The accounts' rules, told as stories.
+//! Scenario tests for the accounts part.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ impl Bench {
         bench
     }
 
-    /// As after a start of the node.
+    /// Simulates a node restart.
     fn reopen(&mut self) {
         self.revocations = Arc::new(Revocations::default());
         self.part = Accounts::new("g1", Arc::clone(&self.revocations));
@@ -64,7 +64,7 @@ impl Bench {
 
     #[allow(clippy::needless_pass_by_value, reason = "stories read better without ampersands")]
     fn ask(&mut self, command: Command) -> Result<Outcome, Refusal> {
-        // What is asked must survive the log.
+        // Commands must round-trip through the log encoding.
         let bytes = rmp_serde::to_vec(&command).unwrap();
         let command: Command = rmp_serde::from_slice(&bytes).unwrap();
         let write = self.state.begin_write().unwrap();
@@ -235,7 +235,7 @@ fn a_session_says_what_it_was_begun_with() {
     let ann = bench.create("ann@example.com");
     bench.open(ann, 1, 1).unwrap();
     assert_eq!(bench.sessions(ann)[0].agent.program(), Some("curl"));
-    // Records and commands that were written before sessions said so are read.
+    // Records written before sessions had a user agent still decode.
     let session = bench.sessions(ann).remove(0);
     let before = (
         session.id,
@@ -292,13 +292,13 @@ fn a_refresh_token_is_good_for_one_exchange() {
     let second = continued(bench.refresh(ann, 7, 1, 2).unwrap()).unwrap();
     assert_eq!(second.expires_ms, bench.now_ms + 86_400_000, "each visit makes the session last");
 
-    // The answer was lost, and is asked for again.
+    // The response was lost, so the client retries.
     bench.now_ms += REFRESH_GRACE_MS;
     let again = continued(bench.refresh(ann, 7, 1, 2).unwrap()).unwrap();
     assert_eq!((again.session, again.expires_ms), (second.session, second.expires_ms));
     assert_eq!(bench.sessions(ann)[0].access_until_ms, again.access_until_ms);
 
-    // Somebody else has a copy.
+    // After the grace period, reuse means that the token was stolen.
     bench.now_ms += 1;
     assert_eq!(bench.refresh(ann, 7, 1, 2), Ok(Outcome::Reused));
     let ended = Change::SessionEnded { session: SessionId(7), until_ms: again.access_until_ms };
@@ -450,7 +450,7 @@ fn a_deletion_leaves_nothing_of_the_person_but_orders_to_finish() {
     assert_eq!(bench.ask(finish(&orders)), Ok(Outcome::Noted));
     assert!(bench.deletions().is_empty() && bench.orders(ann, None, 9).is_empty());
 
-    // An order that was under way meanwhile.
+    // An order that was in progress during the deletion.
     bench.ask(Command::IndexOrder { account: ann, order: OrderId(4) }).unwrap();
     assert_eq!(bench.changes, [Change::DeletionUnfinished(ann)]);
     assert_eq!(bench.deletions()[0].orders, [OrderId(4)]);
@@ -513,7 +513,7 @@ fn a_deletion_waits_for_reviews_as_well() {
     bench.ask(finish(7)).unwrap();
     assert!(bench.deletions().is_empty());
 
-    // A review that was under way meanwhile.
+    // A review that was being submitted during the deletion.
     bench.ask(note(8)).unwrap();
     assert_eq!(bench.changes, [Change::DeletionUnfinished(ann)]);
     bench.ask(finish(8)).unwrap();
@@ -590,7 +590,7 @@ fn whoever_is_at_the_address_keeps_it_from_who_took_the_account_over() {
         Err(Refusal::OtherAddress),
         "there is nothing to stop"
     );
-    // Before it took effect.
+    // Cancel a pending change.
     bench.ask(asked_for(ann, "eve@example.org")).unwrap();
     bench.ask(keep(ann, "ann@example.com")).unwrap();
     assert!(bench.is_revoked(1) && bench.sessions(ann).is_empty());
@@ -598,7 +598,7 @@ fn whoever_is_at_the_address_keeps_it_from_who_took_the_account_over() {
     let stale = OpenSession { credential: 1, ..open(ann, 2, 1) };
     assert_eq!(bench.ask(Command::OpenSession(stale)), Err(Refusal::CredentialChanged));
 
-    // Afterwards, however often it was changed in between.
+    // Revert a completed change, even after several in a row.
     for next in ["eve@example.org", "mallory@example.org"] {
         bench.ask(asked_for(ann, next)).unwrap();
         bench.ask(prove(ann, next)).unwrap();

@@ -1,9 +1,9 @@
-//! Access tokens: signed, short-lived, and checked by any node without asking another.
+//! Access tokens: signed, short-lived, and verifiable by any node without a network request.
 //!
-//! A token is `v1.` and, in base64url, these bytes: number of the key (4), account (16), session (16), end of its time
-//! in milliseconds since 1970 (8), roles (1), and the Ed25519 signature over a fixed prefix and all of these (64). A token
-//! that was verified is remembered by its hash, so that the next request with it costs a look-up and no curve
-//! arithmetic. Its time and [`Revocations`] are looked at every time.
+//! A token is `v1.` followed by these bytes in base64url: key number (4), account (16), session (16), expiry
+//! in Unix milliseconds (8), roles (1), and an Ed25519 signature over a fixed prefix and all of the above
+//! (64). Verified tokens are cached by hash, so later requests skip the signature check. The expiry and
+//! [`Revocations`] are checked every time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,28 +20,28 @@ use super::revocations::Revocations;
 use super::roles::Roles;
 use crate::keys::{KeyError, KeyFolder, PublicKeys, verifying};
 
-/// What is signed begins with this, so that no other signature of ours can pass for a token.
+/// The domain separation prefix, which keeps other signatures from being accepted as tokens.
 const DOMAIN: &[u8] = b"marquee access token v1\0";
 const VERSION: &str = "v1.";
 const CLAIMS_BYTES: usize = 4 + 16 + 16 + 8 + 1;
 const SIGNATURE_BYTES: usize = 64;
-/// How many verified tokens are remembered; about 100 bytes each.
+/// The capacity of the cache of verified tokens; each takes about 100 bytes.
 const VERIFIED_MAX: u64 = 200_000;
 
-/// Names a session: 48 bits of milliseconds and 80 random bits, so that nobody guesses one.
+/// An unguessable session id: a 48-bit timestamp in milliseconds and 80 random bits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 0)]
 pub struct SessionId(pub u128);
 
 impl SessionId {
-    /// A session that begins now.
+    /// Generates an id for a session that starts at `now_ms`.
     #[must_use]
     pub fn random(now_ms: u64) -> Self {
         let random = u128::from_be_bytes(crate::keys::random()) >> 48;
         Self((u128::from(now_ms & 0xffff_ffff_ffff) << 80) | random)
     }
 
-    /// When it began, in milliseconds since 1970.
+    /// Returns the session's start time, in Unix milliseconds.
     #[must_use]
     pub const fn began_ms(self) -> u64 {
         (self.0 >> 80) as u64
@@ -54,7 +54,7 @@ impl std::fmt::Display for SessionId {
     }
 }
 
-/// A text is not the id of a session.
+/// The error for an invalid session id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not the id of a session: `ses_` and 32 hexadecimal digits")]
 pub struct NotASession;
@@ -73,34 +73,34 @@ impl std::str::FromStr for SessionId {
 
 impl std::fmt::Debug for SessionId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // The whole id is as good as "sign out": logs get its time only.
+        // The full id is enough to end the session, so log only its timestamp.
         write!(f, "SessionId({}..)", self.0 >> 80)
     }
 }
 
-/// What an access token says.
+/// The claims in an access token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Claims {
-    /// Whose it is.
+    /// The authenticated account.
     pub account: AccountId,
-    /// The session that it was issued in.
+    /// The session that the token belongs to.
     pub session: SessionId,
-    /// What the account may do.
+    /// The account's roles.
     pub roles: Roles,
-    /// When its time ends, in milliseconds since 1970.
+    /// The expiry time, in Unix milliseconds.
     pub expires_ms: u64,
 }
 
-/// Why a token is not accepted.
+/// The reason why a token was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    /// It is not a token of ours, or was tampered with.
+    /// The token was not issued by this cluster, or was tampered with.
     #[error("the access token is not one of ours")]
     Invalid,
-    /// Its time is over. Exchange the refresh token for another.
+    /// The token has expired. Use the refresh token to get a new one.
     #[error("the access token has expired")]
     Expired,
-    /// Its session was ended.
+    /// The token's session has ended.
     #[error("the session has ended")]
     Ended,
 }
@@ -116,10 +116,10 @@ pub struct Tokens {
 }
 
 impl Tokens {
-    /// Loads the keys of a data folder, or makes the first.
+    /// Loads the signing keys from the key directory, generating the first one if needed.
     ///
     /// # Errors
-    /// When they cannot be read or made.
+    /// Fails if the keys cannot be read or created.
     pub fn open(
         folder: &KeyFolder,
         lifetime: Duration,
@@ -129,25 +129,26 @@ impl Tokens {
         let signers: Vec<_> =
             secrets.iter().map(|(number, secret)| (*number, SigningKey::from_bytes(secret))).collect();
         let keys = signers.iter().map(|(number, signer)| (*number, signer.verifying_key())).collect();
-        // The folder gives at least one key.
+        // `numbered` always returns at least one key.
         let (signer_number, signer) = signers.into_iter().next_back().expect("a key folder has a key");
         Ok(Self { keys, signer, signer_number, lifetime, verified: Cache::new(VERIFIED_MAX), revocations })
     }
 
-    /// For a node that has the cluster's public keys only. What it signs is believed by nobody, itself included.
+    /// Creates a verifier for a node that has only the cluster's public keys. No node, including this one,
+    /// accepts the tokens it signs.
     #[must_use]
     pub fn checking(keys: &PublicKeys, lifetime: Duration, revocations: Arc<Revocations>) -> Self {
         let (keys, signer) = (verifying(keys).collect(), SigningKey::from_bytes(&crate::keys::random()));
         Self { keys, signer, signer_number: 0, lifetime, verified: Cache::new(VERIFIED_MAX), revocations }
     }
 
-    /// How long a token is good for.
+    /// Returns the lifetime of an access token.
     #[must_use]
     pub const fn lifetime(&self) -> Duration {
         self.lifetime
     }
 
-    /// Issues a token and tells what it says.
+    /// Issues a token and returns it with its claims.
     #[must_use]
     pub fn issue(
         &self,
@@ -161,7 +162,7 @@ impl Tokens {
         (self.sign(&claims), claims)
     }
 
-    /// A token that says this.
+    /// Returns a signed token with these claims.
     #[must_use]
     pub fn sign(&self, claims: &Claims) -> String {
         let mut bytes = encode(self.signer_number, claims).to_vec();
@@ -170,10 +171,10 @@ impl Tokens {
         format!("{VERSION}{}", BASE64URL_NOPAD.encode(&bytes))
     }
 
-    /// What a token says, if it is to be believed.
+    /// Verifies a token and returns its claims.
     ///
     /// # Errors
-    /// [`TokenError`] says why it is not.
+    /// A [`TokenError`] if the token is invalid, expired or revoked.
     pub fn check(&self, token: &str, now_ms: u64) -> Result<Claims, TokenError> {
         let hash = short_hash(token);
         let claims = match self.verified.get(&hash) {
@@ -193,7 +194,7 @@ impl Tokens {
         Ok(claims)
     }
 
-    /// The account that a token names, whether it is to be believed or not: enough to know where to ask.
+    /// Returns the account in a token without verifying it. Only for routing the request.
     #[must_use]
     pub fn account_in(&self, token: &str) -> Option<AccountId> {
         let bytes = BASE64URL_NOPAD.decode(token.strip_prefix(VERSION)?.as_bytes()).ok()?;

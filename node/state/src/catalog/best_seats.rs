@@ -1,7 +1,7 @@
-//! Where a hall's best seats are, and what the ledger is told of it.
+//! The location of a hall's best seats, and the ranking data derived from it for the ledger.
 //!
-//! Whoever draws a map decides it ([`BestSeats::usual`]), and the map keeps the result. Replicas only turn it into whole
-//! numbers by seat, so a map that was stored without it sells as it always did.
+//! The location is chosen when a seat map is drawn ([`BestSeats::usual`]) and stored in the map. Replicas
+//! only convert it to an integer per seat, so a map stored without it keeps its original ranking.
 
 use marquee_ledger::layout::Sight;
 use marquee_schema::Stored;
@@ -9,34 +9,38 @@ use serde::Deserialize;
 
 use super::seat_map::SeatMap;
 
-/// How far back, from the front row to the last, a cinema's best seats are.
+/// The position of a cinema's best seats, as a fraction of the distance from the front row to the last.
 const CINEMA_DEPTH: f64 = 2.0 / 3.0;
-/// A cinema whose best-ranked row is farther back than this was ranked by its owner, who has the last word.
+/// If a cinema's best-ranked rows are farther back than this fraction, its owner has ranked them
+/// deliberately, and that ranking is kept.
 const FRONT_DEPTH: f64 = 0.25;
 
-/// Which seats are offered first. Under each of these, seats with a restricted view come last. Points are in the map's lengths.
+/// The rule for which seats are offered first. Seats with a restricted view always come last. Points are in
+/// seat map units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum BestSeats {
-    /// Those of the lowest rank.
+    /// Seats with the lowest rank come first.
     #[stored(since = 8)]
     ByRank,
-    /// Those near this point, two thirds back from a screen. It is found anew whenever the hall is drawn.
+    /// Seats near this point come first. It lies two thirds of the way back from a screen, and is recomputed
+    /// whenever the hall is redrawn.
     #[stored(since = 8, fields = 2)]
     BeforeScreen(u32, u32),
-    /// Those near the focal point that the hall's author set.
+    /// Seats near this focal point, set by the map's author, come first.
     #[stored(since = 8, fields = 2)]
     Around(u32, u32),
 }
 
 impl BestSeats {
-    /// For a consistent map whose author set no focal point; none if the ranks say all.
+    /// Returns the default rule for a consistent map without an explicit focal point, or `None` if row ranks
+    /// alone are enough.
     #[must_use]
     pub fn usual(map: &SeatMap) -> Option<Self> {
         let has_restricted = map.seats.flags.iter().any(|flags| flags.is_restricted());
         two_thirds_back(map).or(has_restricted.then_some(Self::ByRank))
     }
 
-    /// The focal point, if the author set it.
+    /// Returns the focal point, if the map's author set it.
     #[must_use]
     pub const fn chosen(self) -> Option<(u32, u32)> {
         match self {
@@ -47,7 +51,7 @@ impl BestSeats {
 }
 
 impl SeatMap {
-    /// The point that the best seats are nearest to, whoever found it.
+    /// Returns the focal point, whether explicit or computed.
     #[must_use]
     pub fn focal_point(&self) -> Option<(u32, u32)> {
         match self.best? {
@@ -56,8 +60,11 @@ impl SeatMap {
         }
     }
 
-    /// The square of a seat's distance from the focal point, in hundredths of a seat's width squared; none if there is no such
-    /// seat or point. Stored layouts hold it and the seat map (`hall.js`) computes the same, so the formula stays.
+    /// Returns a seat's squared distance from the focal point, in hundredths of a squared seat width. Returns
+    /// `None` if the seat or the point does not exist.
+    ///
+    /// The formula must not change: stored layouts contain its results, and the seat map script (`hall.js`)
+    /// computes the same values.
     #[must_use]
     pub fn remoteness(&self, seat: usize) -> Option<u32> {
         let (x, y) = self.focal_point()?;
@@ -75,7 +82,8 @@ pub(super) fn sight_of(map: &SeatMap) -> Option<Sight> {
     })
 }
 
-/// On the line from the middle of the screen through the middle of the seats.
+/// Computes a cinema's focal point, on the line from the center of the screen through the center of the
+/// seats.
 fn two_thirds_back(map: &SeatMap) -> Option<BestSeats> {
     let screen = map.stage.as_ref().filter(|stage| stage.shape == "screen")?;
     let seats = || map.seats.x.iter().copied().zip(map.seats.y.iter().copied());

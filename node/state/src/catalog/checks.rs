@@ -1,5 +1,5 @@
-//! What a fact may be: lengths, ranges and names that exist. Texts lose what nobody sees, and are checked, where facts enter, whatever
-//! way they come; the part trusts what it is given.
+//! Validation of catalog input: lengths, ranges and known names. Every input path strips invisible characters
+//! and validates here, because the state machine trusts its commands.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -12,58 +12,59 @@ use super::command::Offer;
 use super::entity::{EventFacts, Schedule, VenueFacts};
 use crate::visible::clear;
 
-/// The longest description, in characters.
+/// The maximum length of a description, in characters.
 pub const DESCRIPTION_CHARS_MAX: usize = 10_000;
-/// The longest of the other texts, in characters.
+/// The maximum length of other text fields, in characters.
 pub const TEXT_CHARS_MAX: usize = 300;
-/// The longest address of a trailer, in characters.
+/// The maximum length of a trailer URL, in characters.
 pub const TRAILER_CHARS_MAX: usize = 500;
-/// The longest key, in characters.
+/// The maximum length of an external key, in characters.
 pub const KEY_CHARS_MAX: usize = 200;
-/// The most performers or genres.
+/// The maximum number of performers, genres or subtitle languages.
 pub const NAMES_MAX: usize = 50;
-/// The most prices of a performance.
+/// The maximum number of prices per performance.
 pub const PRICES_MAX: usize = 500;
-/// The most concessions of a performance.
+/// The maximum number of concessions per performance.
 pub const CONCESSIONS_MAX: usize = 20;
 /// The highest price, in minor units.
 pub const PRICE_MAX: i64 = 100_000_000_000;
-/// How many hours before a performance people are reminded, if they are: later they are on the way, and two weeks are long.
+/// The allowed lead time of a reminder, in hours. Any later and people are already on their way; the maximum
+/// is two weeks.
 pub const REMINDER_HOURS: RangeInclusive<u16> = 3..=336;
-/// How long an event lasts, in minutes.
+/// The allowed duration of an event, in minutes.
 pub const DURATION_MIN: RangeInclusive<u32> = 1..=100_000;
-/// The highest share of a price that comes back, in percent.
+/// The maximum refund share, in percent.
 pub const SHARE_PERCENT_MAX: u16 = 100;
-/// The years in which something can take place.
+/// The allowed range of years.
 pub const YEARS: RangeInclusive<i16> = 1970..=2200;
 
-/// Something that a field may not be.
+/// A validation error for one field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
     /// JSON pointer to the field.
     pub pointer: String,
-    /// What is wrong, and what would be right.
+    /// A description of the problem and of the valid values.
     pub detail: String,
 }
 
-/// Gathers all faults of a document, so that they are told at once.
+/// Collects all validation errors of a document, so that they can be reported together.
 #[derive(Debug, Default)]
 pub struct Faults {
     list: Vec<Fault>,
 }
 
 impl Faults {
-    /// Notes a fault.
+    /// Records a validation error.
     pub fn add(&mut self, pointer: impl Into<String>, detail: impl Into<String>) {
         self.list.push(Fault { pointer: pointer.into(), detail: detail.into() });
     }
 
-    /// The value, or a fault in its place.
+    /// Returns the value, or records the error and returns `None`.
     pub fn take<T, E: std::fmt::Display>(&mut self, pointer: &str, value: Result<T, E>) -> Option<T> {
         value.map_err(|error| self.add(pointer, error.to_string())).ok()
     }
 
-    /// A line of text that must not be empty.
+    /// Validates a required single-line text.
     pub fn line(&mut self, pointer: &str, text: &str) {
         if text.trim().is_empty() {
             self.add(pointer, "must not be empty");
@@ -71,7 +72,7 @@ impl Faults {
         self.optional_line(pointer, text);
     }
 
-    /// A line of text, or none.
+    /// Validates a single-line text that may be empty.
     pub fn optional_line(&mut self, pointer: &str, text: &str) {
         self.text(pointer, text, TEXT_CHARS_MAX);
         if text.contains('\n') {
@@ -79,7 +80,7 @@ impl Faults {
         }
     }
 
-    /// A text of some length.
+    /// Validates a text's length, and rejects control characters other than line breaks.
     pub fn text(&mut self, pointer: &str, text: &str, chars_max: usize) {
         if text.chars().count() > chars_max {
             self.add(pointer, format!("must have at most {chars_max} characters"));
@@ -89,7 +90,7 @@ impl Faults {
         }
     }
 
-    /// The name that an owner knows something by.
+    /// Validates an external key.
     pub fn key(&mut self, key: Option<&str>) {
         if let Some(key) = key {
             self.line("/key", key);
@@ -97,7 +98,7 @@ impl Faults {
         }
     }
 
-    /// Notes what `check` finds, as being under `pointer`.
+    /// Runs `check`, and prefixes the pointers of its errors with `pointer`.
     pub fn within<T>(&mut self, pointer: &str, check: impl FnOnce(&mut Self) -> T) -> T {
         let mut inner = Self::default();
         let checked = check(&mut inner);
@@ -110,22 +111,22 @@ impl Faults {
         checked
     }
 
-    /// Whether nothing was noted.
+    /// Returns whether no errors were recorded.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.list.is_empty()
     }
 
-    /// All faults, or none.
+    /// Finishes the validation.
     ///
     /// # Errors
-    /// When something was noted.
+    /// Returns all recorded errors, if there are any.
     pub fn finish(self) -> Result<(), Vec<Fault>> {
         if self.list.is_empty() { Ok(()) } else { Err(self.list) }
     }
 }
 
-/// Clears and checks what is told of a venue.
+/// Strips invisible characters from a venue's fields and validates them.
 pub fn venue(facts: &mut VenueFacts, faults: &mut Faults) {
     let VenueFacts { name, kind: _, address, city, region, country, zip, point: _, time_zone } = facts;
     [name, address, city, region, country, zip, time_zone].into_iter().for_each(clear);
@@ -142,7 +143,7 @@ pub fn venue(facts: &mut VenueFacts, faults: &mut Faults) {
     }
 }
 
-/// Clears and checks what is told of an event.
+/// Strips invisible characters from an event's fields and validates them.
 pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
     let texts = [
         &mut facts.title,
@@ -185,7 +186,8 @@ pub fn event(facts: &mut EventFacts, faults: &mut Faults) {
     }
 }
 
-/// Checks a trailer's address. Pages link to it, so it has no other scheme, and no name before its host that passes for another host.
+/// Validates a trailer URL. Pages link to it, so it must use HTTP or HTTPS, and must have no user info that
+/// could be mistaken for the host.
 pub fn trailer(address: &mut String, faults: &mut Faults) {
     *address = address.trim().to_owned();
     if address.is_empty() {
@@ -193,7 +195,7 @@ pub fn trailer(address: &mut String, faults: &mut Faults) {
     }
     faults.text("/trailer", address, TRAILER_CHARS_MAX);
     let (scheme, rest) = address.split_once("://").unwrap_or_default();
-    // Phones begin with a capital.
+    // Phone keyboards capitalize the first letter.
     let scheme = scheme.to_ascii_lowercase();
     let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
     let is_host = !host.is_empty() && !host.contains(['@', '\\']);
@@ -204,7 +206,7 @@ pub fn trailer(address: &mut String, faults: &mut Faults) {
     }
 }
 
-/// Checks when a performance takes place and is sold.
+/// Validates a performance's door and sale times.
 pub fn schedule(schedule: &Schedule, faults: &mut Faults) {
     if schedule.doors_at_ms.is_some_and(|doors| doors > schedule.starts_at_ms) {
         faults.add("/doors_at", "must not be after the start");
@@ -214,13 +216,13 @@ pub fn schedule(schedule: &Schedule, faults: &mut Faults) {
     }
 }
 
-/// Checks when and on which terms a performance is sold.
+/// Validates a performance's schedule and terms of sale.
 pub fn offer(offer: &Offer, faults: &mut Faults) {
     schedule(&offer.schedule, faults);
     terms(offer, faults);
 }
 
-/// Checks on which terms a performance is sold.
+/// Validates a performance's terms of sale.
 pub fn terms(offer: &Offer, faults: &mut Faults) {
     if offer.concessions.is_empty() || offer.concessions.len() > CONCESSIONS_MAX {
         faults.add("/concessions", format!("must be between 1 and {CONCESSIONS_MAX}"));
@@ -256,10 +258,11 @@ pub fn terms(offer: &Offer, faults: &mut Faults) {
     }
 }
 
-/// An instant as people write it: with its offset from UTC, or by the clock of `zone`.
+/// Parses a time, either with a UTC offset or as local time in `zone`, into Unix milliseconds.
 ///
 /// # Errors
-/// In words, when it is no time, when the clock of the zone skips it or shows it twice, or when it is too far away.
+/// Returns a message if the text is not a time, the local time is skipped or ambiguous in `zone`, or the year
+/// is out of range.
 pub fn instant(text: &str, zone: &TimeZone) -> Result<u64, String> {
     let at = match (text.parse::<Timestamp>(), text.parse::<DateTime>()) {
         (Ok(at), _) => at,
@@ -270,17 +273,17 @@ pub fn instant(text: &str, zone: &TimeZone) -> Result<u64, String> {
     if !YEARS.contains(&year) {
         return Err(format!("must be in a year between {} and {}", YEARS.start(), YEARS.end()));
     }
-    // Years from 1970 on, but the first hours of 1970 in the east are before the epoch.
+    // East of Greenwich, the first hours of 1970 are before the Unix epoch.
     u64::try_from(at.as_millisecond()).map_err(|_negative| "must not be before 1970 in UTC".to_owned())
 }
 
 const NO_TIME: &str =
     "must be a time such as 2026-12-01T19:30:00-05:00, or 2026-12-01T19:30 by the clock of the venue";
 
-/// The same of when something begins: a day alone would be its midnight.
+/// Parses a start time. Rejects a date without a time of day, which would otherwise mean midnight.
 ///
 /// # Errors
-/// As [`instant`].
+/// Same as [`instant`].
 pub fn time_of_day(text: &str, zone: &TimeZone) -> Result<u64, String> {
     let is_day = text.parse::<Date>().is_ok() && !text.contains(['T', 't', ' ']);
     if is_day { Err(NO_TIME.to_owned()) } else { instant(text, zone) }

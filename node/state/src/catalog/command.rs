@@ -1,4 +1,4 @@
-//! What can be asked of the catalog, and what it answers.
+//! Catalog commands and their results.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,223 +17,225 @@ use super::seat_map::SeatMap;
 use crate::quoted::Quoted;
 use crate::reviews::Summary;
 
-/// Who asks for what.
+/// A catalog action and its caller.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Command {
-    /// Who asks.
+    /// The caller.
     pub by: By,
-    /// What they ask.
+    /// The requested action.
     pub action: Action,
 }
 
-/// Who asks.
+/// The caller of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct By {
-    /// Their account; what they make is theirs.
+    /// The caller's account, which owns any entities it creates.
     pub account: AccountId,
-    /// Whether they may also write what others own.
+    /// Whether the caller is an operator, who may modify other accounts' entities.
     pub operator: bool,
 }
 
-/// What is asked. Where an action names a `version`, it is refused as [`Refusal::Stale`] when the entity has another;
-/// without one it changes whatever is there.
+/// A catalog action. If `version` is given and differs from the entity's, the action is refused with
+/// [`Refusal::Stale`]. Without a `version`, it applies unconditionally.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Action {
-    /// Makes a venue.
+    /// Creates a venue.
     #[stored(since = 0, fields = 3)]
     CreateVenue {
-        /// Its number, given out by the directory; without one the catalog counts by itself, as a lone one may.
+        /// The venue number assigned by the directory. If `None`, the catalog assigns one itself, which is
+        /// only safe with a single group.
         number: Option<u32>,
-        /// Its owner's name for it.
+        /// The owner's external key.
         key: Option<String>,
-        /// What is told of it.
+        /// The descriptive fields.
         facts: VenueFacts,
     },
-    /// Writes a venue anew.
+    /// Replaces a venue's descriptive fields.
     #[stored(since = 0, fields = 3)]
     UpdateVenue {
-        /// Which.
+        /// The venue to update.
         venue: VenueId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// What is told of it.
+        /// The new descriptive fields.
         facts: VenueFacts,
     },
-    /// Removes a venue and its halls; refused while performances take place there.
+    /// Deletes a venue and its halls. Refused if it has performances.
     #[stored(since = 0, fields = 2)]
     DeleteVenue {
-        /// Which.
+        /// The venue to delete.
         venue: VenueId,
-        /// Which version is removed.
+        /// The expected version.
         version: Option<u64>,
     },
-    /// Makes a hall.
+    /// Creates a hall.
     #[stored(since = 0, fields = 4)]
     CreateHall {
-        /// In which venue.
+        /// The venue that contains the hall.
         venue: VenueId,
-        /// Its owner's name for it.
+        /// The owner's external key.
         key: Option<String>,
-        /// Its name.
+        /// The display name.
         name: String,
         /// Version 1 of its seat map.
         seat_map: Box<SeatMap>,
     },
-    /// Gives a hall another name.
+    /// Renames a hall.
     #[stored(since = 0, fields = 3)]
     RenameHall {
-        /// Which.
+        /// The hall to rename.
         hall: HallId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// Its name from then on.
+        /// The new name.
         name: String,
     },
-    /// Gives a hall another version of its seat map. Performances keep the version that they are sold by.
+    /// Adds a new version of a hall's seat map. Existing performances keep their version.
     #[stored(since = 0, fields = 3)]
     PutSeatMap {
-        /// Which.
+        /// The hall to update.
         hall: HallId,
-        /// Which version of the hall is changed.
+        /// The expected version of the hall.
         version: Option<u64>,
-        /// The seat map.
+        /// The new seat map.
         seat_map: Box<SeatMap>,
     },
-    /// Removes a hall; refused while performances take place there.
+    /// Deletes a hall. Refused if it has performances.
     #[stored(since = 0, fields = 2)]
     DeleteHall {
-        /// Which.
+        /// The hall to delete.
         hall: HallId,
-        /// Which version is removed.
+        /// The expected version.
         version: Option<u64>,
     },
-    /// Makes events: all or none.
+    /// Creates several events atomically.
     #[stored(since = 0, fields = 1)]
     CreateEvents {
-        /// At most [`EVENTS_MAX`], each with its owner's name for it.
+        /// At most [`EVENTS_MAX`] events, each with an optional external key.
         events: Vec<(Option<String>, EventFacts)>,
     },
-    /// Makes or publishes drafts, or promotes an event.
+    /// Creates or publishes drafts, or promotes an event.
     #[stored(since = 8)]
     Programme(Act),
-    /// Writes an event anew.
+    /// Replaces an event's descriptive fields.
     #[stored(since = 0, fields = 3)]
     UpdateEvent {
-        /// Which.
+        /// The event to update.
         event: EventId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// What is told of it.
+        /// The new descriptive fields.
         facts: EventFacts,
     },
-    /// Removes an event; refused while it has performances.
+    /// Deletes an event. Refused if it has performances.
     #[stored(since = 0, fields = 2)]
     DeleteEvent {
-        /// Which.
+        /// The event to delete.
         event: EventId,
-        /// Which version is removed.
+        /// The expected version.
         version: Option<u64>,
     },
-    /// Makes a performance and puts it on sale. Who asks must own the event and the venue.
+    /// Creates a performance and puts it on sale. The caller must own both the event and the venue.
     #[stored(since = 0, fields = 5)]
     CreatePerformance {
-        /// Its owner's name for it.
+        /// The owner's external key.
         key: Option<String>,
-        /// What is shown.
+        /// The event being performed.
         event: EventId,
-        /// Who owns the event, if another group has it: the catalog does not see it then.
+        /// The event's owner. Needed if the event is in another group, where this catalog cannot look it up.
         event_owner: Option<AccountId>,
-        /// Where.
+        /// The hall where it takes place.
         hall: HallId,
-        /// When and on which terms.
+        /// The schedule and terms of sale.
         offer: Offer,
     },
-    /// Writes a performance's times and terms anew.
+    /// Replaces a performance's schedule and terms of sale.
     #[stored(since = 0, fields = 3)]
     UpdatePerformance {
-        /// Which.
+        /// The performance to update.
         performance: PerformanceId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// When and on which terms.
+        /// The new schedule and terms of sale.
         offer: Offer,
     },
-    /// Gives a performance other times and leaves its terms as they are.
+    /// Changes a performance's schedule without changing its terms.
     #[stored(since = 0, fields = 3)]
     Reschedule {
-        /// Which.
+        /// The performance to reschedule.
         performance: PerformanceId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// When.
+        /// The new schedule.
         schedule: Schedule,
     },
-    /// Calls a performance off; everyone is refunded.
+    /// Cancels a performance. All buyers are refunded.
     #[stored(since = 0, fields = 3)]
     CancelPerformance {
-        /// Which.
+        /// The performance to cancel.
         performance: PerformanceId,
-        /// Which version is changed.
+        /// The expected version.
         version: Option<u64>,
-        /// Told to the buyers.
+        /// The reason given to buyers.
         reason: String,
     },
-    /// Removes a performance that never had an order.
+    /// Deletes a performance that never had an order.
     #[stored(since = 0, fields = 2)]
     DeletePerformance {
-        /// Which.
+        /// The performance to delete.
         performance: PerformanceId,
-        /// Which version is removed.
+        /// The expected version.
         version: Option<u64>,
     },
-    /// A step of a venue's move to another group, for the ledger and for the catalog.
+    /// Applies one step of a venue migration to both the ledger and the catalog.
     #[stored(since = 0)]
     Transfer(Box<Step>),
-    /// Changes the pictures of an event or a venue.
+    /// Edits the images of an event or venue.
     #[stored(since = 8, fields = 2)]
     EditPictures {
-        /// Whose.
+        /// The event or venue.
         of: Pictured,
-        /// What changes.
+        /// The edit to apply.
         edit: PictureEdit,
     },
 }
 
-/// The most events that one command makes.
+/// The maximum number of events in one command.
 pub const EVENTS_MAX: usize = 500;
 
-/// When and on which terms a performance is sold, by the names that people use.
+/// A performance's schedule and terms of sale, referring to categories and concessions by key.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct Offer {
-    /// Which version of the hall's seat map; without one the latest, or the one that the performance has.
+    /// The seat map version. Defaults to the latest for a new performance, and to the current one in an
+    /// update.
     pub seat_map_version: Option<u32>,
-    /// When.
+    /// The start and sale times.
     pub schedule: Schedule,
-    /// Of all prices.
+    /// The currency of all prices.
     pub currency: Currency,
     /// Keys of the concessions; the first is the default.
     pub concessions: Vec<String>,
-    /// What a ticket costs. A category without a price is not sold.
+    /// The ticket prices. A category without a price is not sold.
     pub prices: Vec<OfferedPrice>,
-    /// When a buyer gets how much back.
+    /// The refund deadline and share.
     pub refund: RefundPolicy,
-    /// The most live tickets of one customer; 0 for no limit.
+    /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,
-    /// How long seats are kept.
+    /// The hold and payment timeouts.
     pub pace: Pace,
-    /// What there is for those who need it.
+    /// The accessibility services offered.
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
-    /// In which version it is shown; as before, unless it is said. Of level 8.
+    /// The presentation formats; `None` leaves them unchanged. Requires feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
     pub formats: Option<BTreeSet<Format>>,
 }
 
-/// What a ticket costs, by the keys of its category and concession.
+/// The ticket price for one category and concession.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct OfferedPrice {
@@ -241,31 +243,31 @@ pub struct OfferedPrice {
     pub category: String,
     /// Key of the concession.
     pub concession: String,
-    /// Minor units, not negative.
+    /// The price in minor currency units; never negative.
     pub amount: i64,
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// These were made, in the order in which they were asked for.
+    /// The created entities, in request order.
     #[stored(since = 0)]
     Created(Vec<Created>),
-    /// It was written and has this version.
+    /// The entity was updated.
     #[stored(since = 0, fields = 1)]
     Updated {
-        /// The version.
+        /// The entity's current version.
         version: u64,
     },
-    /// It is gone.
+    /// The entity was deleted.
     #[stored(since = 0)]
     Deleted,
-    /// A step of a move was done; this is what the ledger says.
+    /// A migration step was applied, with this result from the ledger.
     #[stored(since = 0)]
     Transferred(marquee_ledger::Outcome),
 }
 
-/// What was made. All begin at version 1.
+/// The id of a newly created entity. Every entity starts at version 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Created {
     /// A venue.
@@ -282,7 +284,7 @@ pub enum Created {
     Performance(PerformanceId),
 }
 
-/// Why a command was not carried out. A refusal touches nothing, neither here nor in the ledger.
+/// The reason why a command was refused. A refused command changes neither the catalog nor the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such venue.
@@ -297,7 +299,7 @@ pub enum Refusal {
     #[error("the hall has no version {version} of its seat map")]
     #[stored(since = 0, fields = 1)]
     UnknownSeatMap {
-        /// The version that was asked for.
+        /// The requested version.
         version: u32,
     },
     /// No such event.
@@ -308,31 +310,31 @@ pub enum Refusal {
     #[error("there is no such performance")]
     #[stored(since = 0)]
     UnknownPerformance,
-    /// Who asks does not own it.
+    /// The caller does not own the entity.
     #[error("this belongs to somebody else")]
     #[stored(since = 0)]
     NotYours,
-    /// It was changed meanwhile. Read it again; a retry is useful with what is there now.
+    /// The entity was modified concurrently. Reload it and retry.
     #[error("it has version {version} now")]
     #[stored(since = 0, fields = 1)]
     Stale {
-        /// The version that it has.
+        /// The entity's current version.
         version: u64,
     },
-    /// Performances refer to it, so that it cannot be removed.
+    /// The entity cannot be deleted because performances refer to it.
     #[error("it has performances")]
     #[stored(since = 0)]
     HasPerformances,
-    /// Who asks has another of its kind under this key.
+    /// The caller already has an entity of this kind with the same external key.
     #[error("the key {} is taken", Quoted(.key))]
     #[stored(since = 0, fields = 2)]
     KeyTaken {
-        /// The key.
+        /// The duplicate key.
         key: String,
-        /// Which one has it.
+        /// The entity that has the key.
         by: Created,
     },
-    /// The event's owner promotes as many as one may. A retry is useful after one promotion has ended.
+    /// The owner has reached the limit of promoted events. End a promotion and retry.
     #[error("an organizer promotes at most {} events at a time", PROMOTED_MAX)]
     #[stored(since = 8)]
     TooManyPromoted,
@@ -342,38 +344,39 @@ pub enum Refusal {
     UnknownCategory {
         /// The category's key.
         category: String,
-        /// The price's place in the offer.
+        /// The index of the price in the offer.
         price: u32,
     },
-    /// A price for a concession that the offer does not name.
+    /// A price for a concession that the offer does not list.
     #[error("the offer has no concession {}", Quoted(.concession))]
     #[stored(since = 0, fields = 2)]
     UnknownConcession {
         /// The concession's key.
         concession: String,
-        /// The price's place in the offer.
+        /// The index of the price in the offer.
         price: u32,
     },
-    /// The seat map contradicts itself, or the hall has too many versions of it; the words say which.
+    /// The input is invalid, for example an inconsistent seat map or too many seat map versions. The message
+    /// gives the details.
     #[error("{0}")]
     #[stored(since = 0)]
     Invalid(String),
-    /// The ledger refuses: see its codes.
+    /// The ledger refused the change.
     #[error(transparent)]
     #[stored(since = 0)]
     Sale(marquee_ledger::Refusal),
-    /// The event or venue has no picture with this hash.
+    /// The event or venue has no image with this hash.
     #[error("there is no such picture")]
     #[stored(since = 8)]
     UnknownPicture,
-    /// A retry is useful once one is removed.
+    /// The event or venue has reached its limit of images. Remove one and retry.
     #[error("an event or a venue can have {PICTURES_MAX} pictures")]
     #[stored(since = 8)]
     TooManyPictures,
 }
 
 impl Refusal {
-    /// The stable number. Those of the ledger begin at 1,000 here.
+    /// Returns the refusal's stable numeric code. Ledger codes are offset by 1,000.
     #[must_use]
     pub const fn code(&self) -> u16 {
         match self {
@@ -398,7 +401,8 @@ impl Refusal {
 }
 
 impl Action {
-    /// The number of the venue that it is about, 0 for what belongs to no venue; none for what the group at hand decides.
+    /// Returns the number of the affected venue, 0 if the action concerns no venue, or `None` if the current
+    /// group handles it.
     #[must_use]
     pub fn partition(&self) -> Option<u32> {
         Some(match self {
@@ -420,7 +424,7 @@ impl Action {
             | Self::Reschedule { performance, .. }
             | Self::CancelPerformance { performance, .. }
             | Self::DeletePerformance { performance, .. } => performance.partition(),
-            // The two groups of a move have steps of their own.
+            // The source and destination groups each get their own steps.
             Self::Transfer(_) => return None,
         })
     }
@@ -433,42 +437,43 @@ impl Action {
 }
 
 impl Refusal {
-    /// Whether the same request may be answered otherwise a moment later, so that the refusal is no answer to keep.
+    /// Returns whether a retry may get a different answer shortly, in which case the refusal must not be
+    /// recorded.
     #[must_use]
     pub const fn is_transient(&self) -> bool {
         matches!(self, Self::Sale(refusal) if refusal.is_transient())
     }
 }
 
-/// What changed, for the copy in memory.
+/// A change event for the in-memory catalog.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
-    /// A venue is so.
+    /// A venue was created or updated.
     Venue(Arc<Venue>),
-    /// A venue is gone.
+    /// A venue was deleted.
     VenueGone(VenueId),
-    /// A hall is so.
+    /// A hall was created or updated.
     Hall(Arc<Hall>),
-    /// A hall is gone.
+    /// A hall was deleted.
     HallGone(HallId),
-    /// A version of a hall's seat map was drawn. It never changes.
+    /// A seat map version was added. Versions are immutable.
     SeatMap(HallId, u32, Arc<SeatMap>),
-    /// A version of a hall's seat map is gone.
+    /// A seat map version was deleted.
     SeatMapGone(HallId, u32),
-    /// An event is so.
+    /// An event was created or updated.
     Event(Arc<Event>),
-    /// An event is gone.
+    /// An event was deleted.
     EventGone(EventId),
-    /// A performance is so.
+    /// A performance was created or updated.
     Performance(Arc<Performance>),
-    /// A performance is gone.
+    /// A performance was deleted.
     PerformanceGone(PerformanceId),
-    /// Reviews say this of an event.
+    /// An event's review summary changed.
     Rating(EventId, Summary),
 }
 
 impl Created {
-    /// The venue, if it is one.
+    /// Returns the id if this is a venue.
     #[must_use]
     pub const fn venue(self) -> Option<VenueId> {
         match self {
@@ -477,7 +482,7 @@ impl Created {
         }
     }
 
-    /// The hall, if it is one.
+    /// Returns the id if this is a hall.
     #[must_use]
     pub const fn hall(self) -> Option<HallId> {
         match self {
@@ -486,7 +491,7 @@ impl Created {
         }
     }
 
-    /// The event, if it is one.
+    /// Returns the id if this is an event.
     #[must_use]
     pub const fn event(self) -> Option<EventId> {
         match self {
@@ -495,7 +500,7 @@ impl Created {
         }
     }
 
-    /// The performance, if it is one.
+    /// Returns the id if this is a performance.
     #[must_use]
     pub const fn performance(self) -> Option<PerformanceId> {
         match self {

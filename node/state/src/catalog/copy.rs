@@ -1,14 +1,16 @@
-//! The catalog in memory: what every list and detail is served from.
+//! The in-memory copy of the catalog, which serves all list and detail requests.
 //!
-//! The copy is filled when a group is opened, or by the feed, and follows the changes of every commit. The thread that
-//! commits only leaves its changes at the door ([`CatalogCopy::publish`]); the next reader takes them in before it
-//! reads, so that a long list never holds up a sale, and a reader sees everything that was answered before it came.
+//! The copy is loaded when a group is opened, or from the feed, and is then updated after every commit. The
+//! commit thread only queues its changes ([`CatalogCopy::publish`]), and the next reader applies them before
+//! reading. A slow list query therefore never blocks a sale, and a reader sees every write acknowledged
+//! before it started.
 //!
-//! A write costs a few look-ups in ordered trees, however large the catalog is. Performances of one event share their
-//! terms in memory when those are equal, as they mostly are.
+//! A write costs a few B-tree lookups, however large the catalog is. Performances of the same event share
+//! their terms in memory when those are equal, as they usually are.
 //!
-//! **Architecture invariant**: no look-up and no list has a draft or its performances unless its name says so. The exceptions take
-//! what only an owner has: the dates of an event that was looked up before, an owner's keys, and who has a hall.
+//! **Architecture invariant**: no lookup or list returns a draft or its performances unless the method's name
+//! says so. The exceptions need input that only an owner has: the performances of an event that was already
+//! looked up, lookups by external key, and hall occupancy checks.
 
 mod drafts;
 mod guard;
@@ -34,14 +36,15 @@ use super::pictures::PictureIndex;
 use super::tables::EntityKind;
 use crate::reviews::Summary;
 
-/// For how many ids the filter is made. With more it turns fewer away, and lets none out that is there.
+/// The number of ids that the Bloom filter is sized for. More ids raise the false positive rate, but never
+/// cause false negatives.
 const IDS_EXPECTED: usize = 2_000_000;
-/// The share of ids that do not exist and are looked up all the same.
+/// The Bloom filter's target false positive rate.
 const IDS_WRONG: f64 = 0.01;
 
-/// The catalog in memory.
+/// The in-memory copy of the catalog.
 pub struct CatalogCopy {
-    /// Turns away ids that never were, before anybody waits for the index. (A Bloom filter: it may err the other way.)
+    /// A Bloom filter that rejects unknown ids without locking the index. It can give false positives.
     ids: AtomicBloomFilter,
     index: RwLock<CatalogIndex>,
     door: Mutex<Vec<Change>>,
@@ -51,7 +54,7 @@ pub struct CatalogCopy {
 impl Default for CatalogCopy {
     fn default() -> Self {
         Self {
-            // Who makes ids that collide gains a look-up.
+            // A fixed seed is safe: crafting a collision only gains an attacker one lookup.
             ids: AtomicBloomFilter::with_false_pos(IDS_WRONG).seed(&0).expected_items(IDS_EXPECTED),
             index: RwLock::default(),
             door: Mutex::default(),
@@ -61,13 +64,13 @@ impl Default for CatalogCopy {
 }
 
 impl CatalogCopy {
-    /// Whether there may be a venue, hall, event or performance of this id. "No" is certain.
+    /// Returns whether a venue, hall, event or performance with this id may exist. `false` is definitive.
     #[must_use]
     pub fn may_have(&self, id: u128) -> bool {
         self.ids.contains(&id)
     }
 
-    /// Takes note of what a commit changed. Does not wait for readers.
+    /// Queues the changes of a commit. Does not wait for readers.
     pub fn publish(&self, changes: impl IntoIterator<Item = Change>) {
         let mut door = self.door.lock();
         for change in changes {
@@ -89,8 +92,8 @@ impl CatalogCopy {
         self.waiting.store(!door.is_empty(), Ordering::Release);
     }
 
-    /// The catalog with everything that was published before the call. Keep it for a moment only, never over an await.
-    /// A thread that is reading already sees what it saw.
+    /// Locks the index for reading, with all previously published changes applied. Hold the guard briefly,
+    /// and never across an await. A thread that already holds a guard gets the same view again.
     pub fn read(&self) -> CatalogGuard<'_> {
         CatalogGuard::of(&self.index, || self.current())
     }
@@ -109,14 +112,14 @@ impl CatalogCopy {
         RwLockWriteGuard::downgrade(index)
     }
 
-    /// What changed since the last call.
+    /// Returns the events and venues that changed since the last call.
     pub fn drain(&self) -> Dirty {
         drop(self.read());
         std::mem::take(&mut self.index.write().dirty)
     }
 }
 
-/// Everything but the seat maps, by id and in the orders in which it is listed.
+/// All entities except seat maps, indexed by id and by each listing order.
 #[derive(Default)]
 pub struct CatalogIndex {
     pub(super) venues: BTreeMap<VenueId, KnownVenue>,
@@ -125,36 +128,37 @@ pub struct CatalogIndex {
     pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
     pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
     pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
-    /// By [`name_hash`]: a million events' names would take several times the room.
+    /// Keyed by [`name_hash`], because the names for a million events would take several times as much
+    /// memory.
     by_performer: BTreeSet<(u64, EventId)>,
     drafts: drafts::Drafts,
     halls: BTreeMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
-    /// What owners call their things.
+    /// Entity ids by owner, kind and external key.
     keys: BTreeMap<(AccountId, EntityKind, String), u128>,
     ratings: BTreeMap<EventId, Summary>,
-    /// All of them.
+    /// The sum of all events' ratings.
     everybody: Summary,
     pictures: PictureIndex,
     generation: u64,
     dirty: Dirty,
 }
 
-/// What changed since it was last asked: events with their performances, and venues.
+/// The events and venues that changed since the last drain.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Dirty {
-    /// Events of which something changed: their words, their performances, a venue of theirs.
+    /// Events whose details, ratings, performances or venues changed.
     pub events: BTreeSet<EventId>,
-    /// Venues of which something changed.
+    /// Venues whose details or performances changed.
     pub venues: BTreeSet<VenueId>,
 }
 
 pub(super) struct KnownVenue {
     pub(super) venue: Arc<Venue>,
     pub(super) zone: TimeZone,
-    // Folded.
+    // Folded for comparison.
     pub(super) city: String,
-    // Looked up in the tables of places when a list first asks.
+    // Looked up lazily in the geographic tables.
     pub(super) first_name: OnceLock<String>,
     pub(super) point: OnceLock<Option<Point>>,
     pub(super) code: Option<PostalCode>,
@@ -167,107 +171,108 @@ pub(super) struct KnownEvent {
 }
 
 impl CatalogIndex {
-    /// Grows with every change: equal generations have equal content.
+    /// Returns a counter that is incremented on every change, so equal values imply equal content.
     #[must_use]
     pub const fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// A venue.
+    /// Looks up a venue by id.
     #[must_use]
     pub fn venue(&self, id: VenueId) -> Option<&Arc<Venue>> {
         self.venues.get(&id).map(|known| &known.venue)
     }
 
-    /// All venues, in the order in which they were made.
+    /// Iterates over all venues in creation order.
     pub fn venues_all(&self) -> impl Iterator<Item = &Arc<Venue>> {
         self.venues.values().map(|known| &known.venue)
     }
 
-    /// How many events there are.
+    /// Returns the number of published events.
     #[must_use]
     pub fn event_count(&self) -> usize {
         self.events.len()
     }
 
-    /// All events, in the order in which they were made.
+    /// Iterates over all published events in creation order.
     pub fn events_all(&self) -> impl Iterator<Item = &Arc<Event>> {
         self.events.values().map(|known| &known.event)
     }
 
-    /// What reviews say of an event.
+    /// Returns an event's review summary.
     #[must_use]
     pub fn rating(&self, id: EventId) -> Summary {
         self.ratings.get(&id).copied().unwrap_or_default()
     }
 
-    /// What an event is ranked by, from 1 to 5; see [`Summary::score`].
+    /// Returns an event's ranking score, from 1 to 5; see [`Summary::score`].
     #[must_use]
     pub fn score(&self, id: EventId) -> f64 {
         self.rating(id).score(&self.everybody)
     }
 
-    /// A venue's time zone; UTC if the venue is gone or names a zone that the node does not know.
+    /// Returns a venue's time zone, or UTC if the venue does not exist or this node does not know the zone.
     #[must_use]
     pub fn zone(&self, id: VenueId) -> TimeZone {
         self.venues.get(&id).map_or(TimeZone::UTC, |known| known.zone.clone())
     }
 
-    /// Which files of pictures are named.
+    /// Returns the index of referenced image files.
     #[must_use]
     pub const fn pictures(&self) -> &PictureIndex {
         &self.pictures
     }
 
-    /// A hall.
+    /// Looks up a hall by id.
     #[must_use]
     pub fn hall(&self, id: HallId) -> Option<&Arc<Hall>> {
         self.halls.get(&id)
     }
 
-    /// All halls.
+    /// Iterates over all halls.
     pub fn halls(&self) -> impl Iterator<Item = &Arc<Hall>> {
         self.halls.values()
     }
 
-    /// The halls of a venue, in the order in which they were made.
+    /// Iterates over a venue's halls in creation order.
     pub fn halls_of(&self, venue: VenueId) -> impl Iterator<Item = &Arc<Hall>> {
         let halls = self.venue_halls.range((venue, HallId(0))..=(venue, HallId(u128::MAX)));
         halls.filter_map(|(_, hall)| self.halls.get(hall))
     }
 
-    /// A public event.
+    /// Looks up a published event by id.
     #[must_use]
     pub fn event(&self, id: EventId) -> Option<&Arc<Event>> {
         self.events.get(&id).map(|known| &known.event)
     }
 
-    /// A performance, unless it is a draft's.
+    /// Looks up a performance by id, unless its event is a draft.
     #[must_use]
     pub fn performance(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
         self.performances.get(&id).filter(|performance| self.draft(performance.event).is_none())
     }
 
-    /// All performances of an event, by their start.
+    /// Iterates over an event's performances by start time.
     pub fn performances_of(&self, event: EventId) -> impl Iterator<Item = &Arc<Performance>> {
         let shown =
             self.by_event.range((event, 0, PerformanceId(0))..=(event, u64::MAX, PerformanceId(u128::MAX)));
         shown.filter_map(|(_, _, performance)| self.performances.get(performance))
     }
 
-    /// The performances of an event that start then or later, in their order. What is over is not walked over.
+    /// Iterates over an event's performances that start at or after `from_ms`, by start time. Earlier ones
+    /// are not scanned.
     pub fn ahead_of(&self, event: EventId, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let ahead = (event, from_ms, PerformanceId(0))..=(event, u64::MAX, PerformanceId(u128::MAX));
         self.by_event.range(ahead).filter_map(|(_, _, performance)| self.performances.get(performance))
     }
 
-    /// All performances that start within a time, its end excluded, in their order.
+    /// Iterates over the performances that start in `from_ms..until_ms`, by start time.
     pub fn starting(&self, from_ms: u64, until_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let within = (from_ms, PerformanceId(0))..(until_ms, PerformanceId(0));
         self.by_start.range(within).filter_map(|(_, performance)| self.performance(*performance))
     }
 
-    /// All performances that were made from then on, in their order.
+    /// Iterates over the performances created at or after `from_ms`, in creation order.
     pub fn made_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         self.performances
             .range(PerformanceId::from_parts(from_ms, 0, 0)..)
@@ -275,28 +280,28 @@ impl CatalogIndex {
             .filter(|performance| self.draft(performance.event).is_none())
     }
 
-    /// The performances of a venue that start then or later, in their order.
+    /// Iterates over a venue's performances that start at or after `from_ms`, by start time.
     pub fn ahead_at(&self, venue: VenueId, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
         self.by_venue.range(ahead).filter_map(|(_, _, performance)| self.performance(*performance))
     }
 
-    /// The events in which somebody performs, whatever the name's case and accents; the youngest first.
+    /// Iterates over a performer's events, newest first. The name is matched ignoring case and accents.
     pub fn featuring(&self, name: &str) -> impl Iterator<Item = &Arc<Event>> {
         let hash = name_hash(name);
         let events = self.by_performer.range((hash, EventId(0))..=(hash, EventId(u128::MAX)));
         events.rev().filter_map(|(_, event)| self.event(*event))
     }
 
-    /// How many performances a venue has from then on; a thousand are as good as more.
+    /// Counts a venue's performances that start at or after `from_ms`, up to 1,000.
     #[must_use]
     pub fn count_ahead(&self, venue: VenueId, from_ms: u64) -> usize {
         let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
         self.by_venue.range(ahead).filter_map(|(_, _, id)| self.performance(*id)).take(1_000).count()
     }
 
-    /// A performance but this one that has the hall at some time between. One that has been there for more than a day is left to
-    /// the ledger, which decides.
+    /// Returns a performance other than `but` that occupies the hall during the given period. Ignores those
+    /// that started more than a day earlier; the ledger makes the final check.
     #[must_use]
     pub fn in_hall(
         &self,
@@ -317,7 +322,7 @@ impl CatalogIndex {
         })
     }
 
-    /// Whether a performance that takes place starts in the hall within the window, its ends included.
+    /// Returns whether a scheduled performance starts in the hall within `from_ms..=to_ms`.
     #[must_use]
     pub fn is_hall_taken(&self, hall: &Hall, from_ms: u64, to_ms: u64) -> bool {
         let window = (hall.venue, from_ms, PerformanceId(0))..=(hall.venue, to_ms, PerformanceId(u128::MAX));
@@ -325,7 +330,7 @@ impl CatalogIndex {
         shown.any(|shown| shown.hall == hall.id && shown.status == PerformanceStatus::Scheduled)
     }
 
-    /// The next performance of an event that takes place.
+    /// Returns an event's next performance that is not canceled.
     #[must_use]
     pub fn next_of(&self, event: EventId, now_ms: u64) -> Option<&Arc<Performance>> {
         let coming = (event, now_ms, PerformanceId(0))..=(event, u64::MAX, PerformanceId(u128::MAX));
@@ -333,7 +338,7 @@ impl CatalogIndex {
         coming.into_iter().find(|performance| performance.status == PerformanceStatus::Scheduled)
     }
 
-    /// The id of what an owner knows by this key.
+    /// Returns the id of the entity with this owner, kind and external key.
     #[must_use]
     pub fn keyed(&self, owner: AccountId, kind: EntityKind, key: &str) -> Option<u128> {
         self.keys.get(&(owner, kind, key.to_owned())).copied()
@@ -373,7 +378,7 @@ impl CatalogIndex {
                     self.venue_halls.remove(&(hall.venue, id));
                 }
             }
-            // Seat maps are read when somebody looks at them.
+            // Seat maps are loaded on demand.
             Change::SeatMap(..) | Change::SeatMapGone(..) => {}
             Change::Event(event) => self.take_event(event),
             Change::EventGone(id) => {
@@ -401,7 +406,7 @@ impl CatalogIndex {
                 self.dirty.venues.insert(venue.id);
                 self.mark_events_in(venue.id);
             }
-            // Performances may be known before their hall.
+            // Performances may arrive before their hall.
             Change::Hall(hall) => self.mark_events_in(hall.venue),
             Change::VenueGone(id) => _ = self.dirty.venues.insert(*id),
             Change::Event(event) => _ = self.dirty.events.insert(event.id),
@@ -409,7 +414,7 @@ impl CatalogIndex {
             Change::Performance(performance) => {
                 self.dirty.events.insert(performance.event);
                 self.dirty.venues.insert(performance.venue);
-                // It may have been another event's.
+                // The performance may have belonged to a different event before.
                 if let Some(before) = self.performances.get(&performance.id) {
                     self.dirty.events.insert(before.event);
                 }
@@ -441,7 +446,8 @@ impl CatalogIndex {
     fn take_venue(&mut self, venue: &Arc<Venue>) {
         let facts = &venue.facts;
         let known = KnownVenue {
-            // Zones are checked where they enter; a database that lost one since is no reason to stop.
+            // Zones are validated on input. If the time zone database has dropped one since, fall back to
+            // UTC.
             zone: TimeZone::get(&facts.time_zone).unwrap_or(TimeZone::UTC),
             city: fold(&facts.city),
             first_name: OnceLock::new(),
@@ -503,7 +509,7 @@ impl CatalogIndex {
     }
 }
 
-/// The same for names that differ in case and accents only. A name without letters counts as it is written.
+/// Hashes a name, ignoring case and accents. A name without letters is hashed as is.
 fn name_hash(name: &str) -> u64 {
     let folded = fold(name);
     BuildHasherDefault::<DefaultHasher>::new().hash_one(if folded.is_empty() { name } else { &folded })

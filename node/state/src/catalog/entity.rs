@@ -1,8 +1,8 @@
-//! What the catalog knows: venues, halls, events and performances.
+//! The catalog's entities: venues, halls, events and performances.
 //!
-//! An entity is its identity (id, owner, version) and its facts, which its owner writes as a whole. Instants are
-//! milliseconds since 1970, UTC. The ids of halls and performances carry their venue's number, so that they route
-//! themselves.
+//! An entity consists of its identity (id, owner, version) and its *facts*: the descriptive fields, which the
+//! owner replaces as a whole. Times are Unix milliseconds. Hall and performance ids contain their venue's
+//! number, so requests can be routed by id alone.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -18,69 +18,69 @@ use serde::Deserialize;
 use super::showcase::{Picture, Showcase};
 use crate::levels;
 
-/// What every entity has.
+/// The metadata common to all entities.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Stamp {
-    /// Counts the writes, from 1. An update names the version that it changes.
+    /// Starts at 1 and is incremented on every write. Updates specify the version they expect.
     pub version: u64,
-    /// When it was made.
+    /// The creation time.
     pub created_ms: u64,
-    /// When it was last written.
+    /// The time of the last write.
     pub updated_ms: u64,
-    /// Who may write it.
+    /// The account that may modify the entity.
     pub owner: AccountId,
-    /// The name that its owner knows it by, for imports: unique for an owner and a kind of entity.
+    /// The owner's external key, used by imports. Unique per owner and entity kind.
     pub key: Option<String>,
 }
 
-/// A place where events take place.
+/// A location that hosts performances.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Venue {
-    /// Its id; the id's owner field is the venue's number.
+    /// The venue's id, whose owner field is the venue number.
     pub id: VenueId,
     /// Version and owner.
     pub stamp: Stamp,
-    /// What is told of it.
+    /// The descriptive fields.
     pub facts: VenueFacts,
-    /// In the order of the gallery. Of level 8.
+    /// The venue's images, in gallery order. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
     pub pictures: Vec<Picture>,
 }
 
-/// What is told of a venue.
+/// The descriptive fields of a venue.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct VenueFacts {
-    /// Its name.
+    /// The display name.
     pub name: String,
-    /// What it is.
+    /// The type of venue.
     pub kind: VenueKind,
-    /// Street and number.
+    /// The street address.
     pub address: String,
-    /// Its city.
+    /// The city.
     pub city: String,
-    /// State or region, abbreviated where that is the custom. May be empty.
+    /// The state or region, abbreviated where customary. May be empty.
     pub region: String,
-    /// ISO 3166 code of two letters.
+    /// The two-letter ISO 3166 country code.
     pub country: String,
     /// Postal code.
     pub zip: String,
-    /// Where on earth.
+    /// The geographic coordinates.
     pub point: Option<Point>,
-    /// Name of its time zone in the IANA database.
+    /// The IANA time zone name.
     pub time_zone: String,
 }
 
-/// A point on earth, in millionths of a degree: exact to eleven centimetres.
+/// Geographic coordinates in millionths of a degree, which is a precision of 11 cm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Point {
-    /// North of the equator.
+    /// The latitude; positive is north.
     pub lat_micro: i32,
-    /// East of Greenwich.
+    /// The longitude; positive is east.
     pub lon_micro: i32,
 }
 
@@ -88,29 +88,29 @@ pub struct Point {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Hall {
-    /// Its id.
+    /// The unique id of the hall.
     pub id: HallId,
     /// Version and owner.
     pub stamp: Stamp,
-    /// The venue that it is in.
+    /// The venue that contains the hall.
     pub venue: VenueId,
-    /// Its name.
+    /// The display name.
     pub name: String,
-    /// What is known of its seat maps without reading them: version `n` stands at `n - 1`. Never empty.
+    /// A summary of each seat map version; version `n` is at index `n - 1`. Never empty.
     pub maps: Vec<MapSummary>,
 }
 
-/// What is known of a seat map without reading it.
+/// A summary of a seat map, available without loading the map.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct MapSummary {
     /// The price categories; prices refer to them by index.
     pub categories: Vec<Category>,
-    /// How many numbered seats it has.
+    /// The number of numbered seats.
     pub seats: u32,
-    /// How many people its general-admission areas admit.
+    /// The total capacity of the general-admission areas.
     pub standing: u32,
-    /// How many of the seats are places for wheelchairs.
+    /// The number of seats that are wheelchair spaces.
     #[serde(default)]
     pub accessible: u32,
 }
@@ -119,68 +119,70 @@ pub struct MapSummary {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Category {
-    /// What prices refer to it by.
+    /// The key that prices refer to.
     pub key: String,
-    /// What people read.
+    /// The display name.
     pub name: String,
-    /// `#rrggbb`.
+    /// The color, as `#rrggbb`.
     pub color: String,
 }
 
-/// What is shown.
+/// An event, such as a movie, play or concert, which can have many performances.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Event {
-    /// Its id.
+    /// The unique id of the event.
     pub id: EventId,
-    /// Version and owner: the organizer.
+    /// Version and owner. The owner is the organizer.
     pub stamp: Stamp,
-    /// What is told of it.
+    /// The descriptive fields.
     pub facts: EventFacts,
-    /// How it is presented. Of level 8.
+    /// Images, promotion and draft status. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
     pub showcase: Showcase,
 }
 
-/// What is told of an event. It is written by position, up to its last field that says something.
+/// The descriptive fields of an event. Serialized by position, omitting trailing optional fields that have
+/// their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 9)]
 pub struct EventFacts {
-    /// What it is.
+    /// The type of event.
     pub kind: EventKind,
-    /// Its title.
+    /// The display title.
     pub title: String,
-    /// Some sentences. May be empty.
+    /// A free-text description. May be empty.
     pub description: String,
-    /// Who presents it. May be empty.
+    /// The presenter. May be empty.
     pub host: String,
-    /// Who performs.
+    /// The performers' names.
     pub performers: Vec<String>,
-    /// Its genres.
+    /// The genres.
     pub genres: Vec<String>,
-    /// The language that is spoken, as a BCP 47 tag. May be empty.
+    /// The spoken language, as a BCP 47 tag. May be empty.
     pub language: String,
-    /// How long it lasts, in minutes.
+    /// The duration in minutes.
     pub duration_min: Option<u32>,
-    /// For whom it is fit, in the words of its country. May be empty.
+    /// The age rating, in the local rating system. May be empty.
     pub age_rating: String,
     /// The languages of its subtitles or surtitles, as BCP 47 tags.
     #[stored(since = 2)]
     #[serde(default)]
     pub subtitle_languages: Vec<String>,
-    /// How many hours before its dates people are reminded: 0 if they are not, and on the day before unless it is said. Of level 6.
+    /// How many hours before each performance reminders are sent. 0 disables them; the default is the day
+    /// before. Added in feature level 6.
     #[stored(since = 6)]
     #[serde(default)]
     pub reminder_hours: Option<u16>,
-    /// The web address of its trailer. May be empty. Of level 8.
+    /// The trailer's URL. May be empty. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
     pub trailer: String,
 }
 
 impl EventFacts {
-    /// How long it has its hall.
+    /// Returns how long a performance occupies its hall: the duration, or a default if none is set.
     #[must_use]
     pub fn length_ms(&self) -> u64 {
         self.duration_min.map_or(LENGTH_USUAL_MS, |minutes| u64::from(minutes) * 60_000)
@@ -199,62 +201,62 @@ impl EventFacts {
     }
 }
 
-/// One dated showing of an event in one hall.
+/// One showing of an event, at a specific time in one hall.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 12)]
 pub struct Performance {
-    /// Its id.
+    /// The unique id of the performance.
     pub id: PerformanceId,
     /// Version and owner.
     pub stamp: Stamp,
-    /// What is shown.
+    /// The event being performed.
     pub event: EventId,
     /// The hall's venue.
     pub venue: VenueId,
-    /// Where.
+    /// The hall where it takes place.
     pub hall: HallId,
-    /// Which version of the hall's seat map is sold.
+    /// The version of the hall's seat map that is on sale.
     pub seat_map_version: u32,
-    /// When.
+    /// The start and sale times.
     pub schedule: Schedule,
-    /// On which terms. Performances of one event mostly share them.
+    /// The terms of sale, usually shared among an event's performances.
     pub sale: Arc<Sale>,
-    /// Whether it takes place.
+    /// Whether it is scheduled or canceled.
     pub status: PerformanceStatus,
-    /// What the buyers were told when it was called off. Empty while it takes place.
+    /// The cancellation reason given to buyers. Empty unless the performance is canceled.
     pub cancelled_because: String,
-    /// When it was to start before its start was moved for the last time.
+    /// The start time before the most recent rescheduling.
     #[serde(default)]
     pub moved_from_ms: Option<u64>,
-    /// What it has for those who need it; places for wheelchairs are the hall's.
+    /// The accessibility services offered. Wheelchair spaces are a property of the hall.
     #[serde(default)]
     pub accessibility: BTreeSet<Aid>,
-    /// In which version it is shown. Of level 8.
+    /// The presentation formats, such as 3D or dubbed. Added in feature level 8.
     #[stored(since = 8)]
     #[serde(default)]
     pub formats: BTreeSet<Format>,
 }
 
-/// When a performance takes place and is sold.
+/// The start and sale times of a performance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Schedule {
-    /// When it starts.
+    /// The start time.
     pub starts_at_ms: u64,
     /// When the doors open.
     pub doors_at_ms: Option<u64>,
-    /// When the sale begins.
+    /// The start of the sale.
     pub on_sale_from_ms: u64,
-    /// When it ends.
+    /// The end of the sale.
     pub on_sale_until_ms: u64,
-    /// How long it has its hall; the group's home says so.
+    /// How long the performance occupies its hall. Set by the group's leader.
     #[stored(since = 2)]
     #[serde(default)]
     pub occupancy: Option<Occupancy>,
 }
 
 impl Schedule {
-    /// A schedule with which terms can be checked while their times are not known.
+    /// A placeholder schedule, for validating terms before the times are known.
     pub const NOMINAL: Self =
         Self { starts_at_ms: 1, doors_at_ms: None, on_sale_from_ms: 0, on_sale_until_ms: 1, occupancy: None };
 
@@ -265,19 +267,19 @@ impl Schedule {
         if self.occupancy.is_none() { Level::FIRST } else { levels::HALLS }
     }
 
-    /// Whether others are meant to be in the hall at the same time.
+    /// Returns whether other performances may use the hall at the same time.
     #[must_use]
     pub fn shares_hall(&self) -> bool {
         self.occupancy.is_some_and(|occupancy| occupancy.is_shared)
     }
 
-    /// From when on nobody can buy: the sale is over, or the performance is.
+    /// Returns when buying stops: at the end of the sale or of the performance, whichever comes first.
     #[must_use]
     pub fn sold_until_ms(&self) -> u64 {
         self.occupancy.map_or(u64::MAX, |occupancy| occupancy.sold_until_ms()).min(self.on_sale_until_ms)
     }
 
-    /// Until when the hall is taken.
+    /// Returns the time until which the hall is occupied.
     #[must_use]
     pub fn hall_until_ms(&self) -> u64 {
         let usual_ms = self.starts_at_ms.saturating_add(LENGTH_USUAL_MS);
@@ -289,49 +291,49 @@ impl Schedule {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct Sale {
-    /// Of all prices.
+    /// The currency of all prices.
     pub currency: Currency,
     /// Keys of the concessions; the first is the default.
     pub concessions: Vec<String>,
-    /// By index of the seat map's categories and of the concessions.
+    /// The prices, by index of seat map category and concession.
     pub prices: Vec<Price>,
-    /// When a buyer gets how much back.
+    /// The refund deadline and share.
     pub refund: RefundPolicy,
-    /// The most live tickets of one customer; 0 for no limit.
+    /// The maximum number of valid tickets per customer; 0 for no limit.
     pub ticket_limit: u16,
-    /// How long seats are kept.
+    /// The hold and payment timeouts.
     pub pace: Pace,
 }
 
-/// How long seats are kept while somebody decides and pays.
+/// The timeouts for holding seats while a customer decides and pays.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Pace {
     /// How long a hold lasts.
     pub hold_ms: u64,
-    /// By how much it can be extended, once.
+    /// The length of a hold's one allowed extension.
     pub extension_ms: u64,
-    /// The least time to pay from placing the order.
+    /// The minimum time allowed for payment after the order is placed.
     pub payment_ms: u64,
 }
 
 impl Point {
-    /// From degrees; none if they are not on earth.
+    /// Converts from degrees. Returns `None` if either value is out of range.
     #[must_use]
     pub fn from_degrees(lat: f64, lon: f64) -> Option<Self> {
         let on_earth = (-90.0..=90.0).contains(&lat) && (-180.0..=180.0).contains(&lon);
-        // 180 million fits.
+        // 180 million fits in an `i32`.
         on_earth
             .then(|| Self { lat_micro: (lat * 1e6).round() as i32, lon_micro: (lon * 1e6).round() as i32 })
     }
 
-    /// Degrees north.
+    /// Returns the latitude in degrees.
     #[must_use]
     pub fn lat(self) -> f64 {
         f64::from(self.lat_micro) / 1e6
     }
 
-    /// Degrees east.
+    /// Returns the longitude in degrees.
     #[must_use]
     pub fn lon(self) -> f64 {
         f64::from(self.lon_micro) / 1e6
@@ -339,14 +341,14 @@ impl Point {
 }
 
 impl Hall {
-    /// The version of the seat map that performances get unless they say otherwise.
+    /// Returns the latest seat map version, which is the default for new performances.
     #[must_use]
     pub fn latest_map(&self) -> u32 {
-        // The part keeps at most `MAPS_MAX` versions.
+        // A hall has at most `MAPS_MAX` versions, so the cast is safe.
         self.maps.len() as u32
     }
 
-    /// What is known of a version of the seat map.
+    /// Returns the summary of a seat map version.
     #[must_use]
     pub fn map(&self, version: u32) -> Option<&MapSummary> {
         self.maps.get((version as usize).checked_sub(1)?)
@@ -354,7 +356,7 @@ impl Hall {
 }
 
 impl MapSummary {
-    /// How many tickets it can sell.
+    /// Returns the total capacity, seated and standing.
     #[must_use]
     pub const fn capacity(&self) -> u64 {
         self.seats as u64 + self.standing as u64
@@ -362,7 +364,7 @@ impl MapSummary {
 }
 
 impl Performance {
-    /// What the ledger has to know of it.
+    /// Returns the performance's terms for the ledger.
     #[must_use]
     pub fn terms(&self) -> Terms {
         Terms {
@@ -394,10 +396,10 @@ macro_rules! words {
         }
 
         impl $name {
-            /// All of them.
+            /// All variants.
             pub const ALL: &'static [Self] = &[$(Self::$variant),+];
 
-            /// Its word in documents and addresses.
+            /// Returns the name used in API documents and URLs.
             #[must_use]
             pub const fn word(self) -> &'static str {
                 match self {
@@ -416,7 +418,7 @@ macro_rules! words {
             type Err = UnknownWord;
 
             fn from_str(text: &str) -> Result<Self, UnknownWord> {
-                // Capitals, and blanks between two words, make no difference.
+                // Ignore case, and accept spaces in place of underscores.
                 let text = crate::visible::plain(text).replace(' ', "_");
                 let found = Self::ALL.iter().find(|known| known.word().eq_ignore_ascii_case(&text));
                 found.copied().ok_or(UnknownWord { allowed: concat!($($word, " "),+).trim_ascii_end() })
@@ -425,16 +427,16 @@ macro_rules! words {
     };
 }
 
-/// A word that is not one of a list.
+/// The error for a value that is not one of the allowed names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("write one of: {allowed}")]
 pub struct UnknownWord {
-    /// The words of the list, with spaces between them.
+    /// The allowed names, separated by spaces.
     pub allowed: &'static str,
 }
 
 words! {
-    /// What a venue is.
+    /// The type of a venue.
     #[derive(Default)]
     VenueKind {
         /// For plays and shows.
@@ -443,10 +445,10 @@ words! {
         /// For movies.
         #[stored(since = 0)]
         Cinema = "cinema",
-        /// For sport and large concerts, under a roof.
+        /// Indoors, for sports and large concerts.
         #[stored(since = 0)]
         Arena = "arena",
-        /// For sport, open to the sky.
+        /// Outdoors, for sports.
         #[stored(since = 0)]
         Stadium = "stadium",
         /// For music.
@@ -458,7 +460,7 @@ words! {
         /// For standing and dancing.
         #[stored(since = 0)]
         Club = "club",
-        /// For comedians.
+        /// For stand-up comedy.
         #[stored(since = 0)]
         ComedyClub = "comedy_club",
         /// Open air.
@@ -472,7 +474,7 @@ words! {
 }
 
 words! {
-    /// What an event is.
+    /// The type of an event.
     #[derive(Default)]
     EventKind {
         /// A film.
@@ -499,7 +501,7 @@ words! {
         /// Stand-up and the like.
         #[stored(since = 0)]
         Comedy = "comedy",
-        /// For children and those who bring them.
+        /// For children and families.
         #[stored(since = 0)]
         Family = "family",
         /// Several days or stages.
@@ -516,7 +518,7 @@ words! {
 }
 
 words! {
-    /// What a performance has for those who need it.
+    /// An accessibility service offered at a performance.
     Aid {
         /// Captions or surtitles.
         #[stored(since = 0)]
@@ -530,14 +532,14 @@ words! {
         /// A hearing loop or headsets.
         #[stored(since = 0)]
         Hearing = "hearing",
-        /// With softer sound and light, and doors that stay open.
+        /// A relaxed performance, with softer sound and light and open doors.
         #[stored(since = 0)]
         Relaxed = "relaxed",
     }
 }
 
 words! {
-    /// In which version a performance is shown.
+    /// The presentation format of a performance.
     Format {
         /// Stereoscopic.
         #[stored(since = 8)]
@@ -545,10 +547,10 @@ words! {
         /// On an IMAX screen.
         #[stored(since = 8)]
         Imax = "imax",
-        /// In the language in which it was made.
+        /// In the original language.
         #[stored(since = 8)]
         Original = "original",
-        /// In the language of the place.
+        /// Dubbed into the local language.
         #[stored(since = 8)]
         Dubbed = "dubbed",
         /// With subtitles.
@@ -573,7 +575,7 @@ mod tests {
             let title = "Hamlet".to_owned();
             let facts = EventFacts { title, subtitle_languages, reminder_hours, ..EventFacts::default() };
             let bytes = rmp_serde::to_vec(&facts).unwrap();
-            // A list of so many.
+            // The first byte is a MessagePack array header with the field count.
             assert_eq!((bytes[0], facts.required_level()), (0x90 + fields, level));
             assert_eq!(rmp_serde::from_slice::<EventFacts>(&bytes).unwrap(), facts);
         }

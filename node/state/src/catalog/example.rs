@@ -1,11 +1,11 @@
-//! A hall for tests and examples.
+//! A sample seat map for tests and examples.
 
 use marquee_ledger::layout::SeatKind;
 
 use super::entity::Category;
 use super::seat_map::{MapArea, MapRow, SeatColumns, SeatFlags, SeatMap, Section, Stage};
 
-/// Two rows of three and two seats, an aisle in the first, and a floor for 100.
+/// Returns a map with a row of three seats split by an aisle, a row of two, and a standing area for 100.
 #[must_use]
 pub fn small_map() -> SeatMap {
     let category = |key: &str, name: &str| Category {

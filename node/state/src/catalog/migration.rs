@@ -1,67 +1,69 @@
-//! How a venue's entities move to another group, with what its ledger has of it.
+//! Migration of a venue's catalog entities to another group, together with its ledger data.
 //!
-//! The catalog's part of each step of [`marquee_ledger::migration`] is in the same log entry as the ledger's. Entities are
-//! whole objects, and few: they are copied before the venue is frozen; when it is, those that differ are sent again, and
-//! the *manifest* names all that there is, each with its hash. The destination settles when it has just these.
+//! Each step of [`marquee_ledger::migration`] has a catalog counterpart in the same log entry. Entities are
+//! few, and are copied whole before the venue is frozen. After the freeze, changed entities are sent again,
+//! along with a *manifest* that lists every entity and its hash. The destination *settles* (takes ownership)
+//! once it has exactly those entities.
 //!
-//! Nothing is told when a venue departs or is forgotten: every node goes on with what it knows. When the venue has
-//! settled, all of it is told by its new group, with stamps above those of its former one.
+//! No change events are published when a venue leaves a group or is purged from it, so every node keeps its
+//! current view. After settling, the new group publishes all of the venue's entities with higher stamps than
+//! the previous group used.
 
 use marquee_ledger::migration::{Blob, KeptAnswer};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// A step of a venue's move.
+/// One step of a venue migration.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Step {
-    /// What the ledger does.
+    /// The ledger's part of the step.
     pub ledger: marquee_ledger::migration::Step,
-    /// Entities that go with an arriving piece.
+    /// The entities that accompany an arriving chunk of ledger data.
     pub items: Vec<Item>,
-    /// All that there is, when the venue settles.
+    /// The complete list of entities, sent when the venue settles.
     pub manifest: Option<Manifest>,
-    /// Answers that keys were given for what was asked of the catalog.
+    /// The idempotency records of the venue's catalog commands.
     pub answers: Vec<KeptAnswer>,
 }
 
-/// A record of the catalog on its way.
+/// A catalog record in transit.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Item {
-    /// Which.
+    /// The record's identifier.
     pub name: ItemName,
-    /// As it stands in its table.
+    /// The encoded record, as stored in its table.
     pub record: Blob,
 }
 
-/// Which record of the catalog.
+/// The identifier of a catalog record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct ItemName {
-    /// What it is.
+    /// The record's type.
     pub kind: ItemKind,
-    /// Its id; that of its hall for a seat map.
+    /// The entity's id, or the hall's id for a seat map.
     pub id: u128,
     /// A seat map's version; 0 for the others.
     pub version: u32,
 }
 
-/// Something that was written after an instant.
+/// A record that was modified after a given time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct ChangedItem {
-    /// What.
+    /// The record's identifier.
     pub name: ItemName,
     /// The hash of its record.
     pub hash: u128,
-    /// What people call it; of a performance, what was done with it, if that is not all of it.
+    /// The display name. For a performance, an optional description of the change.
     pub label: String,
-    /// When, in milliseconds since 1970.
+    /// The modification time, in Unix milliseconds.
     pub updated_ms: u64,
 }
 
-/// What a record is.
+/// The type of a catalog record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum ItemKind {
     /// A venue.
@@ -78,48 +80,50 @@ pub enum ItemKind {
     Performance,
 }
 
-/// All that there is of a venue.
+/// The complete list of a venue's catalog records.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Manifest {
-    /// Each with the hash of its record; that of a seat map, which never changes, is 0.
+    /// Each record with its hash. Seat maps are immutable, so their hash is 0.
     pub items: Vec<(ItemName, u128)>,
-    /// The last number that an id of the source has: whoever takes over counts on from there.
+    /// The source group's id counter, from which the destination continues.
     pub counter: u64,
-    /// No news of it that the source has told, or will tell, has a higher stamp.
+    /// An upper bound on the stamps of all change events that the source has published or will publish for
+    /// the venue.
     pub stamp: u64,
 }
 
-/// Where a venue stands with a group's catalog.
+/// A venue's migration status in this group's catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Migration {
-    /// The epoch of the group's placement of it.
+    /// The epoch of the venue's placement in this group.
     pub(super) epoch: u64,
-    /// How far it is.
+    /// The current stage.
     pub(super) stage: MigrationStage,
 }
 
-/// How far a venue is with a group's catalog.
+/// The stage of a venue's migration in this group's catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub(super) enum MigrationStage {
-    /// It is written here.
+    /// This group owns the venue and accepts writes.
     #[stored(since = 0)]
     Owned,
-    /// Nobody writes to it.
+    /// The venue is leaving and accepts no writes.
     #[stored(since = 0)]
     Frozen,
-    /// It is not here whole yet.
+    /// The venue is still being copied into this group.
     #[stored(since = 0)]
     Arriving,
-    /// It is not here any more.
+    /// The venue has left this group.
     #[stored(since = 0)]
     Gone,
 }
 
 impl MigrationStage {
-    /// Whether the group tells what the venue is. While it is frozen, another group may have it already, whose news have
-    /// lower stamps than this one's by then; all nodes know what was told before.
+    /// Returns whether this group publishes change events for the venue. It must not while the venue is
+    /// frozen, because another group may already own it, with stamps that are by then lower than this
+    /// group's. All nodes keep what was published earlier.
     pub(super) const fn is_told(self) -> bool {
         match self {
             Self::Owned => true,
@@ -128,7 +132,7 @@ impl MigrationStage {
     }
 }
 
-/// The hash by which a manifest knows a record.
+/// Returns a record's hash for the manifest.
 #[must_use]
 pub fn hash_of(record: &[u8]) -> u128 {
     let mut hash = [0; 16];
@@ -136,7 +140,7 @@ pub fn hash_of(record: &[u8]) -> u128 {
     u128::from_le_bytes(hash)
 }
 
-/// The venue that an id names.
+/// Extracts the venue number from an id.
 pub(super) const fn owner_in(id: u128) -> u32 {
     (id >> 48) as u32
 }

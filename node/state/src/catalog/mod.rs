@@ -1,20 +1,23 @@
-//! The catalog: venues with their halls and seat maps, events, and the performances that are sold.
+//! The catalog: venues with their halls and seat maps, events, and performances.
 //!
-//! The catalog says what there is to sell, the ledger sells it. They are two parts of one state machine, and a
-//! performance is in both: here with its event, its hall and its times for everyone to read, there with its terms and
-//! its seats. Both are written by the same log entry, or neither is: the [part](Catalog) checks what it can check,
-//! then asks the ledger, whose refusal (seats in use, orders exist) becomes the catalog's, and only then writes its own
-//! tables. So no crash and no refusal leaves a performance in one of them alone.
+//! The catalog describes what is for sale, and the ledger sells it. Both are parts of one state machine, and
+//! a performance exists in both: the catalog holds its public data (event, hall and times), and the ledger
+//! holds its terms and seats. A log entry updates both or neither. The [part](Catalog) validates the command,
+//! then calls the ledger, and only then writes its own tables. A ledger refusal (seats in use, existing
+//! orders) becomes the catalog's refusal. No crash or refusal can therefore leave a performance in only one
+//! of them.
 //!
-//! Every entity has one writer, its owner; updates name the version that they change, and lose against a newer one.
-//! Lists and details are served from the [copy](CatalogCopy), an index in memory over all entities except the seat
-//! maps, which are large: those are read from the tables and kept encoded while they are asked for.
+//! Only an entity's owner or an operator can modify it. Updates specify the version they expect, and fail if
+//! there is a newer one. Lists and details are served from the [copy](CatalogCopy), an in-memory index of all
+//! entities except seat maps. Seat maps are large, so they are read from the tables on demand and cached in
+//! encoded form.
 //!
-//! A venue's entities move with it from one group to another: see [`migration`].
+//! When a venue moves to another group, its entities move with it; see [`migration`].
 //!
-//! Reading order: [`entity`], [`seat_map`], [`command`], [`checks`], `part` with its `tables`, [`copy`] with [`query`].
+//! Reading order: [`entity`], [`seat_map`], [`command`], [`checks`], `part` with its `tables`, [`copy`] with
+//! [`query`].
 //!
-//! **Architecture invariant**: nothing here knows JSON or status codes, and nothing here knows how many seats are free.
+//! **Architecture invariant**: this module does not deal with JSON, status codes or seat availability.
 
 pub mod best_seats;
 pub mod checks;

@@ -1,4 +1,4 @@
-//! The catalog's part of the state machine: every write to its tables.
+//! The catalog part of the state machine. All writes to its tables happen here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,15 +27,15 @@ use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
-/// How many versions of its seat map a hall can have.
+/// The maximum number of seat map versions per hall.
 const MAPS_MAX: usize = 500;
 
-/// The ledger, as the catalog sees it: asked within the same log entry.
+/// The catalog's interface to the ledger. Calls take effect within the same log entry.
 pub trait Sales {
-    /// Applies a command. What is refused has changed nothing.
+    /// Applies a ledger command. A refused command changes nothing.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     fn ask(
         &mut self,
         command: marquee_ledger::Command,
@@ -45,36 +45,38 @@ pub trait Sales {
 /// The catalog of one group.
 pub struct Catalog {
     names: Names,
-    /// Where the venues stand that move or have moved.
+    /// The migration status of each venue that is moving or has moved.
     migrations: BTreeMap<u32, Migration>,
     news_lead: u64,
 }
 
 impl Catalog {
-    /// A catalog whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace), migrations: BTreeMap::new(), news_lead: 0 }
     }
 
-    /// The epoch at which this group owns a venue; 0 for one that never moved, and for what belongs to no venue.
+    /// Returns the epoch at which this group owns a venue. It is 0 for a venue that never moved, and for
+    /// entities without a venue.
     #[must_use]
     pub fn epoch_of(&self, owner: u32) -> u64 {
         self.migrations.get(&owner).map_or(0, |migration| migration.epoch)
     }
 
-    /// The venues of which there may be something here, and which are another group's.
+    /// Returns the venues that may have records here but belong to another group.
     #[must_use]
     pub fn away(&self) -> BTreeSet<u32> {
         let away = self.migrations.iter().filter(|(_venue, migration)| !migration.stage.is_told());
         away.map(|(venue, _migration)| *venue).collect()
     }
 
-    /// By how much the stamps of this group's news are ahead of its log.
+    /// Returns the offset between this group's log index and the stamps of its change events.
     ///
-    /// News of one object are told by one group after another; of two, the one with the higher stamp is right. A stamp is
-    /// the index of the entry that made the news and this lead, which grows when a venue settles whose former group was
-    /// further: so it orders the news of one group as its log does, and those of a venue over all groups.
+    /// Successive groups may publish changes to the same entity, and the higher stamp wins. A stamp is the
+    /// index of the log entry that caused the change, plus this offset. The offset grows when a venue arrives
+    /// from a group with higher stamps. Stamps therefore follow log order within a group, and keep increasing
+    /// for a venue across groups.
     #[must_use]
     pub const fn news_lead(&self) -> u64 {
         self.news_lead
@@ -87,7 +89,8 @@ impl Part for Catalog {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Seat maps are large: they are told when they are drawn. Venues that are frozen or not here whole are not told.
+    /// Omits seat maps, which are large and are published when created, and venues that are frozen or not
+    /// fully present.
     fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
         let tables = Tables::open(state, &self.names)?;
         self.migrations = tables.migrations()?;
@@ -173,7 +176,7 @@ impl Part for Catalog {
     }
 }
 
-/// Why an action ends early.
+/// The reason why an action was aborted.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
@@ -191,8 +194,8 @@ impl From<Broken> for Stop {
     }
 }
 
-/// One command being applied. Every method checks first, asks the ledger next, and writes last: from the first write on
-/// nothing is refused.
+/// The context for applying one command. Every method validates first, then calls the ledger, and writes
+/// last. It never refuses after its first write.
 struct Step<'t, 's> {
     tables: Tables<'t>,
     at_index: u64,
@@ -202,11 +205,11 @@ struct Step<'t, 's> {
     changes: &'s mut Vec<Change>,
     migrations: &'s mut BTreeMap<u32, Migration>,
     news_lead: &'s mut u64,
-    /// Whether the group goes by rules by which ticket holders are told that a performance was moved.
+    /// Whether the feature level notifies ticket holders when a performance is rescheduled.
     announces: bool,
-    /// Whether it goes by rules by which a performance may be a draft.
+    /// Whether the feature level supports drafts.
     has_drafts: bool,
-    /// Whether it goes by rules by which kinds of tickets that were sold keep their numbers.
+    /// Whether the feature level keeps the indices of ticket types that have been sold.
     keeps_kinds: bool,
 }
 
@@ -301,7 +304,8 @@ impl Step<'_, '_> {
         Ok(Outcome::Deleted)
     }
 
-    // Halls. The ledger learns every seat map as a layout, under the same version, before the catalog shows it.
+    // Halls. Each seat map is registered with the ledger as a layout of the same version before the catalog
+    // stores it.
 
     fn create_hall(
         &mut self,
@@ -313,7 +317,8 @@ impl Step<'_, '_> {
         let place = self.venue(venue)?;
         self.may_write(&place.stamp, None)?;
         self.key_is_free(EntityKind::Hall, key)?;
-        // A number that is given and then refused is a gap, and no harm: numbers only have to differ.
+        // A refusal after this point leaves a gap in the counter. That is harmless, because ids only need to
+        // be unique.
         let id = HallId::from_parts(self.now_ms, venue.partition(), self.tables.next_counter()?);
         self.define_layout(id, 1, map)?;
         let stamp = self.first_stamp(key);
@@ -391,7 +396,7 @@ impl Step<'_, '_> {
 
     // Events.
 
-    /// With a seed for their previews, they are drafts.
+    /// Creates events. If a seed for preview keys is given, they are created as drafts.
     fn create_events(
         &mut self,
         events: &[(Option<String>, EventFacts)],
@@ -410,7 +415,7 @@ impl Step<'_, '_> {
         }
         let mut created = Vec::with_capacity(events.len());
         for (key, facts) in events {
-            // Events belong to no venue: their ids name the owner 0.
+            // Events belong to no venue, so their ids use venue number 0.
             let id = EventId::from_parts(self.now_ms, 0, self.tables.next_counter()?);
             let draft =
                 seed.map(|seed| Draft { preview: PreviewKey::derived(seed, id), publish_at_ms: None });
@@ -458,7 +463,7 @@ impl Step<'_, '_> {
         Ok(Outcome::Deleted)
     }
 
-    // Performances: the ledger decides, the catalog follows.
+    // Performances. The ledger must accept each change before the catalog stores it.
 
     fn create_performance(
         &mut self,
@@ -554,7 +559,7 @@ impl Step<'_, '_> {
     ) -> Result<Outcome, Stop> {
         let mut performance = self.performance(id)?;
         self.may_write(&performance.stamp, version)?;
-        // The buyers were told a reason: it stays the one.
+        // Buyers have already been given a reason, so it must not change.
         match performance.status {
             PerformanceStatus::Cancelled => {
                 return Err(Refusal::Sale(marquee_ledger::Refusal::PerformanceCancelled).into());
@@ -587,7 +592,7 @@ impl Step<'_, '_> {
         Ok(outcome)
     }
 
-    // What all have in common.
+    // Shared helpers.
 
     fn ask(&mut self, command: marquee_ledger::Command) -> Result<(), Stop> {
         self.sales.ask(command)?.map(drop).map_err(|refusal| Refusal::Sale(refusal).into())
@@ -658,10 +663,10 @@ fn map_of(hall: &Hall, version: u32) -> Result<&MapSummary, Refusal> {
     hall.map(version).ok_or(Refusal::UnknownSeatMap { version })
 }
 
-/// Gives a performance another schedule; when its start moves, it is kept from when.
+/// Replaces a performance's schedule, and records the previous start time if it changed.
 fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: bool) {
     let starts_at_ms = performance.schedule.starts_at_ms;
-    // Its writer notes no move for a draft, whose former start the public never knew.
+    // The submitter records no move for a draft, because its previous start time was never public.
     let is_unnoticed = has_drafts && schedule.occupancy.is_some_and(|occupancy| occupancy.moved.is_none());
     if schedule.starts_at_ms != starts_at_ms && !is_unnoticed {
         performance.moved_from_ms = Some(starts_at_ms);
@@ -669,11 +674,11 @@ fn put_schedule(performance: &mut Performance, schedule: Schedule, has_drafts: b
     performance.schedule = schedule;
 }
 
-/// The offer with its names turned into the indices of the seat map and of the concessions.
+/// Converts an offer to terms of sale, resolving category and concession keys to indices.
 fn sale_of(offer: &Offer, map: &MapSummary) -> Result<Sale, Refusal> {
     let mut prices = Vec::with_capacity(offer.prices.len());
     for (nth, price) in offer.prices.iter().enumerate() {
-        // There are at most a few hundred prices: their number is bounded where offers enter.
+        // Input validation limits an offer to a few hundred prices, so the cast is safe.
         let nth = nth as u32;
         let category = map.categories.iter().position(|category| category.key == price.category);
         let category = category

@@ -1,6 +1,7 @@
-//! How the pictures of an event or a venue are edited, and which of them names a file.
+//! Edits to the images of events and venues, and an index of references to image files.
 //!
-//! An edit says what changes, not what the list becomes: uploads that run side by side all arrive.
+//! An edit describes a change rather than the resulting list, so concurrent uploads do not overwrite each
+//! other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -15,10 +16,11 @@ use super::command::{Change, Refusal};
 use super::showcase::{Focus, Picture, PictureHash, PictureRole};
 use crate::visible::clear;
 
-/// The most pictures of an event or a venue: a portrait of each performer, and as many others.
+/// The maximum number of images per event or venue: enough for a portrait of each performer and as many
+/// others.
 pub const PICTURES_MAX: usize = 100;
 
-/// What has pictures.
+/// An entity that can have images.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Pictured {
     /// An event, with the portraits of its performers.
@@ -29,36 +31,37 @@ pub enum Pictured {
     Venue(VenueId),
 }
 
-/// A change to a list of pictures. Every role but the gallery's is one picture's: the one that had it goes to the gallery.
+/// An edit to a list of images. Every role except the gallery belongs to one image; assigning it moves the
+/// previous holder to the gallery.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PictureEdit {
-    /// Appends a picture unless it is there. A majority of the group must have its file by then.
+    /// Appends an image unless it is already listed. A majority of the group must already store its file.
     #[stored(since = 8)]
     Add(Picture),
-    /// Changes what the caption names.
+    /// Updates the fields that the caption sets.
     #[stored(since = 8, fields = 2)]
     Describe(PictureHash, Caption),
-    /// Puts these first, in this order; the others follow as they stood.
+    /// Moves these images to the front, in this order. The others keep their relative order.
     #[stored(since = 8)]
     Order(Vec<PictureHash>),
-    /// Takes a picture away. Its file is swept later.
+    /// Removes an image. Its file is garbage-collected later.
     #[stored(since = 8)]
     Remove(PictureHash),
 }
 
-/// What an organizer says of a picture; what is none stays as it is.
+/// The editable metadata of an image. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 3)]
 pub struct Caption {
-    /// Where pages put it.
+    /// Where pages display the image.
     pub role: Option<PictureRole>,
-    /// What it shows, in one line.
+    /// The alt text, on one line.
     pub alt: Option<String>,
-    /// What no crop cuts away.
+    /// The point that cropping must keep visible.
     pub focus: Option<Focus>,
 }
 
-/// Which events and venues name which files.
+/// An index of which events and venues reference which image files.
 #[derive(Default)]
 pub struct PictureIndex {
     uses: BTreeSet<(PictureHash, Pictured)>,
@@ -66,13 +69,13 @@ pub struct PictureIndex {
     generation: u64,
 }
 
-/// A text that is not 64 hexadecimal digits in lower case.
+/// The error for text that is not 64 lowercase hexadecimal digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be the hash of a picture")]
 pub struct NoHash;
 
 impl Pictured {
-    /// The venue's number; 0 for events, which belong to no venue.
+    /// Returns the venue number, or 0 for an event, which belongs to no venue.
     #[must_use]
     pub fn partition(self) -> u32 {
         match self {
@@ -83,7 +86,7 @@ impl Pictured {
 }
 
 impl PictureEdit {
-    /// The list after the edit.
+    /// Returns the list with this edit applied.
     pub(super) fn applied(&self, before: &[Picture]) -> Result<Vec<Picture>, Refusal> {
         let place = |hash: &PictureHash| {
             before.iter().position(|picture| picture.hash == *hash).ok_or(Refusal::UnknownPicture)
@@ -127,7 +130,7 @@ fn vacate(pictures: &mut [Picture], role: &PictureRole) {
 }
 
 impl Caption {
-    /// Clears and checks it, for something that has these performers.
+    /// Strips invisible characters and validates the caption. A portrait must name one of `performers`.
     pub fn check(&mut self, performers: &[String], faults: &mut Faults) {
         if let Some(alt) = &mut self.alt {
             clear(alt);
@@ -145,18 +148,18 @@ impl Caption {
 }
 
 impl PictureIndex {
-    /// Grows whenever a file gains or loses a use.
+    /// Returns a counter that is incremented whenever a file gains or loses a reference.
     #[must_use]
     pub const fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// Every use of every file.
+    /// Iterates over all references to all files.
     pub fn uses(&self) -> impl Iterator<Item = (PictureHash, Pictured)> {
         self.uses.iter().copied()
     }
 
-    /// The events and venues that name a file.
+    /// Iterates over the events and venues that reference a file.
     pub fn users(&self, hash: PictureHash) -> impl Iterator<Item = Pictured> {
         let all = (hash, Pictured::Event(EventId(0)))..=(hash, Pictured::Venue(VenueId(u128::MAX)));
         self.uses.range(all).map(|(_hash, user)| *user)
@@ -190,7 +193,7 @@ impl PictureIndex {
 }
 
 impl PictureHash {
-    /// The name of a file with this content.
+    /// Hashes a file's content.
     #[must_use]
     pub fn of(file: &[u8]) -> Self {
         Self(blake3::hash(file).into())

@@ -1,4 +1,5 @@
-//! Where the venues of the copy in memory are. For lists only: the tables of places differ between nodes, so no rule asks them.
+//! Venue locations in the in-memory catalog. Used only for listings: the geographic tables can differ between
+//! nodes, so commands must not depend on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +13,13 @@ use super::entity::VenueFacts;
 use super::query::{NearZip, PlaceFilter};
 
 impl VenueFacts {
-    /// What the tables of places are asked with.
+    /// Returns the postal address to look up in the geographic tables.
     #[must_use]
     pub fn postal_address(&self) -> Address<'_> {
         Address { city: &self.city, region: &self.region, country: &self.country, zip: &self.zip }
     }
 
-    /// Where it is: as it says, else the middle of its postal code or city.
+    /// Returns the venue's coordinates, falling back to the center of its postal code or city.
     #[must_use]
     pub fn on_the_map(&self) -> Option<Point> {
         self.point
@@ -28,16 +29,17 @@ impl VenueFacts {
 }
 
 impl CatalogIndex {
-    /// Where a venue is [on the map](VenueFacts::on_the_map). It is looked up once, so loops over venues ask here.
+    /// Returns a venue's position [on the map](VenueFacts::on_the_map). The result is cached, so prefer this
+    /// in loops over venues.
     #[must_use]
     pub fn venue_point(&self, venue: VenueId) -> Option<Point> {
         self.venues.get(&venue)?.point()
     }
 
-    /// What is around a postal code or a city, as somebody typed it.
+    /// Builds a filter for the area around a postal code or city entered by a user.
     ///
     /// # Errors
-    /// [`UnknownPlace`] if neither a venue nor a table has it.
+    /// [`UnknownPlace`] if it matches neither a venue nor the geographic tables.
     pub fn around(&self, text: &str, reader: Reader, radius_km: f64) -> Result<PlaceFilter, UnknownPlace> {
         let place = reader.read(text, self)?.place;
         Ok(match place.point {
@@ -48,7 +50,8 @@ impl CatalogIndex {
                 PlaceFilter { city: None, zip: Some(NearZip { zip: place.code, centre: None, radius_km }) }
             }
             centre => {
-                // The same code in another country is another place, unless nothing tells which is meant.
+                // The same postal code can exist in several countries, so match on the code itself only if no
+                // country is known.
                 let is_open = reader.country.is_none() && place.code == text;
                 let zip = if is_open { place.code } else { String::new() };
                 PlaceFilter { city: None, zip: Some(NearZip { zip, centre, radius_km }) }
@@ -56,7 +59,7 @@ impl CatalogIndex {
         })
     }
 
-    /// Of the venues that fit, the first of each region.
+    /// Returns the locality of the first matching venue in each region.
     fn localities(&self, fits: impl Fn(&KnownVenue) -> bool) -> Vec<Locality> {
         let fitting = self.venues.values().rev().filter(|known| fits(known));
         let firsts: BTreeMap<_, _> =

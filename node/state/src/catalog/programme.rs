@@ -1,10 +1,11 @@
-//! When events become public, and which ones their organizer promotes.
+//! Publication and promotion of events.
 //!
-//! An event that is made as a [`Draft`] becomes public once, by a command, and never goes back: people may have tickets then. A set
-//! time publishes nothing by itself, so no reader needs a clock: the home of the events writes [`Act::PublishDue`].
+//! An event created as a [`Draft`] is published by a command. This is irreversible, because people may then
+//! hold tickets. A scheduled publication time has no effect by itself, so readers need no clock: the leader
+//! of the events' group submits [`Act::PublishDue`].
 //!
-//! A performance is a draft as long as its event is. The [copy](super::copy) keeps both from every reader that does not ask for them
-//! by name.
+//! A performance is a draft as long as its event is. The [copy](super::copy) hides both from readers that do
+//! not explicitly request drafts.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -19,56 +20,59 @@ use super::command::Action;
 use super::entity::{Event, EventFacts};
 use crate::keys::random;
 
-/// The most events that one organizer promotes at a time.
+/// The maximum number of events that one organizer can promote at a time.
 pub const PROMOTED_MAX: usize = 3;
 
-/// What an event has until it is published.
+/// The state of an unpublished event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Draft {
     /// The secret of its preview link.
     pub preview: PreviewKey,
-    /// When it is to be published; by hand, unless that is set.
+    /// The scheduled publication time; `None` for manual publication.
     pub publish_at_ms: Option<u64>,
 }
 
-/// 128 random bits; in links, 32 hexadecimal digits.
+/// The secret in a preview link: 128 random bits, written as 32 hexadecimal digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8)]
 pub struct PreviewKey([u8; 16]);
 
-/// A change of an organizer's programme. One of several events, at most [`EVENTS_MAX`](super::command::EVENTS_MAX), is carried out
-/// for all or none, and answered with the highest of their versions. Events that are public already are passed over by all that is
-/// meant for drafts, so that it can be repeated.
+/// An action on an organizer's drafts or promotions.
+///
+/// An action on several events (at most [`EVENTS_MAX`](super::command::EVENTS_MAX)) is atomic, and returns
+/// the highest of their versions. Draft actions skip events that are already published, so they are safe to
+/// retry.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Act {
-    /// Makes events as drafts.
+    /// Creates events as drafts.
     #[stored(since = 8, fields = 2)]
     Draft {
-        /// Each with its owner's name for it.
+        /// The events, each with an optional external key.
         events: Vec<(Option<String>, EventFacts)>,
-        /// Random: the key of each preview is derived from it.
+        /// A random seed from which the preview keys are derived.
         seed: [u8; 32],
     },
-    /// Makes drafts public.
+    /// Publishes drafts.
     #[stored(since = 8)]
     Publish(BTreeSet<EventId>),
-    /// Sets the instant at which drafts are published, or takes it back.
+    /// Sets or clears the scheduled publication time of drafts.
     #[stored(since = 8, fields = 2)]
     Schedule(BTreeSet<EventId>, Option<u64>),
-    /// Publishes those whose time has come by the log: one that was postponed or removed meanwhile is left alone.
+    /// Publishes the drafts that are due according to the log's time. Skips any that were postponed or
+    /// deleted in the meantime.
     #[stored(since = 8)]
     PublishDue(BTreeSet<EventId>),
-    /// Gives a draft another preview link, which ends the one before.
+    /// Replaces a draft's preview link, which invalidates the previous one.
     #[stored(since = 8, fields = 2)]
     RenewPreview(EventId, PreviewKey),
-    /// Begins or ends an event's promotion; refused beyond [`PROMOTED_MAX`].
+    /// Starts or ends an event's promotion. Refused if it would exceed [`PROMOTED_MAX`].
     #[stored(since = 8, fields = 2)]
     Promote(EventId, bool),
 }
 
 impl Action {
-    /// The action that makes events, public or as drafts.
+    /// Returns the action that creates these events, either published or as drafts.
     #[must_use]
     pub fn create_events(events: Vec<(Option<String>, EventFacts)>, as_drafts: bool) -> Self {
         if as_drafts {
@@ -80,19 +84,19 @@ impl Action {
 }
 
 impl Event {
-    /// Whether it is still to be published.
+    /// Returns whether the event is unpublished.
     #[must_use]
     pub const fn is_draft(&self) -> bool {
         self.showcase.draft.is_some()
     }
 
-    /// When it became public; of a draft, when it was made.
+    /// Returns when the event became public, or its creation time if it is a draft.
     #[must_use]
     pub fn announced_ms(&self) -> u64 {
         self.showcase.published_ms.unwrap_or(self.stamp.created_ms)
     }
 
-    /// When a draft is to be published, if that is set.
+    /// Returns a draft's scheduled publication time, if any.
     #[must_use]
     pub fn publish_at_ms(&self) -> Option<u64> {
         self.showcase.draft?.publish_at_ms
@@ -100,19 +104,19 @@ impl Event {
 }
 
 impl PreviewKey {
-    /// For a command; replicas never draw one.
+    /// Generates a key to put in a command. Replicas must never call this while applying one.
     #[must_use]
     pub fn random() -> Self {
         Self(random())
     }
 
-    /// One link tells nothing of the others that have its seed.
+    /// Derives an event's key from a seed. One key reveals nothing about others from the same seed.
     pub(super) fn derived(seed: &[u8; 32], event: EventId) -> Self {
         let hash = blake3::keyed_hash(seed, &event.0.to_be_bytes());
         Self(std::array::from_fn(|nth| hash.as_bytes()[nth]))
     }
 
-    /// Compares with the text of a link, in constant time.
+    /// Compares the key with the text from a link, in constant time.
     pub(super) fn is(self, text: &str) -> bool {
         self.to_string().as_bytes().ct_eq(text.as_bytes()).into()
     }

@@ -1,8 +1,9 @@
-//! Lists from the copy in memory: what is shown where and when.
+//! List queries on the in-memory catalog.
 //!
-//! Events are listed by their next fitting performance. A list is walked from its cursor, so that a page costs what it
-//! shows and not what there is; a place narrows it to its venues' performances first. Only a rare word over a large
-//! catalog walks all of it: real search is another index.
+//! Events are ordered by their next matching performance. A query resumes from its cursor, so its cost
+//! depends on the page size, not the catalog size. A location filter first narrows the scan to the
+//! performances of matching venues. Only a rare search word scans the whole catalog; full-text search uses a
+//! separate index.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Bound;
@@ -19,80 +20,81 @@ use marquee_search::places::Point;
 use super::copy::{CatalogIndex, KnownVenue};
 use super::entity::{Event, EventKind, Performance, Venue};
 
-/// No zone on earth is further from UTC than this.
+/// An upper bound on any time zone's offset from UTC.
 const ZONE_OFFSET_MAX_MS: u64 = 26 * 60 * 60 * 1_000;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// Which events.
+/// The filter for an event list.
 #[derive(Debug, Clone, Default)]
 pub struct EventFilter {
-    /// Only of this kind.
+    /// Only events of this kind.
     pub kind: Option<EventKind>,
-    /// Only those whose words, or whose venue's, begin with these.
+    /// Only events where each query word is a prefix of a word in the event or its venue.
     pub query: Query,
-    /// Only what is shown there.
+    /// Only events with a performance in this area.
     pub place: PlaceFilter,
-    /// Only what is shown in this venue.
+    /// Only events with a performance at this venue.
     pub venue: Option<VenueId>,
-    /// Only what is shown from then on.
+    /// Only events with a performance from this time on.
     pub from: Option<Moment>,
-    /// Only what is shown until then.
+    /// Only events with a performance up to this time.
     pub to: Option<Moment>,
 }
 
-/// Where.
+/// A location filter.
 #[derive(Debug, Clone, Default)]
 pub struct PlaceFilter {
     /// In this city.
     pub city: Option<CityName>,
-    /// Under this postal code or near it.
+    /// At or near this postal code.
     pub zip: Option<NearZip>,
 }
 
-/// At a postal code or near it.
+/// The area at and around a postal code.
 #[derive(Debug, Clone)]
 pub struct NearZip {
-    /// The code; venues that have it always fit. Empty around a city.
+    /// The postal code; venues that have it always match. Empty for the area around a city.
     pub zip: String,
-    /// Its centre, if it is known.
+    /// The center of the area, if known.
     pub centre: Option<Point>,
-    /// How far away a venue may be.
+    /// The maximum distance of a venue from the center.
     pub radius_km: f64,
 }
 
-/// A bound in time.
+/// One end of a time range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {
-    /// An instant, in milliseconds since 1970. As an upper bound it is not included.
+    /// A time in Unix milliseconds. Exclusive as an upper bound.
     Instant(u64),
-    /// A day by the calendar of each venue, included.
+    /// A day in each venue's time zone. Inclusive.
     Day(Date),
 }
 
-/// Where a list of events goes on.
+/// The pagination cursor of an event list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EventCursor {
-    /// What counted as the next performance when the list began.
+    /// The time at which the first page was requested. Later pages use it to determine each event's next
+    /// performance.
     pub from_ms: u64,
-    /// The last one shown.
+    /// The last item of the previous page.
     pub after: After,
 }
 
 /// The last entry of a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum After {
-    /// An event, by its next performance.
+    /// An event, identified by the start time and id of its next performance.
     Performance(u64, PerformanceId),
-    /// An event without one.
+    /// An event with no upcoming performance.
     Event(EventId),
 }
 
 /// A page of a list.
 #[derive(Debug, Clone)]
 pub struct Page<T, C> {
-    /// What it shows.
+    /// The items on this page.
     pub items: Vec<T>,
-    /// Where the next one begins, if there is one.
+    /// The cursor for the next page, if there is one.
     pub next: Option<C>,
 }
 
@@ -101,7 +103,7 @@ pub struct Page<T, C> {
 pub struct ListedEvent {
     /// The event.
     pub event: Arc<Event>,
-    /// Its next performance that fits.
+    /// The event's next matching performance.
     pub next: Option<Arc<Performance>>,
 }
 
@@ -110,13 +112,13 @@ pub struct ListedEvent {
 pub struct ListedVenue {
     /// The venue.
     pub venue: Arc<Venue>,
-    /// How far it is from the postal code that was asked for.
+    /// The distance from the requested postal code.
     pub distance_km: Option<f64>,
 }
 
 impl CatalogIndex {
-    /// A page of events: those with a fitting performance by its start; then, unless a place or a time was asked for,
-    /// those without one, the youngest first.
+    /// Returns a page of events. Those with a matching performance come first, by start time. Unless the
+    /// filter has a location or time, those without one follow, newest first.
     #[must_use]
     pub fn events(
         &self,
@@ -167,7 +169,7 @@ impl CatalogIndex {
         Page { items, next: None }
     }
 
-    /// A page of an event's performances by their start, those that were called off included.
+    /// Returns a page of an event's performances by start time, including canceled ones.
     #[must_use]
     pub fn performances(
         &self,
@@ -197,8 +199,9 @@ impl CatalogIndex {
         Page { items, next: None }
     }
 
-    /// A page of venues: by distance when a known postal code is asked for, else in the order in which they were made.
-    /// The cursor counts the venues shown, so a venue that is made meanwhile near the code may shift the page by one.
+    /// Returns a page of venues, ordered by distance if the filter has a known postal code, and otherwise by
+    /// creation. The cursor is an offset, so a venue created nearby between requests may shift the next page
+    /// by one.
     #[must_use]
     pub fn venues(
         &self,
@@ -222,7 +225,7 @@ impl CatalogIndex {
         Page { items, next: more.then(|| skip + limit) }
     }
 
-    /// The events of a kind that are still to be shown in a venue, by their next performance; at most `limit`.
+    /// Returns up to `limit` upcoming events of one kind at a venue, ordered by their next performance.
     #[must_use]
     pub fn shown_in(&self, venue: VenueId, kind: EventKind, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
         let filter = EventFilter { kind: Some(kind), venue: Some(venue), ..EventFilter::default() };
@@ -251,7 +254,7 @@ impl CatalogIndex {
 }
 
 impl EventFilter {
-    // Whether an event without a fitting performance cannot fit.
+    // Whether only events with a matching performance can pass the filter.
     fn asks_for_performances(&self) -> bool {
         self.from.is_some()
             || self.to.is_some()
@@ -284,7 +287,7 @@ impl PlaceFilter {
 }
 
 impl Moment {
-    // An instant that is certainly not after the bound, in any zone.
+    // A lower bound on this moment across all time zones.
     fn earliest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
@@ -292,7 +295,7 @@ impl Moment {
         }
     }
 
-    // An instant that is certainly not before the bound, in any zone.
+    // An upper bound on this moment across all time zones.
     fn latest_ms(self) -> u64 {
         match self {
             Self::Instant(ms) => ms,
@@ -306,16 +309,16 @@ fn day_ms(day: Date) -> u64 {
     midnight.ok().and_then(|at| u64::try_from(at.as_millisecond()).ok()).unwrap_or(0)
 }
 
-/// One list being walked.
+/// The state of one event list query.
 struct Search<'a> {
     index: &'a CatalogIndex,
     filter: &'a EventFilter,
-    // The window that certainly has every fitting start.
+    // A time window that contains every matching start time.
     from_ms: u64,
     to_ms: u64,
-    // The venues that fit the place, if one was asked for.
+    // The matching venues, if the filter has a location or venue.
     venues: Option<BTreeSet<VenueId>>,
-    // The bits of the query's words that each venue and event has.
+    // For each venue and event, a bit mask of the query words it matches.
     venue_words: HashMap<VenueId, u32>,
     event_words: HashMap<EventId, u32>,
 }
@@ -342,7 +345,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// The performances that may fit, by their start.
+    /// Iterates over the candidate performances by start time.
     fn performances(&self, after: Option<After>) -> Box<dyn Iterator<Item = (u64, PerformanceId)> + 'a> {
         let begin = match after {
             Some(After::Performance(start, id)) => (start, PerformanceId(id.0.saturating_add(1))),
@@ -364,7 +367,7 @@ impl<'a> Search<'a> {
         Box::new(shown.into_iter())
     }
 
-    /// The first fitting performance of an event.
+    /// Returns an event's first matching performance.
     fn first(&mut self, event: EventId) -> Option<PerformanceId> {
         let index = self.index;
         if self.from_ms > self.to_ms {
@@ -387,7 +390,7 @@ impl<'a> Search<'a> {
             && self.has_words(performance)
     }
 
-    // Whether an event fits without a performance.
+    // Whether an event matches on its own, without a performance.
     fn fits_alone(&self, event: &Event, words: &Document) -> bool {
         self.filter.kind.is_none_or(|kind| event.facts.kind == kind) && self.filter.query.matches(words)
     }

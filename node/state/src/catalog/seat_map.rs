@@ -1,7 +1,8 @@
-//! Seat maps: what a hall looks like, seat by seat.
+//! Seat maps: the geometry of a hall, seat by seat.
 //!
-//! A seat map is stored column by column, since a stadium has fifty thousand seats: its record takes some eleven bytes
-//! a seat. The seat at index `i` of the columns is seat `i` of the [layout](layout_of) that the ledger sells from.
+//! Seats are stored in columns, because a stadium can have fifty thousand of them. A record takes about 11
+//! bytes per seat. Index `i` in the columns is seat `i` of the [layout](layout_of) that the ledger sells
+//! from.
 
 use marquee_ledger::layout::{Area, Layout, Row, SEATS_MAX, Seat, SeatKind};
 use marquee_schema::Stored;
@@ -14,55 +15,57 @@ use super::entity::{Category, MapSummary};
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 8)]
 pub struct SeatMap {
-    /// How wide the map is.
+    /// The width of the map.
     pub width: u32,
-    /// How high the map is.
+    /// The height of the map.
     pub height: u32,
-    /// What everyone looks at.
+    /// The stage, screen or playing field.
     pub stage: Option<Stage>,
     /// The price categories.
     pub categories: Vec<Category>,
     /// The sections.
     pub sections: Vec<Section>,
-    /// The rows; they number the seats.
+    /// The rows, which divide the seats into consecutive ranges.
     pub rows: Vec<MapRow>,
     /// The seats.
     pub seats: SeatColumns,
     /// The general-admission areas.
     pub areas: Vec<MapArea>,
-    /// What its author drew, as JSON, if it is short: blocks and tables, where this has single seats.
+    /// The editor's source drawing as JSON, if it is small enough. It describes blocks and tables rather than
+    /// single seats.
     #[stored(since = 0)]
     #[serde(default)]
     pub drawing: Option<String>,
-    /// Where its best seats are. Without it the ranks of rows alone decide, whatever the view.
+    /// The rule for choosing the best seats. If `None`, only row ranks count, even for seats with a
+    /// restricted view.
     #[stored(since = 8)]
     #[serde(default)]
     pub best: Option<BestSeats>,
 }
 
-/// What everyone looks at.
+/// The stage, screen or playing field that the audience faces.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Stage {
-    /// `stage`, `screen`, `pitch`, ....
+    /// The kind of stage, such as `stage`, `screen` or `pitch`.
     pub shape: String,
-    /// What is written on it. May be empty.
+    /// The label on the map. May be empty.
     pub label: String,
-    /// Its outline.
+    /// The outline, as a polygon.
     pub outline: Vec<(u32, u32)>,
 }
 
-/// A part of a hall.
+/// A section of a hall.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Section {
-    /// What documents refer to it by.
+    /// The key that seat map documents refer to.
     pub key: String,
-    /// What people read.
+    /// The display name.
     pub name: String,
     /// Lower is better.
     pub rank: u32,
-    /// `#rrggbb`, the tint of the ground of its seats. Records of sections without it are shorter by this field.
+    /// The background color behind its seats, as `#rrggbb`. Omitted from the record if `None`.
     #[stored(since = 0)]
     #[serde(default)]
     pub color: Option<String>,
@@ -74,31 +77,31 @@ pub struct Section {
 pub struct MapRow {
     /// Index into [`SeatMap::sections`].
     pub section: u16,
-    /// What is written on it.
+    /// The row label.
     pub label: String,
     /// Lower is better.
     pub rank: u32,
-    /// How many seats it has.
+    /// The number of seats in the row.
     pub seats: u32,
 }
 
-/// The seats, column by column; all columns are equally long.
+/// The seats in columnar form. All columns have the same length.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct SeatColumns {
-    /// From the left.
+    /// The distances from the left edge.
     pub x: Vec<u32>,
-    /// From the top.
+    /// The distances from the top edge.
     pub y: Vec<u32>,
-    /// What is written on each.
+    /// The seat labels.
     pub labels: Vec<String>,
     /// Index into [`SeatMap::categories`].
     pub categories: Vec<u8>,
-    /// What is particular about each.
+    /// The attributes of each seat.
     pub flags: Vec<SeatFlags>,
 }
 
-/// What is particular about a seat, in bits.
+/// A seat's attributes, as bit flags.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 0)]
@@ -108,31 +111,31 @@ pub struct SeatFlags(pub u8);
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct MapArea {
-    /// What documents refer to it by.
+    /// The key that seat map documents refer to.
     pub key: String,
-    /// What people read.
+    /// The display name.
     pub name: String,
     /// Index into [`SeatMap::sections`].
     pub section: u16,
     /// Index into [`SeatMap::categories`].
     pub category: u8,
-    /// How many people it admits.
+    /// The number of people it admits.
     pub capacity: u32,
-    /// Its outline.
+    /// The outline, as a polygon.
     pub outline: Vec<(u32, u32)>,
 }
 
 impl SeatFlags {
-    /// A place for a wheelchair.
+    /// A wheelchair space.
     pub const ACCESSIBLE: u8 = 1;
-    /// Kept for the companion of who takes the accessible place beside it.
+    /// Reserved for the companion of the person in the adjacent wheelchair space.
     pub const COMPANION: u8 = 2;
-    /// An aisle or a gap parts it from the seat before it.
+    /// An aisle or gap separates the seat from the previous one.
     pub const APART: u8 = 4;
-    /// From here not all is seen: a pillar, a rail, the edge of a balcony.
+    /// The view is restricted, for example by a pillar, railing or balcony edge.
     pub const RESTRICTED: u8 = 8;
 
-    /// From what the ledger says of a seat.
+    /// Creates flags from the ledger's seat attributes.
     #[must_use]
     pub const fn new(kind: SeatKind, apart: bool) -> Self {
         let kind = match kind {
@@ -143,13 +146,13 @@ impl SeatFlags {
         Self(kind | if apart { Self::APART } else { 0 })
     }
 
-    /// The same with a restricted view, if it is.
+    /// Adds the restricted view flag if `is_restricted` is true.
     #[must_use]
     pub const fn with_view(self, is_restricted: bool) -> Self {
         Self(if is_restricted { self.0 | Self::RESTRICTED } else { self.0 })
     }
 
-    /// What the ledger says of a seat.
+    /// Returns the ledger's seat kind.
     #[must_use]
     pub const fn kind(self) -> SeatKind {
         if self.0 & Self::ACCESSIBLE != 0 {
@@ -161,13 +164,13 @@ impl SeatFlags {
         }
     }
 
-    /// Whether an aisle or a gap parts it from the seat before it.
+    /// Returns whether an aisle or gap separates the seat from the previous one.
     #[must_use]
     pub const fn apart(self) -> bool {
         self.0 & Self::APART != 0
     }
 
-    /// Whether not all is seen from there.
+    /// Returns whether the seat has a restricted view.
     #[must_use]
     pub const fn is_restricted(self) -> bool {
         self.0 & Self::RESTRICTED != 0
@@ -175,13 +178,13 @@ impl SeatFlags {
 }
 
 impl SeatColumns {
-    /// How many seats there are.
+    /// Returns the number of seats.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.x.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no seats.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.x.is_empty()
@@ -189,7 +192,8 @@ impl SeatColumns {
 }
 
 impl SeatMap {
-    /// Whether the columns are equally long, the rows cover them, and every index has its target.
+    /// Returns whether all columns have the same length, the rows cover them exactly, and every index is in
+    /// range.
     #[must_use]
     pub fn is_consistent(&self) -> bool {
         let seats = self.seats.len();
@@ -210,7 +214,7 @@ impl SeatMap {
             && categories.into_iter().all(|category| usize::from(category) < self.categories.len())
     }
 
-    /// What is kept of it in memory.
+    /// Returns the summary that is kept in memory.
     #[must_use]
     pub fn summary(&self) -> MapSummary {
         MapSummary {
@@ -224,7 +228,7 @@ impl SeatMap {
     }
 }
 
-/// What the ledger sells from: the same seats in the same order, without where they stand.
+/// Converts a seat map to the ledger's layout: the same seats in the same order, without coordinates.
 #[must_use]
 pub fn layout_of(map: &SeatMap) -> Layout {
     let mut next = 0;

@@ -1,6 +1,7 @@
-//! How events and venues are presented, beside their facts: pictures, promotion.
+//! The presentation of events and venues: images and promotion.
 //!
-//! It is written by commands of its own, so that a program that writes facts as a whole, and knows nothing of it, leaves it alone.
+//! This data has its own commands, so an API client that replaces the descriptive fields without knowing
+//! about it does not erase it.
 
 use std::fmt;
 
@@ -11,79 +12,79 @@ use serde::Deserialize;
 
 use super::programme::Draft;
 
-/// The widths in which pictures are served, in pixels.
+/// The widths at which images are served, in pixels.
 pub const WIDTHS: [u32; 7] = [160, 320, 480, 640, 960, 1280, 1920];
 
-/// How an event is presented.
+/// The presentation and publication state of an event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 4)]
 pub struct Showcase {
-    /// In the order of the gallery.
+    /// The event's images, in gallery order.
     pub pictures: Vec<Picture>,
-    /// Whether its organizer features it. Lists say so.
+    /// Whether the organizer promotes the event. Lists mark promoted events.
     pub is_promoted: bool,
-    /// Until it is published.
+    /// The draft state; `None` once the event is published.
     pub draft: Option<Draft>,
     /// When it was published, if it was a draft before.
     pub published_ms: Option<u64>,
 }
 
-/// What the log knows of a picture. Its pixels are a file, named by the hash.
+/// An image's replicated metadata. The image data is stored in a file named after the hash.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 8)]
 pub struct Picture {
-    /// The name of its file.
+    /// The hash that names the file.
     pub hash: PictureHash,
-    /// The length of its file.
+    /// The file size in bytes.
     pub bytes: u32,
-    /// In pixels, upright.
+    /// The width in pixels, after rotating upright.
     pub width: u32,
-    /// In pixels, upright.
+    /// The height in pixels, after rotating upright.
     pub height: u32,
-    /// Where pages put it.
+    /// Where pages display the image.
     pub role: PictureRole,
-    /// What it shows, for people who do not see it. May be empty.
+    /// The alt text. May be empty.
     pub alt: String,
-    /// What no crop cuts away.
+    /// The point that cropping must keep visible.
     pub focus: Focus,
-    /// A WebP of a few hundred bytes at most, which pages show blurred until the picture has come.
+    /// A WebP placeholder of at most a few hundred bytes, shown blurred while the image loads.
     pub preview: Bytes,
 }
 
-/// The BLAKE3 hash of a picture's file; in text, 64 hexadecimal digits.
+/// The BLAKE3 hash of an image file, written as 64 hexadecimal digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 8)]
 pub struct PictureHash(pub [u8; 32]);
 
-/// Where pages put a picture.
+/// Where pages display an image.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum PictureRole {
-    /// Upright, 2:3, in lists and beside the title.
+    /// In 2:3 portrait format, in lists and beside the title.
     #[stored(since = 8)]
     Poster,
     /// Wide, behind the title.
     #[stored(since = 8)]
     Hero,
-    /// One of several, uncropped.
+    /// In the gallery, uncropped.
     #[stored(since = 8)]
     Gallery,
-    /// Square, of the performer with this name.
+    /// A square portrait of the named performer.
     #[stored(since = 8)]
     Portrait(String),
 }
 
-/// A point of a picture, in percent from its upper left corner.
+/// A point in an image, in percent from its top left corner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 8, fields = 2)]
 pub struct Focus {
-    /// 0 to 100.
+    /// The horizontal position, from 0 to 100.
     pub x: u8,
-    /// 0 to 100.
+    /// The vertical position, from 0 to 100.
     pub y: u8,
 }
 
 impl Showcase {
-    /// Whether nothing is said; it is not stored then.
+    /// Returns whether this is the default value, which is omitted when serializing.
     #[must_use]
     pub fn is_plain(&self) -> bool {
         *self == Self::default()

@@ -7,15 +7,15 @@
 //! | `catalog_maps` | hall id, version | [`SeatMap`] |
 //! | `catalog_events` | event id | [`Event`](super::Event) |
 //! | `catalog_performances` | performance id | [`Performance`](super::Performance) |
-//! | `catalog_children` | id, id | – : a venue's halls; a hall's and an event's performances |
-//! | `catalog_keys` | owner's account id, kind of entity, key | id |
-//! | | owner's account id, 100, event id as text | id of an event that is promoted |
-//! | `catalog_meta` | `last_counter`, `last_venue` | the last one given |
-//! | | `news_lead` | by how much stamps of news are ahead of the log |
-//! | `catalog_passages` | venue's number | [`Migration`]: where a venue stands that moves or has moved |
+//! | `catalog_children` | parent id, child id | none; links venues to halls, and halls and events to performances |
+//! | `catalog_keys` | owner's account id, entity kind, external key | entity id |
+//! | | owner's account id, 100, event id as text | id of a promoted event |
+//! | `catalog_meta` | `last_counter`, `last_venue` | the last number issued |
+//! | | `news_lead` | the offset between the log index and change event stamps |
+//! | `catalog_passages` | venue number | [`Migration`]: the status of a venue that is moving or has moved |
 //!
-//! All names stand under the group's namespace. Values are records with a checksum. Since one counter serves the ids of
-//! all kinds, no two entities share an id, and one table of children serves them all.
+//! All table names are prefixed with the group's namespace. Values are checksummed records. Ids of all kinds
+//! come from one counter and never collide, so one table of children serves every kind.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,10 +38,10 @@ type Keys = (u128, u8, &'static str);
 const LAST_COUNTER: &str = "last_counter";
 const LAST_VENUE: &str = "last_venue";
 const NEWS_LEAD: &str = "news_lead";
-/// In the place of an [`EntityKind`], for the events that an owner promotes.
+/// Takes the position of the [`EntityKind`] in the keys of an owner's promoted events.
 const PROMOTED: u8 = 100;
 
-/// A kind of entity that an owner can give a key.
+/// A kind of entity that can have an external key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum EntityKind {
@@ -55,7 +55,7 @@ pub enum EntityKind {
     Performance = 4,
 }
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     venues: String,
@@ -87,7 +87,7 @@ impl Names {
 }
 
 impl Names {
-    /// Shows all tables.
+    /// Visits all tables.
     pub(super) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
         visitor.table::<u128, Records>(TableDefinition::new(&self.venues))?;
         visitor.table::<u128, Records>(TableDefinition::new(&self.halls))?;
@@ -115,7 +115,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             venues: Entities(state.open_table(TableDefinition::new(&names.venues))?),
@@ -130,14 +130,14 @@ impl<'t> Tables<'t> {
         })
     }
 
-    /// The next number of an id.
+    /// Allocates the next counter value for an id.
     pub(super) fn next_counter(&mut self) -> Result<u64, Broken> {
         self.next(LAST_COUNTER)
     }
 
-    /// The next venue's number.
+    /// Allocates the next venue number.
     pub(super) fn next_venue(&mut self) -> Result<u32, Broken> {
-        // Numbers have 32 bits: there is no room on earth for that many venues.
+        // The number of venues will never exceed 32 bits.
         Ok(self.next(LAST_VENUE)? as u32)
     }
 
@@ -147,7 +147,7 @@ impl<'t> Tables<'t> {
         Ok(last + 1)
     }
 
-    /// Counts on from a number that another group has reached.
+    /// Raises the id counter to at least the value that another group has reached.
     pub(super) fn raise_counter(&mut self, reached: u64) -> Result<(), Broken> {
         let last = self.meta.get(LAST_COUNTER)?.map_or(0, |last| last.value());
         self.meta.insert(LAST_COUNTER, last.max(reached))?;
@@ -184,7 +184,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Where the venues stand that move or have moved.
+    /// Returns the migration status of each venue that is moving or has moved.
     pub(super) fn migrations(&self) -> Result<BTreeMap<u32, Migration>, Broken> {
         migrations_in(&self.migrations)
     }
@@ -194,7 +194,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// An item's record, as it stands in its table.
+    /// Returns an item's encoded record.
     pub(super) fn item(&self, name: ItemName) -> Result<Option<Vec<u8>>, Broken> {
         match name.kind {
             ItemKind::Venue => self.venues.record(name.id),
@@ -206,7 +206,7 @@ impl<'t> Tables<'t> {
         }
     }
 
-    /// Writes an item's record; without one it is gone.
+    /// Stores an item's record, or deletes it if `record` is `None`.
     pub(super) fn put_item(&mut self, name: ItemName, record: Option<&[u8]>) -> Result<(), Broken> {
         match name.kind {
             ItemKind::Venue => self.venues.put_record(name.id, record),
@@ -223,7 +223,7 @@ impl<'t> Tables<'t> {
         }
     }
 
-    /// What there is of a venue.
+    /// Lists all records of a venue.
     pub(super) fn items(&self, venue: u32) -> Result<Vec<ItemName>, Broken> {
         items_of(&self.venues.0, &self.halls.0, &self.performances.0, &self.maps, venue)
     }
@@ -346,32 +346,32 @@ fn entities<T: DeserializeOwned>(table: &impl ReadableTable<u128, Records>) -> R
     Ok(entities)
 }
 
-/// The tables as of one commit, for what the copy in memory does not have.
+/// A read-only view of the tables as of one commit, for data that the in-memory copy lacks.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The catalog of the group that has this namespace.
+    /// Creates a view of the catalog in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// A version of a hall's seat map.
+    /// Loads one version of a hall's seat map.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, Broken> {
         let Some(maps) = self.table::<(u128, u32), Records>(&self.names.maps)? else { return Ok(None) };
         maps.get((hall.0, version))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// What there is of a venue, each with the hash of its record; that of a seat map, which never changes, is 0.
+    /// Lists all records of a venue with their hashes. Seat maps are immutable, so their hash is 0.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn manifest(&self, venue: u32) -> Result<Vec<(ItemName, u128)>, Broken> {
         let tables = (
             self.table::<u128, Records>(&self.names.venues)?,
@@ -400,10 +400,11 @@ impl<'t> Snapshot<'t> {
         Ok(manifest)
     }
 
-    /// What was written of a venue after an instant, apart from seat maps: a hall is written with each of its maps.
+    /// Lists a venue's records modified after `after_ms`. Omits seat maps, since adding one also modifies its
+    /// hall.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn changed_since(&self, venue: u32, after_ms: u64) -> Result<Vec<ChangedItem>, Broken> {
         let mut changed = Vec::new();
         for (name, hash) in self.manifest(venue)? {
@@ -430,10 +431,10 @@ impl<'t> Snapshot<'t> {
         Ok(changed)
     }
 
-    /// An item's record, as it stands in its table.
+    /// Returns an item's encoded record.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn item(&self, name: ItemName) -> Result<Option<Vec<u8>>, Broken> {
         let table = match name.kind {
             ItemKind::Venue => &self.names.venues,
@@ -450,28 +451,29 @@ impl<'t> Snapshot<'t> {
         Ok(table.get(name.id)?.map(|record| record.value().to_vec()))
     }
 
-    /// By how much stamps of news are ahead of the log.
+    /// Returns the offset between the log index and change event stamps.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn news_lead(&self) -> Result<u64, Broken> {
         let Some(meta) = self.table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
         Ok(meta.get(NEWS_LEAD)?.map_or(0, |lead| lead.value()))
     }
 
-    /// The last number that an id of this group has.
+    /// Returns the last id counter value that this group issued.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn counter(&self) -> Result<u64, Broken> {
         let Some(meta) = self.table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
         Ok(meta.get(LAST_COUNTER)?.map_or(0, |last| last.value()))
     }
 
-    /// Everything but the seat maps and the venues that are frozen or not here whole, as changes that make it.
+    /// Returns all entities as change events, except seat maps and venues that are frozen or not fully
+    /// present.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn all(&self) -> Result<Vec<Change>, Broken> {
         let away = self.away()?;
         let is_here = |owner: u32| !away.contains(&owner);
@@ -495,10 +497,10 @@ impl<'t> Snapshot<'t> {
         Ok(all)
     }
 
-    /// The venues of which there may be something here, and which are, or may be, another group's.
+    /// Returns the venues that may have records here but belong, or may belong, to another group.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn away(&self) -> Result<BTreeSet<u32>, Broken> {
         let Some(table) = self.table::<u32, Records>(&self.names.migrations)? else {
             return Ok(BTreeSet::new());
@@ -510,10 +512,10 @@ impl<'t> Snapshot<'t> {
             .collect())
     }
 
-    /// Which seat maps there are of venues that the group tells of: their halls and versions.
+    /// Lists the hall and version of every seat map in the venues that this group publishes.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn seat_maps(&self) -> Result<Vec<(HallId, u32)>, Broken> {
         let Some(maps) = self.table::<(u128, u32), Records>(&self.names.maps)? else { return Ok(Vec::new()) };
         let (away, mut all) = (self.away()?, Vec::new());
@@ -540,7 +542,8 @@ impl<'t> Snapshot<'t> {
     }
 }
 
-/// What there is of a venue. Looks at the keys of all entities: they name their venue, but do not stand by it.
+/// Lists all records of a venue. Scans every entity key, because ids contain the venue number but are not
+/// sorted by it.
 fn items_of(
     venues: &impl ReadableTable<u128, Records>,
     halls: &impl ReadableTable<u128, Records>,

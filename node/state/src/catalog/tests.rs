@@ -1,4 +1,4 @@
-//! The catalog's rules and lists, against a ledger that can be told to refuse.
+//! Tests of catalog commands and queries, using a mock ledger.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ const OPERATOR: By = By { account: AccountId(3), operator: true };
 const NOW_MS: u64 = 1_796_083_200_000;
 const HOUR_MS: u64 = 3_600_000;
 
-/// A ledger that writes down what it is asked, and refuses when told to.
+/// A mock ledger that records commands, and can be set to refuse the next one.
 #[derive(Default)]
 struct Asked {
     commands: Vec<marquee_ledger::Command>,
@@ -167,7 +167,7 @@ fn offer(in_hours: u64) -> Offer {
     }
 }
 
-/// One venue in Oakland with a hall, and one event shown there in 20 hours.
+/// Sets up a venue in Oakland with one hall, and one event with a performance there in 20 hours.
 fn oakland() -> (Bench, VenueId, HallId, EventId, PerformanceId) {
     let mut bench = Bench::new();
     let venue = bench.venue("Fox Theater", "Oakland", "94612", (37.808, -122.270), "America/Los_Angeles");
@@ -453,7 +453,7 @@ fn pages_cover_a_list_once_whatever_their_size() {
     for limit in 1..9 {
         let (mut seen, mut cursor) = (Vec::new(), None);
         loop {
-            // Time goes on while somebody leafs through the pages; what the first one counted from stays.
+            // Time passes between pages, but the cursor keeps the first page's reference time.
             let now_ms = NOW_MS + seen.len() as u64 * HOUR_MS;
             let page = bench.copy.read().events(&EventFilter::default(), cursor, now_ms, limit);
             assert!(page.items.len() <= limit);
@@ -500,7 +500,7 @@ fn ids_that_never_were_are_turned_away_and_what_changed_is_marked_once() {
     let dirty = bench.copy.drain();
     assert_eq!((dirty.events, dirty.venues), (BTreeSet::from([shown, other]), BTreeSet::from([venue])));
     assert_eq!(bench.copy.drain(), Dirty::default());
-    // A venue's name stands with all that is shown there.
+    // Renaming a venue marks all its events as changed.
     let facts = VenueFacts {
         name: "Fox Theater".to_owned(),
         ..bench.copy.read().venue(venue).unwrap().facts.clone()

@@ -1,4 +1,4 @@
-//! What can be asked of the directory, and what it answers.
+//! Directory commands and their results.
 
 use std::sync::Arc;
 
@@ -12,156 +12,161 @@ use super::entity::{
     ShardMap, TokenHash,
 };
 
-/// What is asked. Every command is idempotent by what it names.
+/// A directory command. All are idempotent, except `PlaceVenue`, which needs an idempotency key.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Command {
-    /// Makes the directory of a cluster, with its first node.
+    /// Initializes a cluster's directory with its first node.
     #[stored(since = 0)]
     Found(NodeFacts),
-    /// Lets whoever has the token's secret join, once.
+    /// Registers a single-use join token.
     #[stored(since = 0, fields = 2)]
     IssueToken {
-        /// The hash of its secret.
+        /// The hash of the token's secret.
         hash: TokenHash,
-        /// Until when, in milliseconds since 1970.
+        /// The expiry time, in Unix milliseconds.
         expires_ms: u64,
     },
-    /// Lets a node join; founds its group and gives it account shards that nobody has used.
+    /// Admits a node to the cluster. It gets its own group and, if that is a shared group, some unused
+    /// account shards. From feature level 3, that happens when the node first starts.
     #[stored(since = 0, fields = 2)]
     Join {
-        /// The hash of its token's secret.
+        /// The hash of the join token's secret.
         token: TokenHash,
-        /// What it says of itself.
+        /// The node's self-description.
         facts: NodeFacts,
-        /// Who may take over the group that it founds.
+        /// The kind of group that the node founds.
         #[stored(since = 0)]
         #[serde(default)]
         group: GroupKind,
     },
-    /// Replaces what a node says of itself.
+    /// Replaces a node's self-description.
     #[stored(since = 0, fields = 2)]
     Describe {
-        /// Which.
+        /// The node to update.
         node: NodeId,
-        /// What it says.
+        /// The new self-description.
         facts: NodeFacts,
     },
-    /// Says whether a node is to be given work. Removed is for ever.
+    /// Sets a node's status. Removal is permanent.
     #[stored(since = 0, fields = 2)]
     SetStatus {
-        /// Which.
+        /// The node to update.
         node: NodeId,
-        /// Whether.
+        /// The new status.
         status: NodeStatus,
     },
-    /// Says who is to hold a group's replicas, and who is home when all is well: the first.
+    /// Sets the nodes that should hold a group's replicas. The first is the preferred leader.
     #[stored(since = 0, fields = 2)]
     SetReplicas {
-        /// Which.
+        /// The group to update.
         group: GroupId,
-        /// Who.
+        /// The replica nodes.
         replicas: Vec<NodeId>,
     },
-    /// Gives out a venue's number, and places the venue.
+    /// Allocates a venue number and places the venue in a group.
     #[stored(since = 0, fields = 1)]
     PlaceVenue {
         /// The group that will own it.
         group: GroupId,
     },
-    /// A venue begins to move.
+    /// Starts moving a venue to another group.
     #[stored(since = 0, fields = 2)]
     BeginMove {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// To which group.
+        /// The destination group.
         to: GroupId,
     },
-    /// A venue has moved: its new group has it whole.
+    /// Completes a move, once the destination group has all of the venue's data.
     #[stored(since = 0, fields = 3)]
     FinishMove {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// The epoch that begins.
+        /// The new epoch.
         epoch: u64,
-        /// The group that has it.
+        /// The destination group.
         to: GroupId,
     },
-    /// A venue stays where it was, and the epoch is given to no other move: its group has not let go of it, and the other
-    /// one never takes it at that epoch.
+    /// Aborts a move. The source group has not released the venue, and the destination will never accept it
+    /// at this epoch. No later move reuses the epoch.
     #[stored(since = 0, fields = 2)]
     AbortMove {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// The epoch that would have begun.
+        /// The epoch that the move would have started.
         epoch: u64,
     },
-    /// A venue is to be taken over without its solo group.
+    /// Starts a forced takeover of a venue, without the cooperation of its solo group.
     #[stored(since = 0, fields = 3)]
     Seize {
-        /// Which.
+        /// The venue number.
         venue: u32,
         /// The shared group that will own it.
         to: GroupId,
-        /// The node whose copy is taken for it.
+        /// The node whose replica supplies the venue's data.
         by: NodeId,
     },
-    /// Says which copy is taken for a venue, before any of it settles.
+    /// Records the replica state that a takeover continues from. Must precede settling the venue in its new
+    /// group.
     #[stored(since = 0, fields = 3)]
     SetBase {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// The epoch that the seizure leads to.
+        /// The epoch that the takeover leads to.
         epoch: u64,
-        /// The copy.
+        /// The position of that replica state.
         base: Departure,
     },
-    /// A seizure begins anew with the next epoch: at this one the venue settles nowhere.
+    /// Restarts a takeover with the next epoch, because the venue will not settle in any group at this one.
     #[stored(since = 0, fields = 2)]
     SeizeAgain {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// The epoch that would have begun.
+        /// The epoch being abandoned.
         epoch: u64,
     },
-    /// Nothing is in conflict any more of what a venue's former group sold after the base.
+    /// Records that no conflicts remain from sales that the venue's previous group made after the takeover's
+    /// base state.
     #[stored(since = 0, fields = 2)]
     Reconcile {
-        /// Which.
+        /// The venue number.
         venue: u32,
-        /// The epoch of the seizure.
+        /// The epoch of the takeover.
         epoch: u64,
     },
-    /// As [`Join`](Self::Join), of a newcomer that can ask again when the answer was lost.
+    /// Like [`Join`](Self::Join), but lets the joining node retry if the response is lost.
     #[stored(since = 1, fields = 4)]
     JoinWithKey {
-        /// The hash of its token's secret.
+        /// The hash of the join token's secret.
         token: TokenHash,
-        /// What it says of itself.
+        /// The node's self-description.
         facts: NodeFacts,
-        /// Who may take over the group that it founds.
+        /// The kind of group that the node founds.
         group: GroupKind,
-        /// Its key; whoever proposes this has seen the proof that it has the private one.
+        /// The node's public key. The proposer has verified that the node holds the private key.
         key: NewcomerKey,
     },
-    /// As [`IssueToken`](Self::IssueToken), of a token that is good for [`JoinOffice`](Self::JoinOffice) only.
+    /// Like [`IssueToken`](Self::IssueToken), but the token is valid only for
+    /// [`JoinOffice`](Self::JoinOffice).
     #[stored(since = 7, fields = 2)]
     IssueOfficeToken {
-        /// The hash of its secret.
+        /// The hash of the token's secret.
         hash: TokenHash,
-        /// Until when, in milliseconds since 1970.
+        /// The expiry time, in Unix milliseconds.
         expires_ms: u64,
     },
-    /// As [`JoinWithKey`](Self::JoinWithKey), of a box office that is confined. Its group is a solo one.
+    /// Like [`JoinWithKey`](Self::JoinWithKey), for a confined box office. It founds a solo group.
     #[stored(since = 7, fields = 3)]
     JoinOffice {
-        /// The hash of its token's secret.
+        /// The hash of the join token's secret.
         token: TokenHash,
-        /// What it says of itself.
+        /// The node's self-description.
         facts: NodeFacts,
-        /// What it is known by from here on.
+        /// The public keys that identify the box office.
         keys: OfficeKeys,
     },
-    /// Lets a confined box office sign tickets of a venue that is placed elsewhere, and speak of it. Other groups may anyway.
+    /// Authorizes a confined box office to sign tickets and send requests for a venue placed in another
+    /// group. Does nothing for other groups, which need no authorization.
     #[stored(since = 7, fields = 2)]
     Entrust {
         /// The venue's number.
@@ -169,130 +174,130 @@ pub enum Command {
         /// The box office's group.
         to: GroupId,
     },
-    /// Removes a confined box office that was stolen, and ends the trust in its ticket key.
+    /// Removes a stolen confined box office, and revokes its ticket key.
     #[stored(since = 7, fields = 1)]
     ShutOut {
-        /// Its node, which may have been removed before.
+        /// The box office's node, which may already be removed.
         node: NodeId,
     },
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Outcome {
-    /// It is so.
+    /// The command was applied.
     #[stored(since = 0)]
     Done,
-    /// The node has this number, and a group of the same number.
+    /// The node joined with this id. Its group has the same number.
     #[stored(since = 0)]
     Joined(NodeId),
-    /// The venue has this number.
+    /// The venue was placed, with this number.
     #[stored(since = 0)]
     Placed(u32),
-    /// The venue moves: this is how.
+    /// The venue is moving, as described by this placement.
     #[stored(since = 0)]
     Moving(Placement),
-    /// The node had this number already: it asked again.
+    /// The join was a retry; the node already had this id.
     #[stored(since = 1)]
     JoinedBefore(NodeId),
 }
 
-/// Why a command was not carried out. A refusal touches nothing.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// There is a directory already, of another cluster or node. A retry is of no use.
+    /// The directory was already initialized by another node or cluster. Not retryable.
     #[error("the cluster has a first node already; join it with a token")]
     #[stored(since = 0)]
     AlreadyFounded,
-    /// No such token was issued. A retry is of no use.
+    /// The join token was never issued. Not retryable.
     #[error("no such token was issued; ask for another one with `marquee cluster token`")]
     #[stored(since = 0)]
     UnknownToken,
-    /// Its time is over. A retry is of no use.
+    /// The join token has expired. Not retryable.
     #[error("the token has expired; ask for another one with `marquee cluster token`")]
     #[stored(since = 0)]
     TokenExpired,
-    /// A node joined with it, and it is not for this one to ask again. A retry is of no use.
+    /// The join token was already used, and this is not a valid retry by the same node. Not retryable.
     #[error(
         "the token was used; ask for another one with `marquee cluster token`. If it was used by this very node, whose \
          answer was lost, take that out first: `marquee cluster remove NAME`"
     )]
     #[stored(since = 0)]
     TokenUsed,
-    /// Another node of the cluster has the name. A retry is of no use.
+    /// Another node in the cluster has this name. Not retryable.
     #[error("node {node} has the name {name:?} already; choose another node.name")]
     #[stored(since = 0, fields = 2)]
     NameTaken {
-        /// Who.
+        /// The node that has the name.
         node: NodeId,
-        /// The name.
+        /// The duplicate name.
         name: String,
     },
-    /// No such node. A retry is of no use.
+    /// The node does not exist. Not retryable.
     #[error("there is no such node")]
     #[stored(since = 0)]
     UnknownNode,
-    /// The node was removed, for ever. A retry is of no use.
+    /// The node was permanently removed. Not retryable.
     #[error("the node was removed for good; it can only join anew, under another number")]
     #[stored(since = 0)]
     NodeRemoved,
-    /// No such group. A retry is of no use.
+    /// The group does not exist. Not retryable.
     #[error("there is no such group")]
     #[stored(since = 0)]
     UnknownGroup,
-    /// A group needs replicas on nodes that are there. A retry is of no use.
+    /// The replica list is invalid: it needs one to seven distinct, eligible nodes. Not retryable.
     #[error("a group needs one to seven replicas, each on another node that was not removed")]
     #[stored(since = 0)]
     UnfitReplicas,
-    /// No such venue. A retry is of no use.
+    /// The venue does not exist. Not retryable.
     #[error("there is no such venue")]
     #[stored(since = 0)]
     UnknownVenue,
-    /// The venue moves already. Useful later.
+    /// The venue is already moving. Retry later.
     #[error("the venue is moving to group {to} already")]
     #[stored(since = 0, fields = 1)]
     AlreadyMoving {
-        /// Where to.
+        /// The destination of the current move.
         to: GroupId,
     },
-    /// The venue is there already. A retry is of no use.
+    /// The venue is already in that group. Not retryable.
     #[error("the venue is owned by that group already")]
     #[stored(since = 0)]
     AlreadyThere,
-    /// The venue does not move, or at another epoch. Look again.
+    /// The venue is not moving, or is moving at a different epoch. Reload its placement.
     #[error("the venue does not move to epoch {epoch}")]
     #[stored(since = 0, fields = 1)]
     NotMoving {
-        /// Which epoch was named.
+        /// The epoch given in the command.
         epoch: u64,
     },
-    /// The venue's group is one that others take over by themselves. A retry is of no use.
+    /// The venue's group is shared, so it fails over automatically. Not retryable.
     #[error("the venue's group is shared: another replica takes over by itself")]
     #[stored(since = 0)]
     NotSolo,
-    /// A venue is taken over into a shared group, by a replica of its own that is not its home.
+    /// A takeover needs a shared destination group, and a replica of the venue's group other than its leader.
     #[error("a venue is taken over by a replica of its group that is not its home, into a shared group")]
     #[stored(since = 0)]
     UnfitSuccessor,
-    /// What was sold after an earlier seizure is in conflict still. Useful later.
+    /// Sales from an earlier takeover still have unresolved conflicts. Retry later.
     #[error("orders of the venue are in conflict still since it was taken over the last time")]
     #[stored(since = 0)]
     InConflict,
-    /// The venue is taken over from another copy. Begin again with the next epoch.
+    /// The takeover already uses a different base state. Restart it with the next epoch.
     #[error("the venue is taken over from another copy at epoch {epoch}")]
     #[stored(since = 0, fields = 1)]
     OtherBase {
-        /// The epoch.
+        /// The epoch of the takeover.
         epoch: u64,
     },
-    /// The home of a solo group never changes. A retry is of no use.
+    /// The leader of a solo group cannot change. Not retryable.
     #[error("a solo group has its home on the node that founded it")]
     #[stored(since = 0)]
     HomeStays,
 }
 
 impl Refusal {
-    /// The stable number.
+    /// Returns the refusal's stable numeric code.
     #[must_use]
     pub const fn code(&self) -> u16 {
         match self {
@@ -318,7 +323,7 @@ impl Refusal {
     }
 }
 
-/// A record that changed, whole.
+/// A changed directory record, in full.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 pub enum Change {
     /// A node.
@@ -327,10 +332,10 @@ pub enum Change {
     /// A group.
     #[stored(since = 0)]
     Group(Arc<GroupRecord>),
-    /// Where a venue is.
+    /// A venue's placement.
     #[stored(since = 0)]
     Placement(Placement),
-    /// Where accounts are.
+    /// The assignment of account shards to groups.
     #[stored(since = 0)]
     Shards(Arc<ShardMap>),
     /// A confined box office.

@@ -8,10 +8,10 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// How many account shards there are. Never changes: an account's id names its shard.
+/// The number of account shards. It can never change, because account ids contain their shard.
 pub const SHARDS: u32 = 64;
 
-/// A place on earth, in degrees.
+/// Geographic coordinates, in degrees.
 #[derive(Debug, Clone, Copy, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Point {
@@ -21,58 +21,58 @@ pub struct Point {
     pub longitude: f64,
 }
 
-/// What a node says of itself.
+/// A node's self-description.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 6)]
 pub struct NodeFacts {
-    /// Its name, unique in the cluster.
+    /// The node's name, unique in the cluster.
     pub name: String,
     /// The region that it serves.
     pub region: String,
-    /// What fails together within a region.
+    /// The failure domain within the region.
     pub zone: String,
-    /// Where it stands, if that is known.
+    /// The node's coordinates, if known.
     pub location: Option<Point>,
-    /// The address that customers know it by, without a slash at its end.
+    /// The node's public base URL, without a trailing slash.
     pub http: String,
-    /// Where peers reach it.
+    /// The socket address that peers connect to.
     pub quic: SocketAddr,
 }
 
-/// A node.
+/// A node's directory record.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct NodeRecord {
-    /// Its number, never used again.
+    /// The node's id, which is never reused.
     pub id: NodeId,
-    /// What it says of itself.
+    /// The node's self-description.
     pub facts: NodeFacts,
-    /// Whether it is to be given work.
+    /// Whether the node is active, draining or removed.
     pub status: NodeStatus,
-    /// When it joined, in milliseconds since 1970.
+    /// The time it joined, in Unix milliseconds.
     pub joined_ms: u64,
-    /// The group that it founds when it starts for the first time.
+    /// The kind of group that the node will found on its first start; `None` once that group exists.
     #[stored(since = 3)]
     #[serde(default)]
     pub founds: Option<GroupKind>,
 }
 
-/// Whether a node is to be given work.
+/// A node's membership status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum NodeStatus {
-    /// Homes and replicas are placed on it.
+    /// The node is eligible to lead groups and hold replicas.
     #[stored(since = 0)]
     Active,
-    /// What it is home of goes elsewhere; its replicas stay.
+    /// The node hands its leaderships to others, but keeps its replicas.
     #[stored(since = 0)]
     Draining,
-    /// It left for good, or is lost: nothing of it counts any more.
+    /// The node has permanently left or been lost, and is ignored.
     #[stored(since = 0)]
     Removed,
 }
 
 impl NodeStatus {
-    /// As operators read it.
+    /// Returns the name shown to operators.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -83,17 +83,18 @@ impl NodeStatus {
     }
 }
 
-/// The node of a box office that is confined to its venues: it has none of the cluster's secrets.
+/// A box office node that is confined to its venues and holds none of the cluster's secrets.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 4)]
 pub struct Office {
     /// The node; its solo group has the same number.
     pub node: NodeId,
-    /// What it is known by.
+    /// The box office's public keys.
     pub keys: OfficeKeys,
-    /// The venues that were ever placed in its group, or entrusted to it. None is taken out: tickets that it signed are about.
+    /// The venues ever placed in its group or entrusted to it. None is ever removed, because tickets it
+    /// signed may still be in use.
     pub venues: BTreeSet<u32>,
-    /// When an operator said that it was stolen, in milliseconds since 1970.
+    /// When an operator reported it stolen, in Unix milliseconds.
     pub stolen_ms: Option<u64>,
 }
 
@@ -105,61 +106,63 @@ pub struct OfficeKeys {
     pub identity: NewcomerKey,
     /// Verifies the tickets that it signs.
     pub ticket: [u8; 32],
-    /// With a ticket key of the cluster, it gives the private one: see [`office_ticket_key`](crate::keys::office_ticket_key).
+    /// Combined with a cluster ticket key, derives the private ticket key; see
+    /// [`office_ticket_key`](crate::keys::office_ticket_key).
     pub salt: [u8; 32],
 }
 
 impl Office {
-    /// Set in numbers that stand for a box office itself: that of its ticket key, and the partition that names its group.
+    /// The flag set in numbers that identify a box office itself: its ticket key number, and its group's
+    /// partition.
     pub const MARK: u32 = marquee_ledger::ids::GROUP_PARTITIONS;
 
-    /// The number that stands for a box office's node.
+    /// Returns the number that identifies a box office's node.
     #[must_use]
     pub const fn number_of(node: NodeId) -> u32 {
         Self::MARK | node.0 as u32
     }
 
-    /// Its solo group.
+    /// Returns the box office's solo group.
     #[must_use]
     pub const fn group(&self) -> GroupId {
         GroupId(self.node.0)
     }
 
-    /// Whether the partition of an id is one of its venues, or its own.
+    /// Returns whether a partition is one of the box office's venues, or its own.
     #[must_use]
     pub fn has(&self, partition: u32) -> bool {
         self.venues.contains(&partition) || partition == Self::number_of(self.node)
     }
 }
 
-/// A group.
+/// A group's directory record.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct GroupRecord {
-    /// Its number, that of the node that founded it.
+    /// The group's id, equal to that of the node that founded it.
     pub id: GroupId,
-    /// Who may take over.
+    /// Whether the group fails over automatically.
     pub kind: GroupKind,
-    /// Who is home when all is well.
+    /// The preferred leader.
     pub preferred: NodeId,
-    /// Who is to hold replicas, `preferred` first.
+    /// The nodes that should hold replicas, starting with `preferred`.
     pub replicas: Vec<NodeId>,
 }
 
-/// Who may take over a group.
+/// A group's failover mode.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 pub enum GroupKind {
-    /// Any replica.
+    /// Any replica can become leader.
     #[default]
     #[stored(since = 0)]
     Shared,
-    /// Nobody by itself: one voter, and the others only learn.
+    /// No automatic failover: one node is the only voter, and the others are learners.
     #[stored(since = 0)]
     Solo,
 }
 
 impl GroupKind {
-    /// As operators read it.
+    /// Returns the name shown to operators.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -168,73 +171,73 @@ impl GroupKind {
         }
     }
 
-    /// Whether it is what groups are unless somebody says otherwise: that is not written, so that nodes of an earlier
-    /// version read what is.
+    /// Returns whether this is the default kind. The default is omitted when serializing, so that earlier
+    /// versions can read the record.
     #[must_use]
     pub const fn is_usual(&self) -> bool {
         matches!(self, Self::Shared)
     }
 }
 
-/// Which group owns a venue.
+/// The assignment of a venue to a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 4)]
 pub struct Placement {
     /// The venue's number.
     pub venue: u32,
-    /// The group that owns it; while it moves, the group that it leaves.
+    /// The owning group; during a move, the source group.
     pub group: GroupId,
-    /// Grows with every move.
+    /// Incremented by every move.
     pub epoch: u64,
-    /// The group that it moves to, which will own it at the next epoch.
+    /// The destination of a move in progress, which will own the venue at the next epoch.
     pub moving_to: Option<GroupId>,
-    /// That it is, or was, taken over without its group. Known until nothing that was sold meanwhile is in conflict.
+    /// A current or past forced takeover. Kept until all conflicting sales are reconciled.
     #[stored(since = 0)]
     #[serde(default)]
     pub seizure: Option<Seizure>,
 }
 
-/// That a venue is taken over without the solo group that has it, since that is lost or cut off.
+/// A forced takeover of a venue from a solo group that is lost or unreachable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 5)]
 pub struct Seizure {
-    /// The group that loses it.
+    /// The group that loses the venue.
     pub from: GroupId,
-    /// The node whose copy of that group's state is taken for it.
+    /// The node whose replica of that group supplies the venue's data.
     pub by: NodeId,
-    /// The epoch at which it is another group's.
+    /// The epoch at which the new group owns the venue.
     pub epoch: u64,
-    /// What the copy is; nothing until it has been looked at.
+    /// The position of that replica's state; `None` until it has been inspected.
     pub base: Option<Departure>,
-    /// Whether it was on an ordinary move to that other group, whose pieces may be there.
+    /// Whether an earlier move or takeover to the same group was in progress, and may have left data there.
     pub is_overtaking: bool,
 }
 
 impl Placement {
-    /// A venue that was just placed in a group.
+    /// Returns the initial placement of a new venue.
     #[must_use]
     pub const fn first(venue: u32, group: GroupId) -> Self {
         Self { venue, group, epoch: 0, moving_to: None, seizure: None }
     }
 
-    /// Its seizure, if that is under way.
+    /// Returns the takeover, if one is in progress.
     #[must_use]
     pub fn under_seizure(&self) -> Option<Seizure> {
         self.seizure.filter(|seizure| seizure.epoch > self.epoch)
     }
 
-    /// Its seizure, if it is over, and its former group owes an account of what it sold meanwhile.
+    /// Returns the takeover, if it is complete but the previous group's later sales are not yet reconciled.
     #[must_use]
     pub fn seized(&self) -> Option<Seizure> {
         self.seizure.filter(|seizure| seizure.epoch <= self.epoch)
     }
 }
 
-/// Which group owns each account shard.
+/// The assignment of account shards to groups.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
 pub struct ShardMap {
-    /// By shard: [`SHARDS`] of them.
+    /// The owning group, indexed by shard; [`SHARDS`] entries.
     pub groups: Vec<GroupId>,
 }
 
@@ -245,7 +248,8 @@ impl Default for ShardMap {
 }
 
 impl ShardMap {
-    /// The group that owns a shard. A number beyond the last belongs to the directory's group, which refuses it.
+    /// Returns the group that owns a shard. An out-of-range shard maps to the directory's group, which
+    /// refuses it.
     #[must_use]
     pub fn group(&self, shard: u32) -> GroupId {
         self.groups.get(shard as usize).copied().unwrap_or(super::DIRECTORY)
@@ -255,29 +259,29 @@ impl ShardMap {
 /// The hash of a join token's secret.
 pub type TokenHash = [u8; 32];
 
-/// The public key that a newcomer makes before it asks to join (Ed25519).
+/// The Ed25519 public key that a node generates before it requests to join.
 pub type NewcomerKey = [u8; 32];
 
 /// A token that lets one node join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Token {
-    /// Until when, in milliseconds since 1970.
+    /// The expiry time, in Unix milliseconds.
     pub(super) expires_ms: u64,
-    /// Who used it.
+    /// The node that used the token.
     pub(super) used_by: Option<NodeId>,
-    /// What that node has to prove if it asks again, since the answer was lost. Forgotten when it starts.
+    /// Authenticates that node if it retries after a lost response. Cleared when the node starts.
     #[stored(since = 1)]
     #[serde(default)]
     pub(super) newcomer: Option<Newcomer>,
 }
 
-/// A node that was let in, and has not started yet.
+/// A node that has been admitted but has not started yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 1, fields = 2)]
 pub(super) struct Newcomer {
-    /// Its key.
+    /// The node's public key.
     pub(super) key: NewcomerKey,
-    /// When it was let in, in milliseconds since 1970.
+    /// The admission time, in Unix milliseconds.
     pub(super) joined_ms: u64,
 }

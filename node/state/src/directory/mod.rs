@@ -1,18 +1,19 @@
-//! The directory: which nodes and groups there are, and which group owns which venue and which accounts.
+//! The cluster directory: the nodes and groups, and which group owns each venue and account shard.
 //!
-//! It is a part of every group's machine, and filled in group 1 only. Its records spread to all nodes by the feed, where
-//! a [`View`] in memory answers "whose is this?" without asking anybody. A directory without records is a lone node's:
-//! everything belongs to group 1.
+//! Every group's state machine includes this part, but only group 1 populates it. The feed distributes its
+//! records to all nodes, where an in-memory [`View`] resolves ownership locally. An empty directory means a
+//! single node, on which everything belongs to group 1.
 //!
-//! A *solo* group has one home, the node that founded it, and nobody takes over from that by itself. An operator can have
-//! its venues taken over ([`Command::Seize`]): the placement names the copy that is taken for the venue, and keeps the
-//! [`Seizure`] until what was sold after that copy is settled.
+//! A *solo* group is always led by the node that founded it, with no automatic failover. An operator can
+//! force a takeover of its venues ([`Command::Seize`]). The placement then records which replica's state the
+//! venue continues from, and keeps the [`Seizure`] until any sales made after that state are reconciled.
 //!
-//! A box office that joined with a token for one is confined to its venues, which its [`Office`] lists.
+//! A node that joined with a box office token is confined to the venues listed in its [`Office`].
 //!
-//! Placements carry an epoch. Who acts on an old one is refused by the group that was the owner, and looks again.
+//! Placements carry an epoch. The previous owner refuses requests based on an outdated placement, and the
+//! caller then looks it up again.
 //!
-//! **Architecture invariant**: nothing here knows addresses from anywhere but the records, and nothing here waits.
+//! **Architecture invariant**: this module takes network addresses only from its records, and never blocks.
 
 pub mod command;
 pub mod entity;
@@ -32,5 +33,5 @@ pub use part::{Directory, Residents};
 pub use tables::Snapshot;
 pub use view::{View, Views};
 
-/// The group whose directory is filled, which is also the first node's own.
+/// The group that holds the directory. It is also the first node's own group.
 pub const DIRECTORY: GroupId = GroupId(1);

@@ -1,4 +1,4 @@
-//! The directory's part of the state machine: every write to its tables.
+//! The directory part of the state machine. All writes to its tables happen here.
 
 mod offices;
 
@@ -22,20 +22,20 @@ use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
-/// The most replicas of a group.
+/// The maximum number of replicas per group.
 const REPLICAS_MAX: usize = 7;
-/// How long an expired token is remembered, so that who comes late hears why.
+/// How long an expired token is kept, so that a late join fails as expired rather than unknown.
 const TOKENS_KEPT_MS: u64 = 30 * 24 * 3_600_000;
 
-/// For how long a newcomer whose answer was lost can ask again.
+/// How long a joining node can retry after a lost response.
 const NEWCOMER_MS: u64 = 60_000;
 
-/// Which account shards have accounts: the directory gives away only those that have none.
+/// Reports which account shards are in use. The directory reassigns only empty shards.
 pub trait Residents {
-    /// The shards that an account lives in.
+    /// Returns the shards that contain data.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     fn occupied(&self) -> Result<BTreeSet<u32>, Broken>;
 }
 
@@ -45,7 +45,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// A directory whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
@@ -116,7 +116,7 @@ impl Part for Directory {
     }
 }
 
-/// Why a command ends early.
+/// The reason why a command was aborted.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
@@ -134,7 +134,8 @@ impl From<Broken> for Stop {
     }
 }
 
-/// One command being applied. Every method checks first; from the first write on nothing is refused.
+/// The context for applying one command. Every method validates before it writes, and never refuses after its
+/// first write.
 struct Step<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
@@ -207,12 +208,12 @@ impl Step<'_, '_> {
         }
         self.name_is_free(&facts.name, None)?;
 
-        // Nothing is refused from here on.
+        // No refusals past this point.
         let id = self.tables.next_node()?;
         token.used_by = Some(id);
         token.newcomer = key.map(|key| Newcomer { key, joined_ms: self.now_ms });
         self.tables.put_token(hash, &token)?;
-        // A node may never start, and nobody else can found its group.
+        // Defer creating the group: the node may never start, and no other node can found it.
         let founds = (self.level >= levels::FOUNDING).then_some(kind);
         self.admit(id, facts, founds)?;
         if founds.is_none() {
@@ -221,7 +222,8 @@ impl Step<'_, '_> {
         Ok(Outcome::Joined(id))
     }
 
-    /// A token was used. The answer has every key of the cluster, so it is given again only to who got it, or should have.
+    /// Handles a join with an already used token. The response contains all the cluster's keys, so only the
+    /// node that originally joined may get it again.
     fn join_again(
         &self,
         token: &Token,
@@ -230,7 +232,8 @@ impl Step<'_, '_> {
         key: Option<NewcomerKey>,
     ) -> Result<Outcome, Stop> {
         if self.level < levels::NEWCOMER_KEYS {
-            // Its name stood for a newcomer. Members ask so that the log answers only the first time.
+            // At this feature level, the name alone identifies the node. Members submit joins with an
+            // idempotency key, so only the first request is granted.
             let is_same = node.facts.name == name;
             return if is_same { Ok(Outcome::Joined(node.id)) } else { Err(Refusal::TokenUsed.into()) };
         }
@@ -241,25 +244,26 @@ impl Step<'_, '_> {
         if is_same { Ok(Outcome::JoinedBefore(node.id)) } else { Err(Refusal::TokenUsed.into()) }
     }
 
-    /// Writes a new node.
+    /// Stores a new node.
     fn admit(&mut self, id: NodeId, facts: &NodeFacts, founds: Option<GroupKind>) -> Result<(), Broken> {
         let (facts, joined_ms) = (facts.clone(), self.now_ms);
         self.put_node(NodeRecord { id, facts, status: NodeStatus::Active, joined_ms, founds })
     }
 
-    /// Writes the group that a node founds, with account shards that nobody has used.
+    /// Creates a node's group, and assigns unused account shards to it.
     fn begin_group(&mut self, id: NodeId, kind: GroupKind) -> Result<(), Broken> {
         let shards = match kind {
-            // The directory's own group has them all.
+            // The directory's own group starts with all shards.
             GroupKind::Shared if GroupId(id.0) != super::DIRECTORY => self.spare_shards()?,
-            // Whoever has an account there could not sign in while it is cut off.
+            // A solo group gets no shards: its accounts could not sign in while it is offline.
             GroupKind::Shared | GroupKind::Solo => Vec::new(),
         };
         self.put_group(GroupRecord { id: GroupId(id.0), kind, preferred: id, replicas: vec![id] })?;
         self.give_shards(shards, GroupId(id.0))
     }
 
-    /// The shards without residents that the directory's group can give to one more group: its fair share of them.
+    /// Returns the empty shards that the directory's group can give to a new group, up to that group's fair
+    /// share.
     fn spare_shards(&self) -> Result<Vec<u32>, Broken> {
         let shards = self.tables.shards()?;
         let occupied = self.residents.occupied()?;
@@ -288,7 +292,7 @@ impl Step<'_, '_> {
     fn describe(&mut self, id: NodeId, facts: &NodeFacts) -> Result<Outcome, Stop> {
         let mut node = self.node(id)?;
         self.name_is_free(&facts.name, Some(id))?;
-        // Only a node that has started says this: it has its keys.
+        // Only a running node sends this command, so it has received its keys.
         self.tables.forget_newcomer(id)?;
         let founds = node.founds.take();
         if node.facts != *facts || founds.is_some() {
@@ -405,7 +409,7 @@ impl Step<'_, '_> {
         if placement.moving_to != Some(to) || placement.epoch + 1 != epoch {
             return Err(Refusal::NotMoving { epoch }.into());
         }
-        // One that had left its group in order, before it was to be taken over, was not taken from anybody.
+        // Drop the takeover record if a regular move completed first, since nothing was taken by force.
         let seizure = placement.seizure.filter(|seizure| seizure.epoch < epoch || seizure.base.is_some());
         self.put_placement(Placement { group: to, epoch, moving_to: None, seizure, ..placement })?;
         Ok(Outcome::Done)
@@ -413,12 +417,12 @@ impl Step<'_, '_> {
 
     fn abort_move(&mut self, venue: u32, epoch: u64) -> Result<Outcome, Stop> {
         let placement = self.placement(venue)?;
-        // Who seizes it has the last word, once its home cannot be asked.
+        // A takeover cannot be aborted: it overrides the unreachable leader.
         let is_seized = placement.under_seizure().is_some();
         if placement.moving_to.is_none() || placement.epoch + 1 != epoch || is_seized {
             return Err(Refusal::NotMoving { epoch }.into());
         }
-        // The next move has another epoch: what is left on its way of this one does no harm to that.
+        // Advance the epoch, so that delayed steps of this move cannot affect the next one.
         self.put_placement(Placement { epoch, moving_to: None, ..placement })?;
         Ok(Outcome::Done)
     }
@@ -431,7 +435,7 @@ impl Step<'_, '_> {
             return Err(Refusal::NotSolo.into());
         }
         let has_copy = group.replicas.contains(&by) && by != group.preferred;
-        // Whoever it was on its way to may have it already.
+        // The destination of a move in progress is allowed too, because it may already have the venue.
         let is_heir = heir.kind == GroupKind::Shared || placement.moving_to == Some(to);
         if !is_heir || !has_copy || self.node(by)?.status == NodeStatus::Removed {
             return Err(Refusal::UnfitSuccessor.into());
@@ -446,10 +450,11 @@ impl Step<'_, '_> {
             }
             Some(_) | None => {}
         }
-        // Nothing is refused from here on. What an ordinary move, or another node's copy, may have brought must go first.
+        // No refusals past this point. Data left by a regular move or by another node's takeover must be
+        // dealt with first.
         let is_overtaking = placement.moving_to.is_some();
         let epoch = placement.epoch + 1;
-        // If the other node's copy has settled, that is what it was taken over from.
+        // Keep the earlier base state, which applies if the other node's takeover has already settled.
         let base = placement.under_seizure().and_then(|earlier| earlier.base);
         placement.seizure = Some(Seizure { from: placement.group, by, epoch, base, is_overtaking });
         placement.moving_to = Some(to);

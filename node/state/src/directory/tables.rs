@@ -2,15 +2,15 @@
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `directory_nodes` | node | [`NodeRecord`] |
-//! | `directory_groups` | group | [`GroupRecord`] |
-//! | `directory_placements` | venue's number | [`Placement`] |
-//! | `directory_offices` | node | [`Office`](super::Office) |
+//! | `directory_nodes` | node id | [`NodeRecord`] |
+//! | `directory_groups` | group id | [`GroupRecord`] |
+//! | `directory_placements` | venue number | [`Placement`] |
+//! | `directory_offices` | node id | [`Office`](super::Office) |
 //! | `directory_tokens` | hash of the secret | [`Token`] |
-//! | `directory_meta` | `last_node`, `last_venue` | the last number given |
+//! | `directory_meta` | `last_node`, `last_venue` | the last number issued |
 //! | `directory_shards` | 0 | [`ShardMap`] |
 //!
-//! All names stand under the group's namespace. Values are records with a checksum.
+//! All table names are prefixed with the group's namespace. Values are checksummed records.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ type Records = &'static [u8];
 const LAST_NODE: &str = "last_node";
 const LAST_VENUE: &str = "last_venue";
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     nodes: String,
@@ -59,7 +59,7 @@ impl Names {
         TableDefinition::new(name)
     }
 
-    /// Every table, for who copies them whole.
+    /// Returns all tables that are keyed by number.
     pub(super) fn numbered_tables(&self) -> [TableDefinition<'_, u64, Records>; 5] {
         [&self.nodes, &self.groups, &self.placements, &self.shards, &self.offices]
             .map(|name| Self::numbered(name))
@@ -86,7 +86,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         let numbered = |name| Ok::<_, Broken>(Numbered(state.open_table(Names::numbered(name))?));
         Ok(Self {
@@ -105,7 +105,7 @@ impl<'t> Tables<'t> {
     }
 
     pub(super) fn next_venue(&mut self) -> Result<u32, Broken> {
-        // Numbers have 32 bits: there is no room on earth for that many venues.
+        // The number of venues will never exceed 32 bits.
         Ok(self.next(LAST_VENUE)? as u32)
     }
 
@@ -124,7 +124,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Forgets tokens that expired before an instant.
+    /// Deletes tokens that expired before `before_ms`.
     pub(super) fn forget_tokens(&mut self, before_ms: u64) -> Result<(), Broken> {
         let mut broken = None;
         self.tokens.retain(|_hash, record| match decode::<Token>(record) {
@@ -137,7 +137,7 @@ impl<'t> Tables<'t> {
         broken.map_or(Ok(()), Err)
     }
 
-    /// Forgets by what key a node can ask to join again.
+    /// Clears the key that lets a node retry its join.
     pub(super) fn forget_newcomer(&mut self, node: NodeId) -> Result<(), Broken> {
         let mut joined = None;
         for row in self.tokens.range::<&TokenHash>(..)? {
@@ -186,39 +186,39 @@ fn records<T: DeserializeOwned>(table: &impl ReadableTable<u64, Records>) -> Res
     Ok(records)
 }
 
-/// The directory as of one commit.
+/// A read-only view of the directory as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The directory of the group that has this namespace.
+    /// Creates a view of the directory in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// A node.
+    /// Looks up a node by id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn node(&self, id: NodeId) -> Result<Option<NodeRecord>, Broken> {
         self.get(&self.names.nodes, id.0)
     }
 
-    /// A group.
+    /// Looks up a group by id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn group(&self, id: GroupId) -> Result<Option<GroupRecord>, Broken> {
         self.get(&self.names.groups, id.0)
     }
 
-    /// Everything, as changes that make it.
+    /// Returns all records as change events.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn all(&self) -> Result<Vec<Change>, Broken> {
         let mut all = Vec::new();
         self.each(&self.names.offices, |office| all.push(Change::Office(Arc::new(office))))?;
@@ -238,15 +238,15 @@ impl<'t> Snapshot<'t> {
         Ok(())
     }
 
-    /// Where a venue is.
+    /// Returns a venue's placement.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn placement(&self, venue: u32) -> Result<Option<Placement>, Broken> {
         self.get(&self.names.placements, u64::from(venue))
     }
 
-    // A table that does not exist yet is an empty one: the group has not been opened for the first time.
+    // Treat a missing table as empty: the group has never been opened.
     fn get<T: DeserializeOwned>(&self, table: &str, id: u64) -> Result<Option<T>, Broken> {
         match self.state.open_table(Names::numbered(table)) {
             Ok(table) => table.get(id)?.map(|record| decode(record.value())).transpose(),

@@ -1,4 +1,4 @@
-//! The directory's rules, one command after the other over real tables.
+//! Tests that apply directory commands to real tables.
 
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
@@ -14,7 +14,7 @@ use super::*;
 use crate::levels;
 use crate::part::{Entry, Nobody, Part};
 
-/// Who lives in which shard.
+/// A fixed set of occupied shards.
 struct Town(BTreeSet<u32>);
 
 impl Residents for Town {
@@ -23,7 +23,7 @@ impl Residents for Town {
     }
 }
 
-/// A directory with its view.
+/// The test fixture: a directory and its in-memory view.
 struct Office {
     database: Database,
     directory: Directory,
@@ -66,7 +66,7 @@ impl Office {
         outcome
     }
 
-    /// A cluster of its first node.
+    /// Creates a cluster with only its first node.
     fn founded() -> Self {
         let mut office = Self::new();
         assert_eq!(office.ask(Command::Found(facts("east"))), Ok(Outcome::Joined(NodeId(1))));
@@ -77,7 +77,7 @@ impl Office {
         self.join_with(name, GroupKind::Shared)
     }
 
-    /// Lets a node join and start.
+    /// Joins a node and starts it.
     fn join_with(&mut self, name: &str, group: GroupKind) -> Result<Outcome, Refusal> {
         let joined = self.let_in(name, group)?;
         if let Outcome::Joined(node) = joined {
@@ -270,7 +270,7 @@ fn an_epoch_that_was_called_off_is_given_to_no_other_move() {
     assert_eq!(office.ask(Command::AbortMove { venue, epoch: 1 }), Ok(Outcome::Done));
     let stays = Placement { epoch: 1, ..Placement::first(venue, DIRECTORY) };
     assert_eq!(office.views.now().placements()[&venue], stays);
-    // Whoever still thinks that it went through hears that it did not.
+    // A late attempt to finish the aborted move is refused.
     let finish = |epoch| Command::FinishMove { venue, epoch, to: west };
     assert_eq!(office.ask(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
     office.ask(Command::BeginMove { venue, to: west }).unwrap();
@@ -278,7 +278,7 @@ fn an_epoch_that_was_called_off_is_given_to_no_other_move() {
     assert_eq!(office.ask(finish(2)), Ok(Outcome::Done));
 }
 
-/// Node 3 is a box office, whose group has the venue and a copy on nodes 1 and 2.
+/// Sets up node 3 as a box office. Its group owns the venue and has replicas on nodes 1 and 2.
 fn box_office() -> Office {
     let mut office = Office::founded();
     office.join("west").unwrap();
@@ -314,7 +314,7 @@ fn a_box_office_has_one_home_for_ever_and_no_accounts() {
         |replicas: [u64; 2]| Command::SetReplicas { group: COUNTER, replicas: replicas.map(NodeId).to_vec() };
     assert_eq!(office.ask(set([1, 3])), Err(Refusal::HomeStays));
     assert_eq!(office.ask(set([3, 2])), Ok(Outcome::Done));
-    // Also when it is lost: its copies are what there is.
+    // It stays the leader even after it is removed, since only its replicas remain.
     office.ask(Command::SetStatus { node: NodeId(3), status: NodeStatus::Removed }).unwrap();
     assert_eq!(office.ask(set([3, 1])), Ok(Outcome::Done));
     assert_eq!(office.ask(set([1, 2])), Err(Refusal::HomeStays));
@@ -349,7 +349,7 @@ fn a_venue_is_seized_from_one_copy_and_is_in_conflict_until_that_is_settled() {
     assert_eq!(office.ask(base(2, 7)), Err(Refusal::NotMoving { epoch: 2 }));
     assert!(office.ask(base(1, 7)).is_ok() && office.ask(base(1, 7)).is_ok());
     assert_eq!(office.ask(base(1, 8)), Err(Refusal::OtherBase { epoch: 1 }));
-    // The old home, back in the middle of it, has no say.
+    // The old leader cannot abort the takeover if it comes back midway.
     assert_eq!(office.ask(Command::AbortMove { venue: 1, epoch: 1 }), Err(Refusal::NotMoving { epoch: 1 }));
     let again = Command::SeizeAgain { venue: 1, epoch: 1 };
     assert!(office.ask(&again).is_ok());
@@ -362,7 +362,7 @@ fn a_venue_is_seized_from_one_copy_and_is_in_conflict_until_that_is_settled() {
     let seizure =
         Seizure { from: COUNTER, by: NodeId(2), epoch: 2, base: Some(copy(8)), is_overtaking: false };
     assert_eq!((seized.group, seized.epoch, seized.seized()), (WEST, 2, Some(seizure)));
-    // It goes on as a venue does, and is not forgotten to be in conflict.
+    // The venue can still move, and keeps its unresolved takeover.
     office.ask(Command::BeginMove { venue: 1, to: COUNTER }).unwrap();
     office.ask(Command::FinishMove { venue: 1, epoch: 3, to: COUNTER }).unwrap();
     assert_eq!(office.ask(seize(2)), Err(Refusal::InConflict));
@@ -375,7 +375,7 @@ fn a_venue_is_seized_from_one_copy_and_is_in_conflict_until_that_is_settled() {
 
 #[test]
 fn what_an_earlier_attempt_may_have_brought_counts_first() {
-    // On an ordinary move to the heir: it may have left in order.
+    // A regular move to the same group is in progress, and may already have completed.
     let mut office = box_office();
     office.ask(Command::BeginMove { venue: 1, to: WEST }).unwrap();
     let elsewhere = Command::Seize { venue: 1, to: DIRECTORY, by: NodeId(2) };
@@ -386,7 +386,7 @@ fn what_an_earlier_attempt_may_have_brought_counts_first() {
     office.ask(Command::FinishMove { venue: 1, epoch: 1, to: WEST }).unwrap();
     assert_eq!(placement(&office), Placement { epoch: 1, ..Placement::first(1, WEST) }, "taken from nobody");
 
-    // On its way to another box office, it goes there: that may have it.
+    // During a move to another box office, the takeover may target that one, since it may have the venue.
     let mut office = box_office();
     office.join_with("kiosk", GroupKind::Solo).unwrap();
     let to_kiosk = Command::Seize { venue: 1, to: GroupId(4), by: NodeId(2) };
@@ -394,7 +394,7 @@ fn what_an_earlier_attempt_may_have_brought_counts_first() {
     office.ask(Command::BeginMove { venue: 1, to: GroupId(4) }).unwrap();
     assert!(office.ask(&to_kiosk).is_ok());
 
-    // Seized by another node: its copy may have settled, and is the base then.
+    // Another node started a takeover. If that one has settled, its base state applies.
     let mut office = box_office();
     office.ask(seize(2)).unwrap();
     office.ask(Command::SetBase { venue: 1, epoch: 1, base: copy(7) }).unwrap();

@@ -1,4 +1,4 @@
-//! The directory in memory, on every node.
+//! The in-memory directory that every node keeps.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,43 +11,45 @@ use tokio::sync::watch;
 use super::command::Change;
 use super::entity::{GroupKind, GroupRecord, NodeRecord, NodeStatus, Office, Placement, ShardMap};
 
-/// The directory at one moment, as far as this node knows.
+/// This node's view of the directory at one point in time.
 #[derive(Debug, Clone, Default)]
 pub struct View {
     nodes: BTreeMap<NodeId, Arc<NodeRecord>>,
     groups: BTreeMap<GroupId, Arc<GroupRecord>>,
     placements: BTreeMap<u32, Placement>,
-    /// The venues whose placement tells of a seizure.
+    /// The venues whose placement has a takeover record.
     seized: BTreeSet<u32>,
     shards: Arc<ShardMap>,
     offices: BTreeMap<NodeId, Arc<Office>>,
 }
 
 impl View {
-    /// The nodes, removed ones too.
+    /// Returns all nodes, including removed ones.
     #[must_use]
     pub const fn nodes(&self) -> &BTreeMap<NodeId, Arc<NodeRecord>> {
         &self.nodes
     }
 
-    /// The groups.
+    /// Returns all groups.
     #[must_use]
     pub const fn groups(&self) -> &BTreeMap<GroupId, Arc<GroupRecord>> {
         &self.groups
     }
 
-    /// The placements that were made, by the venue's number.
+    /// Returns all placements by venue number.
     #[must_use]
     pub const fn placements(&self) -> &BTreeMap<u32, Placement> {
         &self.placements
     }
 
-    /// The placements of venues that are taken over, or were, and are not settled: seldom more than a few.
+    /// Iterates over the placements with an ongoing or unreconciled takeover. There are rarely more than a
+    /// few.
     pub fn seizures(&self) -> impl Iterator<Item = &Placement> {
         self.seized.iter().filter_map(|venue| self.placements.get(venue))
     }
 
-    /// The group that owns a venue, an event (owner 0), a branch, and what the ids of their things name.
+    /// Returns the group that owns a partition number: that of a venue or branch, 0 for events, or the one in
+    /// any related id.
     #[must_use]
     pub fn group_of_venue(&self, owner: u32) -> GroupId {
         if let Some(group) =
@@ -59,55 +61,55 @@ impl View {
         self.placements.get(&owner).map_or(super::DIRECTORY, |placement| placement.group)
     }
 
-    /// The epoch of a venue's placement.
+    /// Returns the epoch of a venue's placement.
     #[must_use]
     pub fn epoch_of_venue(&self, owner: u32) -> u64 {
         self.placements.get(&owner).map_or(0, |placement| placement.epoch)
     }
 
-    /// The group that owns an account shard.
+    /// Returns the group that owns an account shard.
     #[must_use]
     pub fn group_of_shard(&self, shard: u32) -> GroupId {
         self.shards.group(shard)
     }
 
-    /// Who is to hold a group's replicas.
+    /// Returns the nodes that should hold a group's replicas.
     #[must_use]
     pub fn replicas(&self, group: GroupId) -> &[NodeId] {
         self.groups.get(&group).map_or(&[], |group| &group.replicas)
     }
 
-    /// The nodes that were not removed.
+    /// Iterates over the nodes that have not been removed.
     pub fn members(&self) -> impl Iterator<Item = &Arc<NodeRecord>> {
         self.nodes.values().filter(|node| node.status != NodeStatus::Removed)
     }
 
-    /// Whether a node is a box office: its own group is one that nobody takes over by itself.
+    /// Returns whether a node is a box office, meaning that its own group is a solo group.
     #[must_use]
     pub fn is_box_office(&self, node: NodeId) -> bool {
         self.groups.get(&GroupId(node.0)).is_some_and(|group| group.kind == GroupKind::Solo)
     }
 
-    /// The box offices that are confined, removed ones too.
+    /// Returns the confined box offices, including removed ones.
     #[must_use]
     pub const fn offices(&self) -> &BTreeMap<NodeId, Arc<Office>> {
         &self.offices
     }
 
-    /// The confined box office whose group this is.
+    /// Returns the confined box office that owns this group, if any.
     #[must_use]
     pub fn office_of(&self, group: GroupId) -> Option<&Office> {
         self.offices.get(&NodeId(group.0)).map(Arc::as_ref)
     }
 
-    /// Whether a node may hold a replica of a group: a confined box office holds that of its own only.
+    /// Returns whether a node may hold a replica of a group. A confined box office may hold only its own.
     #[must_use]
     pub fn may_hold(&self, node: NodeId, group: GroupId) -> bool {
         self.offices.get(&node).is_none_or(|office| office.group() == group)
     }
 
-    /// The group that a venue is placed in which is made through a group's home: a box office's own, whose venues sell with the
-    /// line cut; else the nearest that anybody may take over.
+    /// Chooses the group for a new venue created through the leader of `here`. A box office keeps the venue
+    /// in its own group, so that it can sell offline. Otherwise the nearest shared group is chosen.
     #[must_use]
     pub fn group_for_venue(&self, here: GroupId, point: Option<crate::catalog::entity::Point>) -> GroupId {
         if self.groups.get(&here).is_some_and(|group| group.kind == GroupKind::Solo) {
@@ -116,7 +118,8 @@ impl View {
         self.nearest_group(point).unwrap_or(here)
     }
 
-    /// The group whose preferred node stands nearest to a place; none if nobody knows where anybody is.
+    /// Returns the shared group whose preferred leader is nearest to a point, or `None` if the locations are
+    /// unknown.
     #[must_use]
     pub fn nearest_group(&self, point: Option<crate::catalog::entity::Point>) -> Option<GroupId> {
         let degrees = |micro: i32| f64::from(micro) / 1e6;
@@ -135,7 +138,7 @@ impl View {
         nearest.map(|(_distance, group)| group)
     }
 
-    /// The directory as it would be with a change, to work out beforehand what comes of it.
+    /// Returns a copy of the view with a change applied, to preview its effect.
     #[must_use]
     pub fn with(&self, change: &Change) -> Self {
         let mut changed = self.clone();
@@ -153,7 +156,7 @@ impl View {
         }
     }
 
-    /// Placements never go back to an older epoch, whatever order they come in.
+    /// Stores a placement unless a newer epoch is already known, since changes can arrive out of order.
     fn take_placement(&mut self, placement: Placement) {
         let known = self.placements.entry(placement.venue).or_insert(placement);
         if known.epoch <= placement.epoch {
@@ -166,7 +169,7 @@ impl View {
     }
 }
 
-/// The directory in memory, as it changes. Reading costs no lock.
+/// Holds the current directory view. Reads are lock-free.
 pub struct Views {
     view: ArcSwap<View>,
     changed: watch::Sender<u64>,
@@ -179,24 +182,24 @@ impl Default for Views {
 }
 
 impl Views {
-    /// The directory just now.
+    /// Returns the current view.
     #[must_use]
     pub fn now(&self) -> Arc<View> {
         self.view.load_full()
     }
 
-    /// Hears of every change.
+    /// Returns a receiver that is notified of every change.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.changed.subscribe()
     }
 
-    /// Takes changed records in.
+    /// Applies changed records.
     pub fn take(&self, changes: &[Change]) {
         if changes.is_empty() {
             return;
         }
-        // Changes are rare, and two at a time are rarer: the loser does it again.
+        // Changes are rare and concurrent ones rarer still, so retrying on conflict is cheap.
         self.view.rcu(|view| {
             let mut next = View::clone(view);
             changes.iter().for_each(|change| next.take(change));

@@ -1,4 +1,4 @@
-//! Who hears of what was committed.
+//! Subscribers that are notified of committed changes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,71 +8,74 @@ use marquee_replication::GroupId;
 use crate::accounts::{self, Revocations};
 use crate::{catalog, directory};
 
-/// Wants to know what was committed. Called on the thread that commits, so it must not wait for anything.
+/// Receives notifications of commits. Called on the commit thread, so it must not block.
 pub trait Listener: Send + Sync {
-    /// These changes of the ledger were committed, in this order.
+    /// Called with the committed ledger changes, in order.
     fn ledger_changed(&self, changes: &[marquee_ledger::Change]);
 
-    /// Messages wait to be sent that did not.
+    /// Called when new messages are waiting to be sent.
     fn messages_written(&self) {}
 
-    /// Letters of conversations with support are due that were not.
+    /// Called when new e-mails for support conversations are due.
     fn conversations_answered(&self) {}
 
-    /// Organizers' programs are to be told something, or may be told again.
+    /// Called when webhook deliveries are queued, or can be attempted again.
     fn webhooks_waiting(&self) {}
 }
 
-/// Wants to know what every node may know. Called on the thread that commits, so it must not wait for anything.
+/// Receives the public data that is shared with every node. Called on the commit thread, so it must not
+/// block.
 pub trait Publisher: Send + Sync {
-    /// A group was opened, or its state replaced by another replica's: this is all that it has.
+    /// Called with a group's complete public data when the group is opened, or when its state is replaced by
+    /// another replica's snapshot.
     fn opened(&self, group: GroupId, opened: Opened);
 
-    /// These changes were committed, each with the stamp of the entry that made it, in this order.
+    /// Called with committed changes in order, each with the stamp of the log entry that caused it.
     fn committed(&self, group: GroupId, changes: Vec<(u64, Public)>);
 }
 
-/// All that a group's state has of what every node may know.
+/// The complete public data of a group's state.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Opened {
-    /// The last entry of the state.
+    /// The index of the last applied log entry.
     pub index: u64,
     /// That entry's [stamp](catalog::Catalog::news_lead).
     pub stamp: u64,
-    /// What it has.
+    /// The public records.
     pub all: Vec<Public>,
-    /// The venues that left, or have not come whole: what is not there of them is not gone, but another group's to tell.
+    /// Venues that have moved out or have not fully moved in. Their missing records are not deleted: another
+    /// group publishes them.
     pub away: BTreeSet<u32>,
 }
 
-/// Something that every node may know.
+/// A change that is shared with every node.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Public {
-    /// Of the catalog.
+    /// A catalog change.
     Catalog(catalog::Change),
-    /// Of the directory.
+    /// A directory change.
     Directory(directory::Change),
-    /// A session ended while access tokens of it may be within their time.
+    /// A session ended, and some of its access tokens may not have expired yet.
     SessionEnded {
-        /// Which.
+        /// The ended session.
         session: accounts::SessionId,
-        /// Until when access tokens of it must be refused, in milliseconds since 1970.
+        /// The time until which its access tokens must be rejected, in Unix milliseconds.
         until_ms: u64,
     },
 }
 
-/// Who hears of what a machine commits.
+/// The subscribers to a state machine's commits.
 pub struct Audience {
-    /// Of sessions that end.
+    /// Records ended sessions.
     pub revocations: Arc<Revocations>,
-    /// Of the ledger's changes.
+    /// Notified of ledger changes and of queued work.
     pub listeners: Vec<Arc<dyn Listener>>,
-    /// Of what every node may know.
+    /// Receives the public data.
     pub publisher: Arc<dyn Publisher>,
 }
 
 impl Audience {
-    /// Nobody hears of it.
+    /// Returns an audience with no subscribers.
     #[must_use]
     pub fn nobody() -> Self {
         Self { revocations: Arc::default(), listeners: Vec::new(), publisher: Arc::new(Nobody) }

@@ -1,16 +1,17 @@
-//! Commands as the log has them.
+//! The encoding of commands in the log.
 
 use bytes::Bytes;
 
 use super::{Command, encode};
 
-/// Encodes a command for the log: `MessagePack` by position.
+/// Encodes a command for the log as positional MessagePack.
 #[must_use]
 pub fn encode_command(command: &Command) -> Bytes {
     encode(command).into()
 }
 
-/// Reads an encoded command; none if it is of a version that this one does not know.
+/// Decodes a command. Returns `None` if this version cannot read it, for example because a newer version
+/// wrote it.
 #[must_use]
 pub fn decode_command(command: &Bytes) -> Option<Command> {
     rmp_serde::from_slice(command).ok()

@@ -1,16 +1,17 @@
-//! What a node's group runs: one state machine, composed of parts.
+//! The state machine that each Raft group runs, composed of parts.
 //!
-//! A log entry holds commands of any part, in the order in which they came. The ledger's commands go to the ledger, which
-//! keeps their idempotency keys itself. The commands of all other parts share a journal of their own: a command that is
-//! repeated with its key gets its first answer, and every act of an organizer or operator is a link of a hash chain.
+//! A log entry holds commands for any part, in arrival order. Ledger commands go to the ledger, which tracks
+//! its own idempotency keys. All other parts share one journal: a command repeated with the same key gets its
+//! original answer, and every action of an organizer or operator becomes a link in a hash chain.
 //!
-//! Nothing but the log decides what is answered: neither settings nor clocks, memory or versions of a node. Rules that
-//! change with a version are chosen by the group's [level](levels).
+//! Answers depend only on the log, never on a node's settings, clock, memory or version. The group's [feature
+//! level](levels) selects the rules that differ between versions.
 //!
-//! What an entry changed is told to [`Listener`]s once it is committed, never before; what every node may know of it goes
-//! to the [`Publisher`].
+//! [`Listener`]s are notified of an entry's changes after it is committed, never before. Changes that are
+//! shared with every node go to the [`Publisher`].
 //!
-//! **Architecture invariant**: [parts](crate::part) do not see each other, nor the ledger them.
+//! **Architecture invariant**: [parts](crate::part) cannot access each other, and the ledger cannot access
+//! them.
 
 mod audience;
 mod command;
@@ -43,7 +44,7 @@ use crate::support::Support;
 use crate::wallets::Wallets;
 use crate::webhooks::Webhooks;
 
-/// How many idempotency keys of the parts beside the ledger are remembered.
+/// The number of idempotency keys remembered for the non-ledger parts.
 const KEYS_MAX: usize = 1 << 17;
 
 /// The state machine of one group.
@@ -52,13 +53,13 @@ pub struct Machine {
     level_max: Level,
     ledger: Ledger,
     parts: Parts,
-    /// The accounts once more, for the directory to ask which shards have some.
+    /// A second handle to the accounts, so that the directory can check which shards are in use.
     residents: Accounts,
-    /// The messages once more, likewise.
+    /// A second handle to the messages, for the same purpose.
     letters: Messages,
-    /// The conversations once more, likewise.
+    /// A second handle to the support conversations, for the same purpose.
     conversations: Support,
-    /// The webhooks once more, likewise.
+    /// A second handle to the webhooks, for the same purpose.
     endpoints: Webhooks,
     placed: Placed,
     journal: Journal,
@@ -68,16 +69,16 @@ pub struct Machine {
     ahead_ms: Arc<AtomicU64>,
     ledger_changes: Vec<marquee_ledger::Change>,
     public: Vec<(u64, Public)>,
-    /// Whether messages wait that did not.
+    /// Whether messages were queued since the last commit.
     is_written: bool,
-    /// Whether letters of conversations are due that were not.
+    /// Whether support e-mails became due since the last commit.
     is_answered: bool,
-    /// Whether something waits for organizers' programs that did not.
+    /// Whether webhook deliveries became due since the last commit.
     is_reported: bool,
 }
 
 impl Machine {
-    /// The machine of a group.
+    /// Creates the state machine for a group.
     #[must_use]
     pub fn new(group: GroupId, options: Options, audience: Audience) -> Self {
         let namespace = group.namespace();
@@ -113,13 +114,14 @@ impl Machine {
         }
     }
 
-    /// How far the log's time is ahead of the right one, in milliseconds, for who reads the time outside of the log.
+    /// Returns how far the log's time is ahead of the correct time, in milliseconds, for code that reads the
+    /// time outside the log.
     #[must_use]
     pub fn ahead_ms(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.ahead_ms)
     }
 
-    /// The machine of an earlier version, which knows no higher level.
+    /// Caps the supported feature level, to behave like an earlier version.
     #[must_use]
     pub fn knowing(self, level_max: Level) -> Self {
         Self { level_max, ..self }
@@ -136,7 +138,7 @@ impl Machine {
         self.placed.follow(&self.parts.directory.changes);
         let mut all = Vec::new();
         self.parts.tell(0, |news| all.push(news));
-        // Every change of these parts is in their journal.
+        // The journal records every change to these parts.
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
         let (stamp, away) = (index + catalog.news_lead(), catalog.away());
         self.publisher.opened(self.group, Opened { index, stamp, all, away });
@@ -155,7 +157,7 @@ impl Machine {
         let ahead_ms = self.ledger.ahead_ms();
         let mut ledger = self.ledger.begin_at_level(state, at, level)?;
         let parts_at = self.journal.begin(at)?;
-        // As the ledger's rules go.
+        // Apply the same time correction as the ledger.
         let parts_at =
             marquee_ledger::Position { now_ms: parts_at.now_ms.saturating_sub(ahead_ms), ..parts_at };
         let residents = Shelter {
@@ -217,7 +219,8 @@ impl marquee_replication::Machine for Machine {
         self.parts.visit_tables(&mut shown)
     }
 
-    /// Both journals have a link for each entry that changed or answered anything, which is never taken out.
+    /// Hashes the chain links of both journals. Each has a permanent link for every entry that changed or
+    /// answered anything.
     fn digests(&self) -> DigestAt {
         let namespace = self.group.namespace();
         Arc::new(move |state, index| {
@@ -264,13 +267,13 @@ impl marquee_replication::Machine for Machine {
     }
 }
 
-/// The name of the journal of the parts beside the ledger.
+/// Returns the name of the journal shared by the non-ledger parts.
 #[must_use]
 pub fn parts_journal(namespace: &str) -> String {
     format!("{namespace}/parts_journal")
 }
 
-/// Shows the parts' tables to who wants to see the machine's.
+/// Adapts the replication layer's table visitor to the one that the parts use.
 struct Shown<'v, V>(&'v mut V);
 
 impl<V: TableVisitor> marquee_ledger::TableVisitor for Shown<'_, V> {
@@ -284,7 +287,7 @@ impl<V: TableVisitor> marquee_ledger::TableVisitor for Shown<'_, V> {
     }
 }
 
-/// The accounts, as the directory sees them.
+/// The directory's view of the parts that store data by account shard.
 struct Shelter<'a> {
     accounts: &'a Accounts,
     messages: &'a Messages,
@@ -303,7 +306,7 @@ impl Residents for Shelter<'_> {
     }
 }
 
-/// The ledger, as the catalog sees it.
+/// The catalog's view of the ledger.
 struct Shop<'e, 'l>(&'e mut LedgerEntry<'l>);
 
 impl Sales for Shop<'_, '_> {
@@ -324,7 +327,7 @@ fn unreadable(index: u64) -> Broken {
 
 fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
-    // Memory takes every byte, and commands have no maps of unknown length: there is nothing that could fail.
+    // Cannot fail: writing to a `Vec` always succeeds, and commands contain no maps of unknown length.
     #[expect(clippy::expect_used, reason = "see above")]
     rmp_serde::encode::write(&mut bytes, value).expect("a command encodes");
     bytes

@@ -1,6 +1,7 @@
-//! The parts of a group's state beside the ledger, and what is done alike for all of them.
+//! The list of non-ledger parts, and the logic they share.
 //!
-//! Each has a line in the list below, from which follow its commands and answers, its tables, and its place in an entry.
+//! Each part has one entry in the list below. The macro generates its command and answer variants, and the
+//! code that visits its tables and applies its commands.
 
 use marquee_ledger::journal::Found;
 use marquee_ledger::{Broken, Journal, Key, Request};
@@ -14,7 +15,7 @@ use crate::part::{Decision, Entry, Part};
 use crate::partition::Partition;
 use crate::{accounts, catalog, directory, messages, reviews, support, wallets, webhooks};
 
-/// A part with what the entry at hand has changed in it.
+/// A part and the changes that the current log entry has made to it.
 pub(super) struct Held<P: Part> {
     pub(super) part: P,
     pub(super) changes: Vec<P::Change>,
@@ -26,22 +27,22 @@ impl<P: Part> From<P> for Held<P> {
     }
 }
 
-/// A part that the machine has: how its commands stand among all others.
+/// A part of the state machine, with conversions to and from the combined command and answer types.
 pub trait Listed: Part {
-    /// The command as the log has it.
+    /// Wraps one of this part's commands for the log.
     fn command(key: Option<Key>, command: Self::Command) -> Command;
 
-    /// What is asked, with its key, if it is of this part.
+    /// Returns the idempotency key and inner command, if the command belongs to this part.
     fn asked(command: &Command) -> Option<(Option<Key>, &Self::Command)>;
 
-    /// What came of a command of this part.
+    /// Extracts this part's result from an answer.
     ///
     /// # Errors
-    /// The answer, if it is of something else.
+    /// Returns the answer unchanged if it is not a result of this part.
     fn decision(answer: Answer) -> Result<Decision<Self>, Box<Answer>>;
 }
 
-/// Commands are written with a key or without one; the oldest parts have both forms.
+/// Unwraps a part's command. Some parts' variants carry an optional idempotency key; the others have none.
 macro_rules! asked {
     ($part:ident {$($with_key:tt)*} $command:ident) => {
         if let Command::$part { key, command } = $command { Some((*key, command)) } else { None }
@@ -63,34 +64,35 @@ macro_rules! command {
 
 macro_rules! parts {
     ($($(#[doc = $doc:literal])* #[stored(since = $since:literal $(, fields = $fields:literal)?)] $subject:ident::$part:ident $command:tt)*) => {
-        /// A command of any part.
+        /// A command for any part.
         #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Command {
-            /// Of the ledger.
+            /// A ledger command.
             #[stored(since = 0)]
             Ledger(Request),
             $($(#[doc = $doc])* #[stored(since = $since $(, fields = $fields)?)] $part $command,)*
         }
 
-        /// What a command is answered with.
+        /// The result of a command.
         #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
         pub enum Answer {
-            /// By the ledger.
+            /// The ledger's answer.
             #[stored(since = 0)]
             Ledger(marquee_ledger::Answer),
             $($(#[doc = $doc])* #[stored(since = $since)] $part(Decision<$subject::$part>),)*
-            /// By the directory's group: another group owns the accounts of that shard, or that venue. Nothing was done.
+            /// From the directory's group: another group owns the account shard or venue. Nothing was
+            /// changed.
             #[stored(since = 0)]
             Elsewhere,
-            /// By the journal of the parts: the key was used for another request.
+            /// From the parts' journal: the idempotency key was already used for a different request.
             #[stored(since = 0)]
             KeyReused,
-            /// Below level 1: the command is none of this version's, and nothing was done.
+            /// Only below feature level 1: this version cannot decode the command. Nothing was changed.
             #[stored(since = 0)]
             Unreadable,
         }
 
-        /// What is kept of an answer.
+        /// The stored form of an answer.
         #[derive(Stored, Deserialize)]
         enum Kept {
             $(#[stored(since = $since)] $part(Decision<$subject::$part>),)*
@@ -127,7 +129,7 @@ macro_rules! parts {
         )*
 
         impl Command {
-            /// Who decides about it.
+            /// Returns the partition that handles this command.
             #[must_use]
             pub fn partition(&self) -> Partition {
                 match self {
@@ -146,7 +148,7 @@ macro_rules! parts {
         }
 
         impl Answer {
-            /// Whether the same command may be answered otherwise a moment later, by another group.
+            /// Returns whether a retry may get a different answer shortly, from another group.
             #[must_use]
             pub fn is_transient(&self) -> bool {
                 match self {
@@ -159,23 +161,23 @@ macro_rules! parts {
             }
         }
 
-        /// All that every node may know of what a group has, as of one commit.
+        /// Returns all of a group's public data as of one commit.
         ///
         /// # Errors
-        /// When the storage broke.
+        /// Fails on a storage error.
         pub fn news(state: &ReadTransaction, namespace: &str) -> Result<Vec<Public>, Broken> {
             let mut news = Vec::new();
             $(news.extend($subject::$part::news(state, namespace)?);)*
             Ok(news)
         }
 
-        /// All parts.
+        /// All non-ledger parts.
         pub(super) struct Parts {
             $(pub(super) $subject: Held<$subject::$part>,)*
         }
 
         impl Parts {
-            /// Opens all; what they have is in their changes then.
+            /// Opens every part. Afterward, each part's changes describe its current contents.
             pub(super) fn open(&mut self, state: &WriteTransaction) -> Result<(), Broken> {
                 $(
                     self.$subject.changes.clear();
@@ -189,7 +191,7 @@ macro_rules! parts {
                 Ok(())
             }
 
-            /// Takes all changes away, and gives the news of them that every node may know.
+            /// Drains all changes and passes the public ones to `news`.
             pub(super) fn tell(&mut self, now_ms: u64, mut news: impl FnMut(Public)) {
                 $(
                     let Held { part, changes } = &mut self.$subject;
@@ -215,48 +217,48 @@ macro_rules! parts {
 }
 
 parts! {
-    /// Of the catalog.
+    /// A command or answer of the catalog part.
     #[stored(since = 0, fields = 2)]
     catalog::Catalog {
-        /// Makes a repetition harmless.
+        /// The idempotency key, which makes retries safe.
         key: Option<Key>,
-        /// What is asked.
+        /// The command to apply.
         command: catalog::Command,
     }
-    /// Of the accounts.
+    /// A command or answer of the accounts part.
     #[stored(since = 0, fields = 2)]
     accounts::Accounts {
-        /// Makes a repetition harmless.
+        /// The idempotency key, which makes retries safe.
         key: Option<Key>,
-        /// What is asked.
+        /// The command to apply.
         command: accounts::Command,
     }
-    /// Of the directory.
+    /// A command or answer of the directory part.
     #[stored(since = 0, fields = 2)]
     directory::Directory {
-        /// Makes a repetition harmless.
+        /// The idempotency key, which makes retries safe.
         key: Option<Key>,
-        /// What is asked.
+        /// The command to apply.
         command: directory::Command,
     }
-    /// Of the reviews. All of them may be repeated.
+    /// A command or answer of the reviews part. All its commands are idempotent.
     #[stored(since = 0)]
     reviews::Reviews(reviews::Command)
-    /// Of the messages. All of them may be repeated.
+    /// A command or answer of the messages part. All its commands are idempotent.
     #[stored(since = 4)]
     messages::Messages(messages::Command)
-    /// Of the conversations with support.
+    /// A command or answer of the support part.
     #[stored(since = 5, fields = 2)]
     support::Support {
-        /// Makes a repetition harmless.
+        /// The idempotency key, which makes retries safe.
         key: Option<Key>,
-        /// What is asked.
+        /// The command to apply.
         command: support::Command,
     }
-    /// Of the webhooks. All of them may be repeated.
+    /// A command or answer of the webhooks part. All its commands are idempotent.
     #[stored(since = 6)]
     webhooks::Webhooks(webhooks::Command)
-    /// Of the passes in wallets. All of them may be repeated.
+    /// A command or answer of the wallets part. All its commands are idempotent.
     #[stored(since = 7)]
     wallets::Wallets(wallets::Command)
 }
@@ -265,7 +267,7 @@ fn misplaced() -> Broken {
     Broken::Contradiction { what: "a command came to a part that it is not of".to_owned() }
 }
 
-/// Applies a command once: one that is repeated with its key gets its first answer.
+/// Applies a command at most once: a retry with the same idempotency key gets the original answer.
 fn decide<P: Listed>(
     held: &mut Held<P>,
     journal: &mut Journal,
@@ -303,7 +305,7 @@ where
     let kept = Kept::from(decision);
     match key {
         Some(key) => journal.record(key, owner.venue(), &encode(&kept)),
-        // What has no key and was refused left no trace and will not be asked for.
+        // A refused command without a key changed nothing, and its answer will never be looked up.
         None if was_refused => {}
         None => {
             let mut hash = [0; 16];
@@ -314,7 +316,7 @@ where
     Ok(kept.into())
 }
 
-/// The answer that the key was given before.
+/// Returns the answer recorded for an idempotency key, if any.
 fn repeated(journal: &Journal, state: &WriteTransaction, key: Option<Key>) -> Result<Option<Answer>, Broken> {
     let Some(key) = key else { return Ok(None) };
     Ok(match journal.find(state, key)? {

@@ -1,7 +1,7 @@
-//! Where the directory says that venues and accounts are, within the directory's own group.
+//! The placement of venues and account shards, as tracked inside the directory's own group.
 //!
-//! A node that has not heard where something went sends its commands here, where nothing is known of it any more: that must
-//! not be told as if there were none.
+//! A node with an outdated view of the directory sends commands to this group even though the data lives
+//! elsewhere. The answer must then be "elsewhere", not "not found".
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use marquee_replication::GroupId;
 use crate::directory::{Change, DIRECTORY, ShardMap};
 use crate::partition::Partition;
 
-/// Where things are; other groups than the directory's have what they were given.
+/// The current placements. Empty in every group except the directory's, since other groups only hold what was
+/// assigned to them.
 #[derive(Debug, Default)]
 pub(super) struct Placed {
     is_directory: bool,
@@ -24,13 +25,13 @@ impl Placed {
         Self { is_directory: group == DIRECTORY, ..Self::default() }
     }
 
-    /// Forgets everything: another state was opened, which says where things are.
+    /// Forgets all placements, before they are reloaded from a newly opened state.
     pub(super) fn clear(&mut self) {
         self.shards = None;
         self.venues.clear();
     }
 
-    /// Takes in what the directory changed.
+    /// Applies directory changes.
     pub(super) fn follow(&mut self, changes: &[Change]) {
         if !self.is_directory {
             return;
@@ -44,7 +45,7 @@ impl Placed {
         }
     }
 
-    /// Whether a venue was placed in another group.
+    /// Returns whether the partition is a venue placed in another group.
     pub(super) fn is_venue_elsewhere(&self, owner: Partition) -> bool {
         match owner {
             Partition::Venue(venue) => self.venues.get(&venue).is_some_and(|group| *group != DIRECTORY),
@@ -52,7 +53,7 @@ impl Placed {
         }
     }
 
-    /// Whether another group decides about accounts, or about the directory.
+    /// Returns whether the partition is an account shard, or the directory, that another group owns.
     pub(super) fn is_given_away(&self, owner: Partition) -> bool {
         match owner {
             Partition::Shard(shard) => self.shards.as_ref().is_some_and(|map| map.group(shard) != DIRECTORY),

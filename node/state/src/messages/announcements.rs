@@ -1,12 +1,13 @@
-//! What organizers write to all who have tickets.
+//! Announcements from organizers to all ticket holders.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_announcements` | account id, instant, announcement id | [`Announcement`] |
-//! | `messages_announcing` | account id, instant, announcement id | – : which are still to be brought to people |
+//! | `messages_announcements` | account id, time, announcement id | [`Announcement`] |
+//! | `messages_announcing` | account id, time, announcement id | none; indexes those not yet fanned out |
 //!
-//! An announcement is kept in the shard of who wrote it. From there it is brought to the shards of all who have tickets, which may
-//! be begun again at any time: each message has an id that is made of it. Of each account the latest [`KEPT_MAX`] are kept.
+//! An announcement is stored in its author's shard, and fanned out from there to the shards of all ticket
+//! holders. The fan-out can be restarted at any time, because message ids are derived from the announcement.
+//! Each account's latest [`KEPT_MAX`] announcements are kept.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
@@ -17,52 +18,52 @@ use serde::Deserialize;
 use crate::accounts::EmailAddress;
 use crate::tables::read_table;
 
-/// The longest text, in characters.
+/// The maximum length of the text, in characters.
 pub const TEXT_CHARS_MAX: usize = 1_000;
-/// The most performances that one is about.
+/// The maximum number of performances per announcement.
 pub const PERFORMANCES_MAX: usize = 500;
-/// How many an organizer writes in a day.
+/// The maximum number of announcements per organizer per day.
 pub const PER_DAY_MAX: usize = 20;
-/// How many of them to who has tickets of the same performance.
+/// The maximum number of announcements per performance per day.
 pub const PER_PERFORMANCE_MAX: usize = 3;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How many an account keeps.
+/// The number of announcements kept per account.
 pub const KEPT_MAX: usize = 200;
 
-/// What is said, and to whom.
+/// The content and audience of an announcement.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Announced {
-    /// What is shown.
+    /// The event that the announcement is about.
     pub event: EventId,
-    /// Of which performances people have tickets; at most [`PERFORMANCES_MAX`].
+    /// The performances whose ticket holders receive it, at most [`PERFORMANCES_MAX`].
     pub performances: Vec<PerformanceId>,
-    /// What is said: at most [`TEXT_CHARS_MAX`] characters.
+    /// The message text, at most [`TEXT_CHARS_MAX`] characters.
     pub text: String,
-    /// Where answers go.
+    /// The e-mail address for replies.
     pub reply_to: EmailAddress,
 }
 
-/// An announcement.
+/// A stored announcement.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 5)]
 pub struct Announcement {
-    /// Made by who writes it; the same when that is repeated.
+    /// The id, chosen by the submitter and identical on retries.
     pub id: u128,
-    /// Whose account wrote it.
+    /// The author's account.
     pub by: AccountId,
-    /// When, in milliseconds since 1970.
+    /// The creation time, in Unix milliseconds.
     pub at_ms: u64,
-    /// What is said.
+    /// The content and audience.
     pub announced: Announced,
-    /// To how many people it was written; none while that goes on.
+    /// The number of recipients; `None` until the fan-out has finished.
     pub recipients: Option<u32>,
 }
 
-/// Account, instant, id.
+/// Account id, time, announcement id.
 type Key = (u128, u64, u128);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     all: String,
@@ -100,7 +101,8 @@ impl<'t> Announcements<'t> {
         Ok(Self { all: state.open_table(names.all())?, under_way: state.open_table(names.under_way())? })
     }
 
-    /// Takes one in, once; false if its author has said enough today.
+    /// Stores an announcement unless it already exists. Returns `false` if the author has reached a daily
+    /// limit.
     pub(super) fn add(
         &mut self,
         by: AccountId,
@@ -129,7 +131,7 @@ impl<'t> Announcements<'t> {
         Ok(true)
     }
 
-    /// Notes that one was brought to so many people.
+    /// Marks the fan-out as finished, and records the number of recipients.
     pub(super) fn finish(&mut self, by: AccountId, id: u128, recipients: u32) -> Result<(), Broken> {
         for announcement in all_of(&self.all, by)?.into_iter().filter(|announcement| announcement.id == id) {
             let key = (by.0, announcement.at_ms, id);
@@ -141,7 +143,7 @@ impl<'t> Announcements<'t> {
         Ok(())
     }
 
-    /// Forgets what an account wrote. What is still to be brought to people is not brought any more.
+    /// Deletes an account's announcements, which also stops any unfinished fan-out.
     pub(super) fn forget(&mut self, by: AccountId) -> Result<(), Broken> {
         all_of(&self.all, by)?.iter().try_for_each(|announcement| self.remove(announcement))
     }
@@ -154,7 +156,7 @@ impl<'t> Announcements<'t> {
     }
 }
 
-/// The oldest first.
+/// Returns an account's announcements, oldest first.
 fn all_of(
     table: &impl ReadableTable<Key, &'static [u8]>,
     by: AccountId,
@@ -162,7 +164,7 @@ fn all_of(
     table.range((by.0, 0, 0)..=(by.0, u64::MAX, u128::MAX))?.map(|row| decode(row?.1.value())).collect()
 }
 
-/// What an account wrote, the latest first.
+/// Returns an account's announcements, newest first.
 pub(super) fn written(
     state: &ReadTransaction,
     names: &Names,
@@ -174,7 +176,7 @@ pub(super) fn written(
     Ok(written)
 }
 
-/// At most `limit` that are still to be brought to people.
+/// Returns up to `limit` announcements whose fan-out is unfinished.
 pub(super) fn under_way(
     state: &ReadTransaction,
     names: &Names,

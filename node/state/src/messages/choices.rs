@@ -1,11 +1,12 @@
-//! What people choose to be written about.
+//! E-mail opt-outs by topic.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_choices` | shard, hash of an address, account id or 0 | [`Unwanted`] |
+//! | `messages_choices` | shard, e-mail address hash, account id or 0 | [`Unwanted`] |
 //!
-//! A choice is that of an account for its letters, or that of an address: for guests, and for accounts that chose nothing. Who follows
-//! the link of a letter chooses for all who are written to at the address: they have its mailbox, which an account only claims.
+//! Opt-outs belong either to an account or to an e-mail address. The address's opt-outs apply to guests, and
+//! to accounts that have none of their own. An unsubscribe link in an e-mail affects all recipients at that
+//! address, because following it proves access to the mailbox, while an account only claims the address.
 
 use std::collections::BTreeSet;
 
@@ -18,28 +19,29 @@ use super::entity::MessageId;
 use crate::accounts::{EmailAddress, shard_of};
 use crate::tables::read_table;
 
-/// What is written about only to who wants it. All else is about a purchase of one's own, or was asked for.
+/// A topic that recipients can opt out of. All other messages concern the recipient's own purchase or were
+/// requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Stored, Deserialize)]
 pub enum Topic {
-    /// That a performance is near for which somebody has tickets.
+    /// Reminders of upcoming performances, for ticket holders.
     #[stored(since = 5)]
     Reminders,
-    /// Dates of what somebody follows.
+    /// New performances of followed events, venues and performers.
     #[stored(since = 5)]
     News,
-    /// What organizers have to say to who has tickets.
+    /// Announcements from organizers to ticket holders.
     #[stored(since = 5)]
     Announcements,
-    /// That tickets came back to a performance that was sold out. Of level 6.
+    /// Tickets becoming available for a sold-out performance. Added in feature level 6.
     #[stored(since = 6)]
     Returns,
 }
 
 impl Topic {
-    /// All of them.
+    /// All topics.
     pub const ALL: [Self; 4] = [Self::Reminders, Self::News, Self::Announcements, Self::Returns];
 
-    /// The word for it in addresses, forms and the API.
+    /// Returns the name used in URLs, forms and the API.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -50,13 +52,13 @@ impl Topic {
         }
     }
 
-    /// The one with this name.
+    /// Looks up a topic by name.
     #[must_use]
     pub fn by_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|topic| topic.name() == name)
     }
 
-    /// Its bit in [`Unwanted`] and in links, which stays.
+    /// Returns the topic's bit in [`Unwanted`] and in unsubscribe links. The values must never change.
     #[must_use]
     pub const fn bit(self) -> u8 {
         match self {
@@ -68,7 +70,7 @@ impl Topic {
     }
 }
 
-/// The topics that somebody does not want to be written about.
+/// The set of topics that a recipient has opted out of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 5)]
@@ -81,56 +83,56 @@ fn level_of_topics(bits: &u8) -> Level {
 }
 
 impl Unwanted {
-    /// Whether it has a topic.
+    /// Returns whether the topic is opted out.
     #[must_use]
     pub const fn has(self, topic: Topic) -> bool {
         self.0 & topic.bit() != 0
     }
 
-    /// The same with a topic, or without.
+    /// Returns the set with the topic added or removed.
     #[must_use]
     pub const fn with(self, topic: Topic, is_unwanted: bool) -> Self {
         if is_unwanted { Self(self.0 | topic.bit()) } else { Self(self.0 & !topic.bit()) }
     }
 }
 
-/// An address, without saying it.
+/// Identifies an e-mail address without revealing it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Mailbox {
-    /// The shard that it belongs to.
+    /// The address's shard.
     pub shard: u32,
-    /// A hash of it.
+    /// The address's hash.
     pub hash: u64,
 }
 
 impl Mailbox {
-    /// That of an address.
+    /// Returns the mailbox of an e-mail address.
     #[must_use]
     pub fn of(address: &EmailAddress) -> Self {
-        // The upper half of the ids of all messages to it.
+        // The hash is the upper half of the id of every message to this address.
         let first = MessageId::all_to(address).start() >> 64;
         Self { shard: shard_of(address), hash: u64::try_from(first).unwrap_or_default() }
     }
 }
 
-/// Whose choice it is.
+/// The scope of an opt-out choice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Chooser {
-    /// An account, for what it is written at its address.
+    /// One account, for its messages to this e-mail address.
     #[stored(since = 5)]
     Account(AccountId),
-    /// Who reads what comes to the address: for everybody there.
+    /// The owner of the mailbox, for all recipients at the e-mail address.
     #[stored(since = 5)]
     Reader,
 }
 
-/// Shard, hash of an address, account or 0.
+/// Shard, e-mail address hash, account id or 0.
 type Key = (u32, u64, u128);
-/// In the place of an account: the address itself.
+/// The placeholder account id for the e-mail address's own opt-outs.
 const NOBODY: u128 = 0;
 
-/// The name of the table of one group.
+/// The table name for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names(String);
 
@@ -147,7 +149,7 @@ impl Names {
         visitor.table(self.choices())
     }
 
-    /// The shards of which anybody chose something.
+    /// Returns the shards that contain any opt-out record.
     pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = BTreeSet::new();
         if !state.list_tables()?.any(|table| table.name() == self.0) {
@@ -172,12 +174,12 @@ impl<'t> Choices<'t> {
         Ok(Self(state.open_table(names.choices())?))
     }
 
-    /// What an account does not want to be written at an address, or a guest.
+    /// Returns the opt-outs that apply to an account or guest at an e-mail address.
     pub(super) fn unwanted(&self, at: Mailbox, account: Option<AccountId>) -> Result<Unwanted, Broken> {
         unwanted(&self.0, at, account)
     }
 
-    /// An account that chooses the same as its address needs no row of its own.
+    /// Stores a choice. An account whose choice equals its e-mail address's gets no row of its own.
     pub(super) fn choose(&mut self, at: Mailbox, by: Chooser, unwanted: Unwanted) -> Result<(), Broken> {
         let whose = match by {
             Chooser::Account(account) if unwanted == self.unwanted(at, None)? => {
@@ -193,7 +195,7 @@ impl<'t> Choices<'t> {
         Ok(())
     }
 
-    /// Nobody at an address is written about a topic any more.
+    /// Opts all recipients at an e-mail address out of a topic.
     pub(super) fn refuse(&mut self, at: Mailbox, topic: Topic) -> Result<(), Broken> {
         let rows = self.0.range(all_at(at))?;
         let mut known: Vec<(Key, u8)> = rows

@@ -1,4 +1,4 @@
-//! What can be asked of the messages, and what they answer.
+//! Message commands and their results.
 
 use marquee_ledger::{AccountId, PerformanceId};
 use marquee_schema::Stored;
@@ -15,220 +15,226 @@ use super::timed::{self, CATEGORIES_MAX, DAYS, Timed};
 use super::wishes::{Calls, LINE_MAX, Wisher, shard_of_line};
 use crate::accounts::EmailAddress;
 
-/// The most messages that one command writes, or settles.
+/// The maximum number of messages in one command.
 pub const AT_ONCE_MAX: usize = 1_000;
-/// How many messages of a kind that is [counted](super::entity::Counted) somebody gets in a day.
+/// The maximum number of messages per recipient per day in each [rate-limited](super::entity::Counted)
+/// category.
 pub const ASKED_PER_DAY_MAX: usize = 5;
-/// How many messages somebody gets in a day who helps others, of questions that came.
+/// The maximum number of new-question notifications per support agent per day.
 pub const QUESTIONS_PER_DAY_MAX: usize = 50;
-/// The longest reason that is kept.
+/// The maximum stored length of a failure reason, in bytes.
 pub const REASON_BYTES_MAX: usize = 500;
 
-/// What is asked. All of it may be repeated.
+/// A message command. All are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Writes messages to people of one shard. One that was written before stays as it is.
+    /// Queues messages for recipients in one shard. Existing messages are left unchanged.
     #[stored(since = 4, fields = 2)]
     Write {
-        /// The shard of their addresses.
+        /// The shard of the recipients' e-mail addresses.
         shard: u32,
-        /// At most [`AT_ONCE_MAX`].
+        /// The messages, at most [`AT_ONCE_MAX`].
         messages: Vec<Draft>,
     },
-    /// Notes what became of messages. One that does not wait any more stays as it is.
+    /// Records the results of delivery attempts. Ignores messages that are no longer pending.
     #[stored(since = 4, fields = 2)]
     Settle {
-        /// Their shard.
+        /// The messages' shard.
         shard: u32,
-        /// At most [`AT_ONCE_MAX`].
+        /// The results, at most [`AT_ONCE_MAX`].
         results: Vec<(MessageId, Sending)>,
     },
-    /// Forgets what an account was written at an address. What others booked with the same address stays.
+    /// Deletes an account's messages to an e-mail address. Bookings that others made with the same address
+    /// are kept.
     #[stored(since = 4, fields = 2)]
     Forget {
-        /// Which address.
+        /// The recipient's e-mail address.
         to: EmailAddress,
-        /// Which account.
+        /// The account whose messages are deleted.
         account: AccountId,
     },
-    /// Tells accounts what they were written at addresses of other shards. Of level 5, as all below.
+    /// Adds in-app notifications for messages that were sent to e-mail addresses in other shards. Requires
+    /// feature level 5.
     #[stored(since = 5, fields = 2)]
     Tell {
         /// The accounts' shard.
         shard: u32,
-        /// At most [`AT_ONCE_MAX`].
+        /// The notifications, at most [`AT_ONCE_MAX`].
         notes: Vec<Note>,
     },
-    /// Notes that an account has read what it was told.
+    /// Marks an account's notifications as read. Requires feature level 5.
     #[stored(since = 5, fields = 2)]
     Read {
-        /// Which account.
+        /// The reader's account.
         account: AccountId,
-        /// Up to this instant, in milliseconds since 1970.
+        /// Notifications up to this time are marked, in Unix milliseconds.
         until_ms: u64,
     },
-    /// Notes what somebody does not want to be written about; all else they do.
+    /// Replaces a recipient's opt-outs. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     Choose {
-        /// Where they are written to.
+        /// The recipient's mailbox.
         at: Mailbox,
-        /// Whose choice it is.
+        /// The scope of the choice.
         by: Chooser,
-        /// What they do not want.
+        /// The topics to opt out of. All others are enabled.
         unwanted: Unwanted,
     },
-    /// Nobody at an address is written about a topic any more.
+    /// Opts all recipients at an e-mail address out of a topic. Requires feature level 5.
     #[stored(since = 5, fields = 2)]
     Refuse {
-        /// Where they were written to.
+        /// The recipients' mailbox.
         at: Mailbox,
-        /// About what.
+        /// The topic to opt out of.
         topic: Topic,
     },
-    /// Forgets what an account was told and has announced.
+    /// Deletes an account's notifications, announcements, scheduled messages and phone data. Requires feature
+    /// level 5.
     #[stored(since = 5, fields = 1)]
     ForgetAccount {
-        /// Which account.
+        /// The account whose data is deleted.
         account: AccountId,
     },
-    /// Takes in what an organizer has to say. One that is known stays as it is.
+    /// Stores an organizer's announcement, unless it already exists. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     Announce {
-        /// Whose account writes it.
+        /// The author's account.
         by: AccountId,
-        /// Made by who writes it.
+        /// The announcement's id, chosen by the submitter.
         id: u128,
-        /// What is said, and to whom.
+        /// The content and audience.
         announced: Announced,
     },
-    /// Notes that an announcement was written to all.
+    /// Records that an announcement was queued for all recipients. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     FinishAnnouncement {
-        /// Whose account wrote it.
+        /// The author's account.
         by: AccountId,
-        /// Which.
+        /// The announcement's id.
         id: u128,
-        /// How many they were.
+        /// The number of recipients.
         recipients: u32,
     },
-    /// Notes what is known of a letter after it was sent. Of level 6.
+    /// Records feedback on a sent e-mail, such as a bounce or complaint. Requires feature level 6.
     #[stored(since = 6, fields = 3)]
     Return {
-        /// Its shard.
+        /// The message's shard.
         shard: u32,
-        /// Which message.
+        /// The message's id.
         id: MessageId,
-        /// What is known.
+        /// The feedback.
         news: Return,
     },
-    /// Takes in what an organizer wants to have said at a set time, or changes it. Of level 6, as all below.
+    /// Creates or updates an organizer's scheduled message. Requires feature level 6, as do all variants
+    /// below.
     #[stored(since = 6, fields = 3)]
     PutTimed {
-        /// Whose account writes it.
+        /// The author's account.
         by: AccountId,
-        /// Made by who writes it.
+        /// The scheduled message's id, chosen by the submitter.
         id: u128,
-        /// What is said, to whom and when.
+        /// The content, audience and schedule.
         timed: Timed,
     },
-    /// Forgets a message with a set time.
+    /// Deletes a scheduled message.
     #[stored(since = 6, fields = 2)]
     RemoveTimed {
-        /// Whose account wrote it.
+        /// The author's account.
         by: AccountId,
-        /// Which.
+        /// The scheduled message's id.
         id: u128,
     },
-    /// Notes that one was written to all for a date.
+    /// Records that a scheduled message was queued for all recipients of one performance.
     #[stored(since = 6, fields = 4)]
     FinishTimed {
-        /// Whose account wrote it.
+        /// The author's account.
         by: AccountId,
-        /// Which.
+        /// The scheduled message's id.
         id: u128,
-        /// For which date.
+        /// The performance that it was sent for.
         performance: PerformanceId,
-        /// How many they were.
+        /// The number of recipients.
         recipients: u32,
     },
-    /// Somebody wants to hear when tickets come back to a performance.
+    /// Adds a person to a performance's waitlist.
     #[stored(since = 6, fields = 3)]
     Wish {
-        /// Which.
+        /// The sold-out performance.
         performance: PerformanceId,
-        /// Who.
+        /// The account or guest to add.
         who: Wisher,
-        /// In which language they are written to.
+        /// The language for notifications.
         language: String,
     },
-    /// These people do not want to hear of it any more.
+    /// Removes people from a performance's waitlist.
     #[stored(since = 6, fields = 2)]
     Unwish {
-        /// Of which performance.
+        /// The waitlist's performance.
         performance: PerformanceId,
-        /// At most [`AT_ONCE_MAX`].
+        /// The people to remove, at most [`AT_ONCE_MAX`].
         who: Vec<Wisher>,
     },
-    /// Nobody can hear of it any more.
+    /// Deletes a performance's waitlist.
     #[stored(since = 6, fields = 1)]
     EndWishes {
-        /// Of which performance.
+        /// The waitlist's performance.
         performance: PerformanceId,
     },
-    /// Notes who was written to of those who wait.
+    /// Records how far a waitlist has been notified.
     #[stored(since = 6, fields = 2)]
     NoteCalls {
-        /// For which performance.
+        /// The waitlist's performance.
         performance: PerformanceId,
-        /// Who.
+        /// The notification progress.
         calls: Calls,
     },
-    /// Changes how an account is reached beside e-mail.
+    /// Changes an account's SMS and push settings.
     #[stored(since = 6, fields = 2)]
     Profile {
-        /// Which account.
+        /// The account to update.
         account: AccountId,
-        /// What changes.
+        /// The change to apply.
         change: ProfileChange,
     },
-    /// Notes what became of a short message. One that does not wait any more stays as it is.
+    /// Records the result of an SMS or push delivery attempt. Ignores a message that is no longer pending.
     #[stored(since = 6, fields = 3)]
     SettleShort {
-        /// Whose it is.
+        /// The recipient's account.
         account: AccountId,
-        /// Its running number.
+        /// The message's sequence number.
         serial: u64,
-        /// What became of it.
+        /// The result of the attempt.
         result: Sending,
     },
 }
 
-/// The command [`Command::Profile`].
+/// The change made by [`Command::Profile`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum ProfileChange {
     /// Replaces the preferences.
     #[stored(since = 6)]
     Prefer(Preferences),
-    /// Has a code sent to a number. The account keeps the one that it has until the code is typed in.
+    /// Sends a verification code to a phone number. The account keeps its current number until the code is
+    /// entered.
     #[stored(since = 6, fields = 3)]
     SendCode {
-        /// Where it goes.
+        /// The number to verify.
         number: PhoneNumber,
-        /// Drawn by the node that asks.
+        /// The code, generated by the submitting node.
         code: u32,
-        /// The language of short messages from then on.
+        /// The new language for SMS and push messages.
         language: String,
     },
-    /// Somebody typed in this code.
+    /// Checks a verification code that the user entered.
     #[stored(since = 6)]
     Prove(u32),
-    /// Forgets the number, and a code that waits.
+    /// Removes the phone number and any pending code.
     #[stored(since = 6)]
     RemovePhone,
 }
 
 impl Command {
-    /// The shard that it is for.
+    /// Returns the shard that the command targets.
     #[must_use]
     pub fn shard(&self) -> u32 {
         match self {
@@ -255,98 +261,99 @@ impl Command {
     }
 }
 
-/// What became of an attempt to send a message.
+/// The result of a delivery attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Sending {
-    /// A mail server has taken it.
+    /// The mail server or relay accepted the message.
     #[stored(since = 4)]
     Sent,
-    /// It is tried again.
+    /// The attempt failed and will be retried.
     #[stored(since = 4, fields = 2)]
     Later {
-        /// When, in milliseconds since 1970.
+        /// The time of the next attempt, in Unix milliseconds.
         next_ms: u64,
-        /// Why.
+        /// The failure reason.
         because: String,
     },
-    /// It will not be sent.
+    /// The attempt failed and will not be retried.
     #[stored(since = 4, fields = 1)]
     GivenUp {
-        /// Why.
+        /// The failure reason.
         because: String,
     },
-    /// Its reader chose not to be written about this. Of level 5.
+    /// The recipient has opted out of this topic. Requires feature level 5.
     #[stored(since = 5)]
     Unwanted,
-    /// There is no such mailbox. Of level 6.
+    /// The mailbox does not exist. Requires feature level 6.
     #[stored(since = 6, fields = 1)]
     NoMailbox {
-        /// What the server says.
+        /// The mail server's response.
         because: String,
     },
 }
 
-/// What is known of a letter after it was sent.
+/// Feedback on an e-mail after it was sent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Return {
-    /// It came back.
+    /// The e-mail bounced.
     #[stored(since = 6, fields = 2)]
     Bounced {
-        /// Why.
+        /// The bounce reason.
         because: String,
-        /// Whether others would come back as well.
+        /// Whether it is a hard bounce, so that later e-mails would bounce too.
         is_lasting: bool,
     },
-    /// Its reader complained, and is written to no more about what can be refused.
+    /// The recipient reported the e-mail as spam, and is opted out of all optional topics.
     #[stored(since = 6)]
     Complaint,
-    /// Somebody says that its address is right, whatever came back from there.
+    /// A user confirmed that the e-mail address is correct, which overrides earlier bounces.
     #[stored(since = 6)]
     AddressRight,
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// So many messages were not there before.
+    /// Messages were stored.
     #[stored(since = 4, fields = 1)]
     Written {
-        /// How many.
+        /// The number of messages that were new.
         count: u32,
     },
-    /// It is noted.
+    /// The change was recorded.
     #[stored(since = 4)]
     Noted,
-    /// The code is wrong or too old. No refusal, since the guess is counted.
+    /// The code is wrong or has expired. This is not a refusal, because the failed attempt is recorded.
     #[stored(since = 6)]
     WrongCode,
 }
 
-/// Why a command was not carried out.
+/// The reason why a command was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// More messages than one command may name.
+    /// The command has too many items.
     #[error("at most {AT_ONCE_MAX} messages at once")]
     #[stored(since = 4)]
     TooMany,
-    /// Longer than announcements may be, or about more performances.
+    /// The announcement is too long, or covers too many performances.
     #[error("at most {TEXT_CHARS_MAX} characters, about {PERFORMANCES_MAX} performances")]
     #[stored(since = 5)]
     TooLong,
-    /// The organizer has written enough today.
+    /// The organizer has reached a daily limit on announcements.
     #[error(
         "at most {PER_PERFORMANCE_MAX} announcements a day go to who has tickets of a performance, {PER_DAY_MAX} in all"
     )]
     #[stored(since = 5)]
     EnoughToday,
-    /// Longer than messages with a set time may be, for too many price categories, or too far from the date.
+    /// The scheduled message is too long, lists too many price categories, or is too far from the
+    /// performance.
     #[error(
         "at most {TEXT_CHARS_MAX} characters and {CATEGORIES_MAX} price categories, from {} days before to {} days after a date",
         -DAYS.start(), DAYS.end()
     )]
     #[stored(since = 6)]
     BeyondBounds,
-    /// The organizer has more messages with a set time than one may have.
+    /// The organizer has reached a limit on scheduled messages.
     #[error(
         "at most {} messages go out on the same day before or after a date, and an account has at most {}",
         timed::PER_DAY_MAX,
@@ -354,19 +361,19 @@ pub enum Refusal {
     )]
     #[stored(since = 6)]
     EnoughTimed,
-    /// More people wait for tickets of a performance than can be written to.
+    /// The performance's waitlist is full.
     #[error("{LINE_MAX} people wait for these tickets already")]
     #[stored(since = 6)]
     LongLine,
-    /// The account has asked for enough codes today.
+    /// The account has reached its daily limit of verification codes.
     #[error("at most {CODES_PER_DAY_MAX} codes are sent in a day")]
     #[stored(since = 6)]
     EnoughCodes,
 }
 
-/// What changed, for who sends.
+/// A change notification for the delivery workers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// A message waits that did not, or an announcement.
+    /// A new message or announcement is pending.
     Waiting,
 }

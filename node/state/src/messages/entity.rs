@@ -1,4 +1,4 @@
-//! A message.
+//! The message record and its types.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -13,13 +13,14 @@ use serde::Deserialize;
 use super::choices::Topic;
 use crate::accounts::{EmailAddress, UserAgent};
 
-/// What a message is known by: the first half is a hash of its recipient's address, the second one of its cause.
+/// A message id. The upper half is a hash of the recipient's e-mail address, and the lower half a hash of the
+/// message's cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 #[stored(since = 4)]
 pub struct MessageId(pub u128);
 
 impl MessageId {
-    /// The id of what somebody is written for a cause.
+    /// Derives the id from the recipient and the cause.
     #[must_use]
     pub fn of(to: &EmailAddress, cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
@@ -29,7 +30,7 @@ impl MessageId {
         Self(*Self::all_to(to).start() | u128::from(half(&hasher)))
     }
 
-    /// The ids of all that somebody is written.
+    /// Returns the id range of all messages to an e-mail address.
     pub(super) fn all_to(to: &EmailAddress) -> RangeInclusive<u128> {
         let mut hasher = blake3::Hasher::new();
         hasher.update(to.folded().as_bytes());
@@ -50,7 +51,7 @@ impl fmt::Display for MessageId {
     }
 }
 
-/// Text that is no message's id.
+/// The error for an invalid message id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("is no message's id")]
 pub struct NotAMessageId;
@@ -64,134 +65,137 @@ impl FromStr for MessageId {
     }
 }
 
-/// What a message is about.
+/// The subject matter of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum About {
-    /// Something happened to an order.
+    /// An update on an order.
     #[stored(since = 4, fields = 2)]
     Order {
-        /// Which.
+        /// The affected order.
         order: OrderId,
-        /// What.
+        /// The kind of update.
         notice: Notice,
     },
-    /// Somebody forgot the password of their account.
+    /// A password reset link.
     #[stored(since = 4, fields = 2)]
     Password {
-        /// Which account.
+        /// The account to reset.
         account: AccountId,
-        /// The number of the password that it has.
+        /// The number of the account's current password.
         credential: u64,
     },
-    /// Somebody looks for the bookings that were made with their address.
+    /// The bookings made with the recipient's e-mail address, sent on request.
     #[stored(since = 4)]
     Bookings,
-    /// Something was said in a conversation with support.
+    /// A new message in a support conversation.
     #[stored(since = 5, fields = 2)]
     Conversation {
-        /// Which.
+        /// The conversation's id.
         conversation: ConversationId,
-        /// The number of what was said: the first is the question itself, which is confirmed.
+        /// The message's number in the conversation. Number 1 is the original question, for which a
+        /// confirmation is sent.
         line: u16,
     },
-    /// A performance is near. Of level 5, as all below.
+    /// A reminder of an upcoming performance. Requires feature level 5.
     #[stored(since = 5)]
     Reminder(Held),
-    /// An organizer has something to say to who has tickets.
+    /// An organizer's announcement to ticket holders. Requires feature level 5.
     #[stored(since = 5, fields = 3)]
     Announcement {
-        /// Why somebody is written to.
+        /// The tickets that make this person a recipient.
         held: Held,
-        /// What the organizer says.
+        /// The organizer's text.
         text: String,
-        /// Where answers go.
+        /// The e-mail address for replies.
         reply_to: EmailAddress,
-        /// Whether it is for who bought, also when others have the tickets. Of level 6.
+        /// Whether it is for the buyer, even if the tickets were transferred. Requires feature level 6.
         #[stored(since = 6)]
         #[serde(default)]
         to_buyer: bool,
     },
-    /// Dates were announced of what an account follows.
+    /// New performances of something that the account follows. Requires feature level 5.
     #[stored(since = 5, fields = 1)]
     News {
-        /// Which, by their start; at most [`NEWS_MAX`].
+        /// The performances by start time, at most [`NEWS_MAX`].
         performances: Vec<PerformanceId>,
     },
-    /// A buyer disputes a payment, or their bank has decided: for the organizer. Of level 6.
+    /// Notifies the organizer that a buyer has disputed a payment, or that the bank has decided the dispute.
+    /// Requires feature level 6.
     #[stored(since = 6, fields = 3)]
     Dispute {
-        /// Whose payment.
+        /// The disputed order.
         order: OrderId,
-        /// The gateway's name for the dispute.
+        /// The gateway's id for the dispute.
         name: String,
-        /// How it stands.
+        /// The dispute's status.
         act: GatewayAct,
     },
-    /// An account is to prove the address. Of level 6, as all below.
+    /// A link to verify an account's e-mail address. Requires feature level 6, as do all variants below.
     #[stored(since = 6, fields = 1)]
     Address {
-        /// Which account.
+        /// The account to verify.
         account: AccountId,
     },
-    /// An account is to get another address than the one that is written to, or has got it lately.
+    /// Warns an account's old e-mail address of a pending or recent change of address.
     #[stored(since = 6, fields = 1)]
     AddressChange {
-        /// Which account.
+        /// The affected account.
         account: AccountId,
     },
-    /// Somebody signed in to an account with a device that is not known for theirs.
+    /// A sign-in from an unrecognized device.
     #[stored(since = 6, fields = 1)]
     SignIn {
-        /// What they signed in with.
+        /// The device's user agent.
         agent: UserAgent,
     },
-    /// Tickets came back to the message's performance, which was sold out.
+    /// Tickets are available again for the message's sold-out performance.
     #[stored(since = 6)]
     Returned,
-    /// Somebody asks for help, and the reader can give it.
+    /// Notifies a support agent of a customer's question.
     #[stored(since = 6, fields = 2)]
     Question {
-        /// In which conversation.
+        /// The conversation's id.
         conversation: ConversationId,
-        /// The number of what was said.
+        /// The message's number in the conversation.
         line: u16,
     },
 }
 
-/// What messages are counted by of which somebody gets a few a day: none of a kind uses up those of another.
+/// A category of messages with a daily limit per recipient. Each category is counted separately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Counted {
-    /// Ways into an account, and to bookings. Anybody can have them written who knows the address.
+    /// Password resets, verification links and booking lookups. Anyone who knows the e-mail address can
+    /// trigger them.
     WaysIn,
-    /// Questions to support. Anybody can write them in somebody's name.
+    /// Confirmations of support questions. Anyone can submit a question in another person's name.
     Questions,
-    /// That an account gets another address.
+    /// Warnings about a change of e-mail address.
     AddressChanges,
-    /// That somebody signed in.
+    /// Sign-in alerts.
     SignIns,
-    /// That tickets came back.
+    /// Waitlist notifications.
     Returns,
-    /// That tickets are offered. Anybody who has one can offer it.
+    /// Ticket transfer offers. Any ticket holder can trigger them.
     Offers,
-    /// That somebody has a question, for who can help.
+    /// Notifications of new questions, for support agents.
     Helping,
 }
 
-/// How many dates one message tells of.
+/// The maximum number of performances in one follower notification.
 pub const NEWS_MAX: usize = 10;
 
-/// Tickets that somebody has.
+/// A reference to the tickets that a recipient holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Held {
-    /// Of which order.
+    /// The order that contains the tickets.
     pub order: OrderId,
-    /// One that was given to them, by its place in the order; none for who bought.
+    /// The index in the order of a ticket transferred to the recipient; `None` for the buyer.
     pub given: Option<u8>,
 }
 
 impl About {
-    /// What it is counted by, if somebody gets only a few a day.
+    /// Returns the message's rate limit category, if it has one.
     #[must_use]
     pub const fn counted(&self) -> Option<Counted> {
         match self {
@@ -213,7 +217,8 @@ impl About {
         }
     }
 
-    /// Whether somebody waits for it who asked: it is sent also where others came back from.
+    /// Returns whether the recipient is expecting this message. Such messages are sent even to addresses
+    /// suppressed after a bounce.
     #[must_use]
     pub const fn is_awaited(&self) -> bool {
         match self {
@@ -237,7 +242,7 @@ impl About {
         }
     }
 
-    /// The order that it is about, if it is about one that its reader has tickets of.
+    /// Returns the related order, if the message concerns the recipient's tickets.
     #[must_use]
     pub const fn order(&self) -> Option<OrderId> {
         match self {
@@ -256,7 +261,7 @@ impl About {
         }
     }
 
-    /// What it is about, if it is written only to who wants it.
+    /// Returns the topic, if recipients can opt out of this message.
     #[must_use]
     pub const fn topic(&self) -> Option<Topic> {
         match self {
@@ -276,86 +281,86 @@ impl About {
         }
     }
 
-    /// Whether groups can keep it that go by the rules of level 5, as far as orders are concerned.
+    /// Returns `false` for order notices that groups at feature level 5 cannot store.
     #[must_use]
     pub const fn is_for_buyers(&self) -> bool {
         !matches!(self, Self::Order { notice: Notice::Declined | Notice::Ticket { .. }, .. })
     }
 }
 
-/// A message to be written.
+/// A message to be queued.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 4, fields = 5)]
 pub struct Draft {
-    /// Its id.
+    /// The id, derived from the recipient and the cause.
     pub id: MessageId,
-    /// To whom.
+    /// The recipient's e-mail address.
     pub to: EmailAddress,
-    /// The account that it concerns, if they have one: it goes with that.
+    /// The recipient's account, if any. The message is deleted along with it.
     pub account: Option<AccountId>,
-    /// In which language, as a BCP 47 tag.
+    /// The language, as a BCP 47 tag.
     pub language: String,
-    /// What it is about.
+    /// The subject matter.
     pub about: About,
-    /// The performance that it is about, for who lists messages. Of level 5.
+    /// The related performance, for message listings. Added in feature level 5.
     #[stored(since = 5)]
     #[serde(default)]
     pub performance: Option<PerformanceId>,
 }
 
-/// Where a message stands.
+/// The delivery status of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum State {
-    /// It is to be sent.
+    /// The message is pending.
     #[stored(since = 4, fields = 2)]
     Waiting {
-        /// Not before this instant, in milliseconds since 1970.
+        /// The earliest time of the next attempt, in Unix milliseconds.
         next_ms: u64,
-        /// Why it was not sent the last time; empty before the first.
+        /// The reason why the last attempt failed; empty before the first attempt.
         because: String,
     },
-    /// A mail server has taken it.
+    /// The mail server or relay accepted the message.
     #[stored(since = 4, fields = 1)]
     Sent {
-        /// When, in milliseconds since 1970.
+        /// The time it was sent, in Unix milliseconds.
         at_ms: u64,
     },
-    /// It will not be sent.
+    /// Delivery was abandoned.
     #[stored(since = 4, fields = 2)]
     GivenUp {
-        /// When that was known, in milliseconds since 1970.
+        /// The time this was recorded, in Unix milliseconds.
         at_ms: u64,
-        /// Why.
+        /// The failure reason.
         because: String,
     },
-    /// It is not sent: its reader chose not to be written about this. Of level 5.
+    /// The message was not sent because the recipient opted out. Added in feature level 5.
     #[stored(since = 5, fields = 1)]
     Unwanted {
-        /// When that was known, in milliseconds since 1970.
+        /// The time this was recorded, in Unix milliseconds.
         at_ms: u64,
     },
-    /// It came back: nobody has read it. Of level 6.
+    /// The e-mail bounced. Added in feature level 6.
     #[stored(since = 6, fields = 3)]
     Bounced {
-        /// When that was known, in milliseconds since 1970.
+        /// The time this was recorded, in Unix milliseconds.
         at_ms: u64,
-        /// Why.
+        /// The bounce reason.
         because: String,
-        /// Whether others would come back as well.
+        /// Whether it is a hard bounce, so that later e-mails would bounce too.
         is_lasting: bool,
     },
 }
 
-/// A message with what became of it.
+/// A stored message with its delivery status.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 4, fields = 4)]
 pub struct Message {
-    /// What it is.
+    /// The recipient and subject matter.
     pub draft: Draft,
-    /// When it was written, in milliseconds since 1970.
+    /// The time it was queued, in Unix milliseconds.
     pub written_ms: u64,
-    /// How many times it was tried in vain.
+    /// The number of failed delivery attempts.
     pub failures: u16,
-    /// Where it stands.
+    /// The delivery status.
     pub state: State,
 }

@@ -1,24 +1,29 @@
-//! Messages: what people are written, and what became of it.
+//! Outgoing messages and their delivery status.
 //!
-//! What happened in a group leaves a notice in its own outbox, in the same commit. From there each message is written here, into the
-//! shard of its recipient's address, whether they have an account or not, under an id that is made of its cause: who writes it
-//! again writes nothing. The home of the shard sends what waits, and notes what became of it. So a message is lost by no crash; and
-//! one whose sending was cut off is sent again under the same name.
+//! An event in a group adds a notice to that group's outbox in the same commit. The outbox then writes each
+//! message to this part, in the shard of the recipient's e-mail address, whether or not the recipient has an
+//! account. The message id is derived from its cause, so writing it again has no effect. The shard's leader
+//! sends pending messages and records the results. A crash therefore never loses a message, and an
+//! interrupted delivery is retried with the same id.
 //!
-//! A message says what it is about, not what it says: that is put in words when it is sent, from what is so then.
+//! A message stores only what it is about. Its text is rendered at send time from current data.
 //!
-//! What a mail server has taken may come back all the same (`returned`): the address is left alone for a while then.
+//! An e-mail that a mail server has accepted can still bounce (`returned`). Sending to that address is then
+//! suppressed for a while.
 //!
-//! An account also finds in the product what it was told ([`notifications`]). What is not about a purchase of one's own is written
-//! only to who wants it ([`choices`]). Organizers write to all who have tickets ([`announcements`], [`recipients`]), also at a set time
-//! before or after each date ([`timed`]). Who waits for returned tickets stands in a line ([`wishes`]).
+//! Accounts also see their messages in the app ([`notifications`]). Recipients can opt out of messages that
+//! are not about their own purchases ([`choices`]). Organizers can write to all ticket holders
+//! ([`announcements`], [`recipients`]), or schedule messages before or after each performance ([`timed`]).
+//! People who want returned tickets join a waitlist ([`wishes`]).
 //!
-//! What an account is told also goes to its [`phone`], as a [`short`] message, if its [`preferences`] say so.
+//! Depending on an account's [`preferences`], its notifications also go to its [`phone`] as [`short`]
+//! messages (SMS or push).
 //!
-//! Reading order: [`entity`], [`choices`], [`notifications`], [`announcements`], [`timed`], [`wishes`], [`command`], `part` with its
-//! `tables`.
+//! Reading order: [`entity`], [`choices`], [`notifications`], [`announcements`], [`timed`], [`wishes`],
+//! [`command`], `part` with its `tables`.
 //!
-//! **Architecture invariant**: nothing here knows who delivers a message, or whether a node has anybody to do it.
+//! **Architecture invariant**: this module does not know how messages are delivered, or whether a node can
+//! deliver them at all.
 
 pub mod announcements;
 pub mod choices;

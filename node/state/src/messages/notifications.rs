@@ -1,12 +1,13 @@
-//! What accounts were told, for them to read in the product.
+//! In-app notifications.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_notifications` | account id, instant, message id | [`Noted`] |
-//! | `messages_read` | account id | up to which instant the account has read them |
+//! | `messages_notifications` | account id, time, message id | [`Noted`] |
+//! | `messages_read` | account id | the time up to which the account has read them |
 //!
-//! They are in the shard of the account, which may be another than that of the address to which the same was written: people change
-//! addresses, and book with others. Of each account the latest [`KEPT_MAX`] are kept.
+//! Notifications are stored in the account's shard. That can differ from the shard of the corresponding
+//! e-mail, because people change their e-mail address or book with a different one. Each account's latest
+//! [`KEPT_MAX`] notifications are kept.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, PerformanceId, TableVisitor};
@@ -17,47 +18,48 @@ use serde::Deserialize;
 use super::entity::{About, Draft, MessageId};
 use crate::tables::read_table;
 
-/// How many an account keeps.
+/// The number of notifications kept per account.
 pub const KEPT_MAX: usize = 200;
 
-/// Something that an account was told.
+/// An in-app notification.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Notification {
-    /// The message that says the same.
+    /// The id of the corresponding message.
     pub id: MessageId,
-    /// When, in milliseconds since 1970.
+    /// The creation time, in Unix milliseconds.
     pub at_ms: u64,
-    /// What it is about.
+    /// The content.
     pub noted: Noted,
     /// Whether the account has read it.
     pub is_read: bool,
 }
 
-/// What a notification is about.
+/// The content of a notification.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 2)]
 pub struct Noted {
-    /// What.
+    /// The subject matter.
     pub about: About,
-    /// Which performance, if it is about one.
+    /// The related performance, if any.
     pub performance: Option<PerformanceId>,
 }
 
-/// Something that an account is to be told.
+/// A notification to be added to an account.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 3)]
 pub struct Note {
-    /// Which account.
+    /// The recipient's account.
     pub account: AccountId,
-    /// The message that says the same.
+    /// The id of the corresponding message.
     pub id: MessageId,
-    /// What it is about.
+    /// The content.
     pub noted: Noted,
 }
 
 impl Note {
-    /// What a message says to an account; none if it is a guest's, or asks for a proof: whoever reads here is not helped by that.
+    /// Returns the notification for a message. Returns `None` for guests, and for verification links, which
+    /// are only useful by e-mail.
     #[must_use]
     pub fn of(draft: &Draft) -> Option<Self> {
         if matches!(draft.about, About::Address { .. }) {
@@ -68,10 +70,10 @@ impl Note {
     }
 }
 
-/// Account, instant, message.
+/// Account id, time, message id.
 type Key = (u128, u64, u128);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     notifications: String,
@@ -112,7 +114,8 @@ impl<'t> Notifications<'t> {
         })
     }
 
-    /// Notes what an account is told, once, and lets go of what is too much. False if it was noted before.
+    /// Adds a notification, and deletes the oldest ones beyond the limit. Returns `false` if it already
+    /// exists.
     pub(super) fn add(&mut self, Note { account, id, noted }: &Note, at_ms: u64) -> Result<bool, Broken> {
         let known = self.keys(*account)?;
         if known.iter().any(|(_account, _at_ms, known)| *known == id.0) {
@@ -125,7 +128,7 @@ impl<'t> Notifications<'t> {
         Ok(true)
     }
 
-    /// Notes up to when an account has read; never less than before.
+    /// Advances an account's read marker. It never moves backward.
     pub(super) fn read(&mut self, account: AccountId, until_ms: u64) -> Result<(), Broken> {
         let before_ms = self.read.get(account.0)?.map_or(0, |read| read.value());
         if until_ms > before_ms {
@@ -142,14 +145,14 @@ impl<'t> Notifications<'t> {
         Ok(())
     }
 
-    /// The oldest first.
+    /// Returns the keys of an account's notifications, oldest first.
     fn keys(&self, account: AccountId) -> Result<Vec<Key>, Broken> {
         let rows = self.notifications.range((account.0, 0, 0)..=(account.0, u64::MAX, u128::MAX))?;
         rows.map(|row| Ok(row?.0.value())).collect()
     }
 }
 
-/// At most `limit` things that an account was told before the one at a place, the latest first.
+/// Returns up to `limit` of an account's notifications before the cursor `before`, newest first.
 pub(super) fn told(
     state: &ReadTransaction,
     names: &Names,
@@ -172,7 +175,7 @@ pub(super) fn told(
     .collect()
 }
 
-/// How many of them the account has not read.
+/// Counts an account's unread notifications.
 pub(super) fn unread(state: &ReadTransaction, names: &Names, account: AccountId) -> Result<usize, Broken> {
     let Some(table) = read_table::<Key, &'static [u8]>(state, &names.notifications)? else { return Ok(0) };
     let next_ms = read_until(state, names, account)?.saturating_add(1);

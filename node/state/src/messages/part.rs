@@ -1,4 +1,4 @@
-//! The messages' part of the state machine: every write to their tables.
+//! The messages part of the state machine. All writes to its tables happen here.
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
@@ -25,10 +25,10 @@ use crate::machine::Public;
 use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
-/// How long a message is kept, in milliseconds: half a year.
+/// The retention period of a message, in milliseconds: half a year.
 const KEPT_MS: u64 = 183 * DAY_MS;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How many old messages a command clears away beside as many as it writes, so that they do not pile up.
+/// How many more expired messages a command may delete than it adds, so that they cannot accumulate.
 const SWEPT_MIN: usize = 8;
 
 /// The messages of one group.
@@ -37,16 +37,16 @@ pub struct Messages {
 }
 
 impl Messages {
-    /// Messages whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
     }
 
-    /// The shards that have messages.
+    /// Returns the shards that contain messages, opt-outs or waitlists.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = self.names.choices.shards(state)?;
         shards.extend(self.names.wishes.shards(state)?);
@@ -63,7 +63,7 @@ impl Part for Messages {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Creates nothing: see `tables`.
+    /// Does nothing, because the tables are created on first use; see `tables`.
     fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
         Ok(())
     }
@@ -222,7 +222,8 @@ impl Part for Messages {
     }
 }
 
-/// Writes those that are not there; tells how many. What its reader does not want is kept, and not sent.
+/// Stores the messages that are new, and returns their count. Messages that the recipient opted out of are
+/// stored but not sent.
 fn write(
     tables: &mut Tables<'_>,
     mut people: Option<&mut People<'_>>,
@@ -231,7 +232,8 @@ fn write(
     now_ms: u64,
 ) -> Result<u32, Broken> {
     let mut count = 0;
-    // Finding it out reads all messages to an address, and an office has thousands of orders under one.
+    // Cache the suppression check: it reads every message to an address, and a box office can have thousands
+    // of orders under one.
     let mut left_alone = BTreeMap::new();
     for draft in drafts {
         if tables.message(shard, draft.id)?.is_some() || is_too_much(tables, draft, now_ms)? {
@@ -244,7 +246,7 @@ fn write(
                 returned::is_left_alone(tables, &draft.to, now_ms).map(|is| *unknown.insert(is))
             }
         };
-        // Nothing came back below level 6.
+        // No bounces are recorded below feature level 6, so this needs no level check.
         if !draft.about.is_awaited() && is_left_alone()? {
             state = State::GivenUp { at_ms: now_ms, because: returned::LEFT_ALONE.to_owned() };
         }
@@ -264,7 +266,7 @@ fn write(
     Ok(count)
 }
 
-/// Whether somebody was written enough today that they may not have asked for themselves.
+/// Returns whether the recipient has reached the daily limit for this message's category.
 fn is_too_much(tables: &Tables<'_>, draft: &Draft, now_ms: u64) -> Result<bool, Broken> {
     let counted = draft.about.counted();
     if counted.is_none() {
@@ -291,7 +293,7 @@ fn settle(
     tables.put(&Message { state, failures, ..before.clone() }, Some(&before))
 }
 
-/// Where a message stands after an attempt, and how many have failed then.
+/// Returns a message's status and failure count after a delivery attempt.
 pub(super) fn after(result: &Sending, failures: u16, at_ms: u64) -> (State, u16) {
     let failed = |state| (state, failures.saturating_add(1));
     match result {

@@ -1,4 +1,4 @@
-//! An account's mobile number, which counts once a code that was sent there is typed in.
+//! An account's mobile number, which takes effect once it is verified with a code sent by SMS.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,26 +6,26 @@ use std::str::FromStr;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// For how long a code is good, in milliseconds.
+/// The lifetime of a verification code, in milliseconds.
 pub const CODE_MS: u64 = 10 * 60_000;
-/// Codes are below this: six digits.
+/// The exclusive upper bound of verification codes, which have six digits.
 pub const CODES: u32 = 1_000_000;
-/// How often a code may be mistyped.
+/// The number of wrong attempts after which a code is invalid.
 const GUESSES_MAX: u8 = 5;
 
-/// A number as E.164 has it: `+`, and 7 to 15 digits of which the first ones are the country's.
+/// A phone number in E.164 format: `+` and 7 to 15 digits, starting with the country code.
 #[derive(Clone, PartialEq, Eq, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
 pub struct PhoneNumber(String);
 
-/// Text that is no number, or does not say its country.
+/// The error for an invalid phone number, or one without a country code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("must be a mobile number with its country code, such as +1 202 555 0143")]
 pub struct NotAPhoneNumber;
 
 impl PhoneNumber {
-    /// Without blanks: `+12025550143`.
+    /// Returns the number without spaces, such as `+12025550143`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -36,7 +36,7 @@ impl FromStr for PhoneNumber {
     type Err = NotAPhoneNumber;
 
     fn from_str(text: &str) -> Result<Self, NotAPhoneNumber> {
-        // A zero in brackets is dialled within the country only.
+        // A zero in parentheses is a trunk prefix, dialed only within the country.
         let mut text = crate::visible::plain(text).replace("(0)", "");
         text.retain(|sign| !sign.is_whitespace() && !"-./()".contains(sign));
         let digits = text.strip_prefix('+').or_else(|| text.strip_prefix("00")).ok_or(NotAPhoneNumber)?;
@@ -49,30 +49,31 @@ impl FromStr for PhoneNumber {
 
 impl fmt::Debug for PhoneNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Logs need not know it.
+        // Keep personal data out of logs.
         f.write_str("PhoneNumber(..)")
     }
 }
 
-/// Where an account gets SMS.
+/// An account's phone number and its verification state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Phone {
-    /// The number that was proved last.
+    /// The most recently verified number.
     pub number: Option<PhoneNumber>,
-    /// The code that was sent last. It stays when it was typed in, so that a repeated request is answered alike.
+    /// The most recently sent code. It is kept after verification, so that a retried request gets the same
+    /// answer.
     challenge: Option<Challenge>,
 }
 
-/// A code, and where it goes.
+/// A verification code and the number it was sent to.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Challenge {
-    /// The number that it proves.
+    /// The number being verified.
     pub number: PhoneNumber,
-    /// Below [`CODES`].
+    /// The code, less than [`CODES`].
     pub code: u32,
-    /// When it was asked for, in milliseconds since 1970.
+    /// The time it was requested, in Unix milliseconds.
     pub at_ms: u64,
     guesses: u8,
 }
@@ -84,13 +85,13 @@ impl Challenge {
 }
 
 impl Phone {
-    /// The code that waits to be typed in.
+    /// Returns the code that is waiting to be entered, if it is still valid.
     #[must_use]
     pub fn pending(&self, now_ms: u64) -> Option<&Challenge> {
         self.challenge.as_ref().filter(|sent| sent.is_good(now_ms) && self.unproved().is_some())
     }
 
-    /// The number that was named last, if it is not proved; its code may be too old.
+    /// Returns the most recently entered number if it is unverified, even if its code has expired.
     #[must_use]
     pub fn unproved(&self) -> Option<&PhoneNumber> {
         self.challenge.as_ref().map(|sent| &sent.number).filter(|named| Some(*named) != self.number.as_ref())
@@ -100,7 +101,8 @@ impl Phone {
         self.challenge = Some(Challenge { number, code, at_ms: now_ms, guesses: 0 });
     }
 
-    /// Whether it is the right code; a wrong one is counted.
+    /// Checks a code and returns whether it is correct. Marks the number as verified, or counts the wrong
+    /// attempt.
     pub(super) fn prove(&mut self, code: u32, now_ms: u64) -> bool {
         let Some(sent) = self.challenge.as_mut().filter(|sent| sent.is_good(now_ms)) else { return false };
         if sent.code == code {

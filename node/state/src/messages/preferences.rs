@@ -1,4 +1,5 @@
-//! What an account wants beside e-mail: which kinds of notifications reach its phone, and further reminders.
+//! An account's notification preferences beyond e-mail: which notifications go to its phone, and additional
+//! reminders.
 
 use std::collections::BTreeSet;
 
@@ -8,34 +9,34 @@ use serde::Deserialize;
 
 use super::entity::About;
 
-/// All of it is off until it is chosen.
+/// An account's notification preferences. Everything is opt-in.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Preferences {
-    /// What goes to the phone, and how.
+    /// The enabled combinations of channel and notification kind.
     pub wanted: BTreeSet<(Channel, Kind)>,
-    /// Reminders beside the one that the organizer chose.
+    /// Reminders in addition to the one that the organizer configured.
     pub reminders: BTreeSet<Lead>,
-    /// The language of short messages, as a BCP 47 tag.
+    /// The language of SMS and push messages, as a BCP 47 tag.
     pub language: String,
 }
 
-/// How a short message reaches a phone.
+/// A delivery channel to a phone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Channel {
-    /// To the number that the account has proved.
+    /// SMS to the account's verified number.
     #[stored(since = 6)]
     Sms,
-    /// To the devices on which the account uses the operator's app.
+    /// Push notifications to the devices on which the account uses the operator's app.
     #[stored(since = 6)]
     Push,
 }
 
 impl Channel {
-    /// In the order of the pages.
+    /// All channels, in display order.
     pub const ALL: [Self; 2] = [Self::Sms, Self::Push];
 
-    /// The word for it in forms and the API.
+    /// Returns the name used in forms and the API.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -48,22 +49,22 @@ impl Channel {
 /// A kind of notification that can go to a phone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Kind {
-    /// A date was moved or called off, tickets were cancelled, or a payment came too late.
+    /// A performance was rescheduled or canceled, tickets were canceled, or a payment arrived too late.
     #[stored(since = 6)]
     Changes,
-    /// Tickets were bought or accepted, or money goes back.
+    /// Tickets were bought or accepted, or a refund was issued.
     #[stored(since = 6)]
     Bookings,
-    /// A performance is near.
+    /// A performance is coming up.
     #[stored(since = 6)]
     Reminders,
-    /// An organizer writes to ticket holders.
+    /// An organizer sent an announcement to ticket holders.
     #[stored(since = 6)]
     Announcements,
-    /// Tickets came back to a sold-out date.
+    /// Tickets became available for a sold-out performance.
     #[stored(since = 6)]
     Returns,
-    /// Dates of what the account follows.
+    /// New performances of something that the account follows.
     #[stored(since = 6)]
     News,
     /// Support has answered.
@@ -72,7 +73,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// In the order of the pages.
+    /// All kinds, in display order.
     pub const ALL: [Self; 7] = [
         Self::Changes,
         Self::Bookings,
@@ -83,7 +84,7 @@ impl Kind {
         Self::Support,
     ];
 
-    /// The word for it in forms and the API.
+    /// Returns the name used in forms and the API.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -97,7 +98,8 @@ impl Kind {
         }
     }
 
-    /// None for what a stranger can cause, what needs the link in its letter, and what concerns staff.
+    /// Returns a message's kind. Returns `None` for messages that strangers can trigger, that depend on a
+    /// link in the e-mail, or that are for staff.
     #[must_use]
     pub const fn of(about: &About) -> Option<Self> {
         match about {
@@ -130,7 +132,7 @@ impl Kind {
     }
 }
 
-/// How long before a performance somebody wants a further reminder.
+/// The lead time of an additional reminder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum Lead {
     /// Seven days.
@@ -142,10 +144,10 @@ pub enum Lead {
 }
 
 impl Lead {
-    /// The longest first.
+    /// All lead times, longest first.
     pub const ALL: [Self; 2] = [Self::Week, Self::Hours];
 
-    /// The word for it in forms, the API and the ids of messages.
+    /// Returns the name used in forms, the API and message ids.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -154,7 +156,7 @@ impl Lead {
         }
     }
 
-    /// Hours before the start.
+    /// Returns the number of hours before the start.
     #[must_use]
     pub const fn hours(self) -> u16 {
         match self {

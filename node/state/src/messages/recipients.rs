@@ -1,4 +1,4 @@
-//! Who has tickets of an order, as far as they can be written to.
+//! Determines which of an order's ticket holders can be e-mailed.
 
 use marquee_ledger::order::{Buyer, Ticket};
 use marquee_ledger::{AccountId, Order};
@@ -6,29 +6,30 @@ use marquee_ledger::{AccountId, Order};
 use super::entity::Held;
 use crate::accounts::EmailAddress;
 
-/// Somebody who has tickets.
+/// A ticket holder who can be e-mailed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recipient {
-    /// Their address.
+    /// The recipient's e-mail address.
     pub to: EmailAddress,
-    /// Their account, if they have one.
+    /// The recipient's account, if any.
     pub account: Option<AccountId>,
-    /// In which language they are written to.
+    /// The language for messages.
     pub language: String,
-    /// What they have.
+    /// The tickets that the recipient holds.
     pub held: Held,
 }
 
-/// The language of who has a ticket from a buyer that is not known any more.
+/// The fallback language for the holder of a transferred ticket whose buyer has been anonymized.
 const UNSAID: &str = "en";
 
-/// Whether somebody is written to at an address.
+/// Returns whether a person has this e-mail address, ignoring case and domain form.
 #[must_use]
 pub fn is_at(who: &Buyer, address: &EmailAddress) -> bool {
     who.email.parse::<EmailAddress>().is_ok_and(|email| email.folded() == address.folded())
 }
 
-/// The buyer of an order with valid tickets that are `meant`, whoever has them; none if nobody writes to them.
+/// Returns the buyer if the order has a valid ticket that matches `meant`, even a transferred one. Returns
+/// `None` if the buyer cannot be e-mailed.
 pub fn buyer_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Recipient> {
     let Buyer { account, email, language, .. } = &order.buyer;
     let is_written = !language.is_empty() && order.valid_tickets().any(|(_index, ticket)| meant(ticket));
@@ -37,7 +38,8 @@ pub fn buyer_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Option<Rec
     Some(Recipient { to, account: *account, language: language.clone(), held })
 }
 
-/// Who was given a ticket of an order, or is offered it; none if nobody writes to them. In a language that they or the buyer said.
+/// Returns the person to whom a ticket was transferred or, if `is_offered`, is offered. Uses their language,
+/// or else the buyer's. Returns `None` if they cannot be e-mailed.
 #[must_use]
 pub fn holder_of(order: &Order, index: u8, is_offered: bool) -> Option<Recipient> {
     let ticket = order.tickets.get(usize::from(index))?;
@@ -50,14 +52,15 @@ pub fn holder_of(order: &Order, index: u8, is_offered: bool) -> Option<Recipient
     Some(Recipient { to: who.email.parse().ok()?, account: who.account, language, held })
 }
 
-/// Who has valid tickets of an order, each address once: the buyer, unless all were given away or nobody writes to them, and whoever
-/// was given one. Who was given a ticket said no language: the buyer's has to do.
+/// Returns the holders of an order's valid tickets, one per e-mail address. These are the recipients of
+/// transfers, and the buyer if they still hold a ticket and can be e-mailed. A holder without a language gets
+/// the buyer's.
 #[must_use]
 pub fn recipients_of(order: &Order) -> Vec<Recipient> {
     recipients_among(order, |_ticket| true)
 }
 
-/// The same of those tickets only that are `meant`.
+/// Like `recipients_of`, but only for tickets that match `meant`.
 pub fn recipients_among(order: &Order, meant: impl Fn(&Ticket) -> bool) -> Vec<Recipient> {
     let mut recipients: Vec<Recipient> = Vec::new();
     for (index, ticket) in order.valid_tickets().filter(|(_index, ticket)| meant(ticket)) {

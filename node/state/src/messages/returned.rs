@@ -1,7 +1,8 @@
-//! What came back, and where nobody is written to for a while because of it.
+//! Bounce and complaint handling, and temporary suppression of e-mail addresses.
 //!
-//! There is no list of such addresses: the last letter that went to one says whether the next would arrive. A letter that somebody asks
-//! for goes there all the same, and when it does not come back, others follow.
+//! There is no suppression list: the result of the last e-mail to an address decides whether the next is
+//! sent. E-mails that the recipient is expecting are always sent. If one of those does not bounce, the
+//! suppression ends.
 
 use marquee_ledger::Broken;
 
@@ -12,12 +13,12 @@ use super::part::cut;
 use super::tables::Tables;
 use crate::accounts::EmailAddress;
 
-/// How long an address is left alone after a letter came back from it for good, in milliseconds: 30 days.
+/// How long an e-mail address is suppressed after a hard bounce, in milliseconds: 30 days.
 const LEFT_ALONE_MS: u64 = 30 * 24 * 3_600_000;
-/// Why a message is not sent there.
+/// The reason stored with a suppressed message.
 pub(super) const LEFT_ALONE: &str = "the last letter to this address came back";
 
-/// Notes what is known of a letter. A message that is not there any more is no mistake.
+/// Records feedback on an e-mail. Ignores messages that no longer exist.
 pub(super) fn note(
     tables: &mut Tables<'_>,
     choices: &mut Choices<'_>,
@@ -28,7 +29,7 @@ pub(super) fn note(
     let Some(before) = tables.message(shard, id)? else { return Ok(()) };
     match news {
         Return::Bounced { because, is_lasting } => {
-            // It may come back before it is noted that it went out.
+            // A bounce can arrive before the message is recorded as sent.
             if matches!(before.state, State::Sent { .. } | State::Waiting { .. }) {
                 let state = State::Bounced { at_ms: now_ms, because: cut(because), is_lasting: *is_lasting };
                 tables.put(&Message { state, ..before.clone() }, Some(&before))?;
@@ -50,7 +51,7 @@ pub(super) fn note(
     Ok(())
 }
 
-/// Whether the last letter to an address came back for good, not long ago.
+/// Returns whether an e-mail address is suppressed, because the last e-mail to it recently hard-bounced.
 pub(super) fn is_left_alone(tables: &Tables<'_>, to: &EmailAddress, now_ms: u64) -> Result<bool, Broken> {
     let went_out = |message: &Message| matches!(message.state, State::Sent { .. } | State::Bounced { .. });
     let last = tables.all_to(to)?.into_iter().filter(went_out).max_by_key(|message| message.written_ms);

@@ -1,13 +1,14 @@
-//! Short messages: notifications on their way to an account's phone, by SMS or push.
+//! Short messages: notifications sent to an account's phone by SMS or push.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_profiles` | account id | [`Profile`] |
-//! | `messages_short` | account id, running number | [`ShortMessage`] |
-//! | `messages_short_waiting` | urgency, instant, account id, running number | – : which is to be sent when |
+//! | `messages_short` | account id, sequence number | [`ShortMessage`] |
+//! | `messages_short_waiting` | priority, due time, account id, sequence number | none; the delivery queue |
 //!
-//! They are in the shard of the account. The commit that adds a notification adds a short message for each channel on which the
-//! account wants its kind; since a notification is added once, so are they. The tables are made from level 6 on.
+//! They are stored in the account's shard. The commit that adds a notification also adds a short message for
+//! each channel that the account has enabled for its kind. Notifications are deduplicated, so short messages
+//! are too. The tables exist from feature level 6.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, TableVisitor};
@@ -23,28 +24,29 @@ use super::phone::{Phone, PhoneNumber};
 use super::preferences::{Channel, Kind, Preferences};
 use crate::tables::read_table;
 
-/// How many codes an account has sent in a day.
+/// The maximum number of verification codes per account per day.
 pub const CODES_PER_DAY_MAX: usize = 5;
-/// How many messages of one urgency it gets in a day on a channel: the operator pays for each.
+/// The maximum number of messages per account, channel and priority per day. The operator pays for each one.
 const PER_DAY_MAX: usize = 10;
-/// How many are kept of an account: more than a day can bring, since the limits count them.
+/// The number of messages kept per account. It exceeds the daily maximum, because the limits are enforced by
+/// counting stored messages.
 const KEPT_MAX: u64 = 80;
-/// Within which time a number gets one code, however often it is asked for.
+/// The period within which repeated requests for the same number send only one code.
 const ONCE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 3_600_000;
 
-/// How an account is reached beside e-mail.
+/// An account's SMS and push settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Profile {
-    /// What it chose.
+    /// The notification preferences.
     pub preferences: Preferences,
-    /// Where it gets SMS.
+    /// The phone number for SMS.
     pub phone: Phone,
 }
 
 impl Profile {
-    /// Whether a notification is to go out on a channel, and can.
+    /// Returns whether a notification is enabled on a channel and can be delivered there.
     #[must_use]
     pub fn wants(&self, channel: Channel, noted: &Noted) -> bool {
         let is_reached = channel == Channel::Push || self.phone.number.is_some();
@@ -53,38 +55,38 @@ impl Profile {
     }
 }
 
-/// A message to a phone, with what became of it. Number and words are looked up when it is sent.
+/// An SMS or push message with its delivery status. The phone number and text are resolved at send time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct ShortMessage {
-    /// Whose phone.
+    /// The recipient's account.
     pub account: AccountId,
-    /// Its running number among the account's.
+    /// The sequence number within the account.
     pub serial: u64,
-    /// How it goes.
+    /// The delivery channel.
     pub channel: Channel,
-    /// What it is about.
+    /// The subject matter.
     pub content: Content,
-    /// When it was written, in milliseconds since 1970.
+    /// The time it was queued, in Unix milliseconds.
     pub written_ms: u64,
-    /// How many times it was tried in vain.
+    /// The number of failed delivery attempts.
     pub failures: u16,
-    /// Where it stands.
+    /// The delivery status.
     pub state: State,
 }
 
-/// What a short message is about.
+/// The subject matter of a short message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Content {
-    /// The code that proves a number.
+    /// A code to verify a phone number.
     #[stored(since = 6)]
     Code,
-    /// What the account also reads in the product.
+    /// A copy of an in-app notification.
     #[stored(since = 6)]
     Notification(Noted),
 }
 
-/// What is more urgent is sent first, and is not crowded out of a day by what is less so.
+/// A message's priority. More urgent messages are sent first, and each priority has its own daily limit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Urgency {
     Code = 0,
@@ -107,12 +109,12 @@ impl Content {
 }
 
 type Records = &'static [u8];
-/// Account, running number.
+/// Account id, sequence number.
 type Key = (u128, u64);
-/// Urgency, instant, account, running number.
+/// Priority, due time, account id, sequence number.
 type Due = (u8, u64, u128, u64);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     profiles: String,
@@ -160,7 +162,8 @@ impl<'t> ShortMessages<'t> {
         Ok(result)
     }
 
-    /// Has a code sent to a number, unless that is proved or has just got one. False if the account had enough of them today.
+    /// Queues a verification code, unless the number is already verified or has just been sent one. Returns
+    /// `false` if the daily limit is reached.
     pub(super) fn send_code(
         &mut self,
         account: AccountId,
@@ -183,7 +186,7 @@ impl<'t> ShortMessages<'t> {
         })
     }
 
-    /// Has a notification sent on the channels on which it is wanted; tells whether anything waits by that.
+    /// Queues a notification on each enabled channel. Returns whether anything was queued.
     pub(super) fn forward(&mut self, note: &Note, now_ms: u64) -> Result<bool, Broken> {
         let (profile, mut waits) = (profile_in(&self.profiles, note.account)?, false);
         for channel in Channel::ALL.into_iter().filter(|channel| profile.wants(*channel, &note.noted)) {
@@ -192,7 +195,7 @@ impl<'t> ShortMessages<'t> {
         Ok(waits)
     }
 
-    /// Notes what became of a message that waits.
+    /// Records the result of a delivery attempt, if the message is still pending.
     pub(super) fn settle(
         &mut self,
         account: AccountId,
@@ -215,7 +218,7 @@ impl<'t> ShortMessages<'t> {
         Ok(())
     }
 
-    /// False if the account had enough of the kind today.
+    /// Queues a message. Returns `false` if the daily limit for its channel and priority is reached.
     fn add(
         &mut self,
         account: AccountId,
@@ -263,26 +266,26 @@ impl<'t> ShortMessages<'t> {
     }
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Reader<'t> {
     pub(super) state: &'t ReadTransaction,
     pub(super) names: &'t Names,
 }
 
 impl Reader<'_> {
-    /// The default for an account that never chose anything.
+    /// Returns an account's profile, or the default if it has none.
     pub fn profile(&self, account: AccountId) -> Result<Profile, Broken> {
         let table = read_table::<u128, Records>(self.state, &self.names.profiles)?;
         table.map_or_else(|| Ok(Profile::default()), |table| profile_in(&table, account))
     }
 
-    /// What is kept of an account's messages, the latest first.
+    /// Returns an account's stored messages, newest first.
     pub fn written(&self, account: AccountId) -> Result<Vec<ShortMessage>, Broken> {
         let table = read_table::<Key, Records>(self.state, &self.names.messages)?;
         table.map_or_else(|| Ok(Vec::new()), |table| all_in(&table, account))
     }
 
-    /// At most `limit` messages that are to be sent by now, the urgent ones first; and when the next one is.
+    /// Returns up to `limit` messages due at `now_ms`, most urgent first, and the due time of the next one.
     pub fn due(&self, now_ms: u64, limit: usize) -> Result<(Vec<ShortMessage>, Option<u64>), Broken> {
         let waiting = read_table::<Due, ()>(self.state, &self.names.waiting)?;
         let messages = read_table::<Key, Records>(self.state, &self.names.messages)?;
@@ -313,7 +316,7 @@ fn profile_in(table: &impl ReadableTable<u128, Records>, account: AccountId) -> 
     table.get(account.0)?.map_or_else(|| Ok(Profile::default()), |record| decode(record.value()))
 }
 
-/// The latest first.
+/// Returns an account's stored messages, newest first.
 fn all_in(table: &impl ReadableTable<Key, Records>, account: AccountId) -> Result<Vec<ShortMessage>, Broken> {
     table.range((account.0, 0)..=(account.0, u64::MAX))?.rev().map(|row| decode(row?.1.value())).collect()
 }

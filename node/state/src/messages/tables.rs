@@ -1,17 +1,18 @@
-//! The messages' tables.
+//! The tables of the messages part.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_messages` | shard, message id | [`Message`] |
-//! | `messages_waiting` | instant, shard, message id | – : which is to be sent when; the instants of what goes to many begin at `MANY_MS` |
-//! | `messages_ages` | instant, shard, message id | – : which was written when |
-//! | `messages_orders` | shard, first message id of an address, order id, message id | account id, or 0: what was booked with an address, and written about it |
+//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with bulk e-mail offset by `MANY_MS` |
+//! | `messages_ages` | creation time, shard, message id | none; indexes messages by age |
+//! | `messages_orders` | shard, first message id of an e-mail address, order id, message id | account id or 0; indexes an address's orders and the messages about them |
 //!
-//! What accounts were told, what people choose and what organizers announce has tables of its own: see [`notifications`],
-//! [`choices`] and [`announcements`]. They are made from level 5 on, and those of [`timed`] messages and [`wishes`] from level 6 on.
+//! Other tables are in [`notifications`], [`choices`] and [`announcements`], from feature level 5, and in
+//! [`timed`] and [`wishes`], from feature level 6.
 //!
-//! All names stand under the group's namespace. Values are records with a checksum. The tables are made with the first message: a
-//! group below level 4 has none, so that nodes which do not know them can take its state.
+//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
+//! created with the first message. A group below feature level 4 therefore has none, so older nodes can still
+//! install its snapshots.
 
 use std::collections::BTreeSet;
 
@@ -36,26 +37,27 @@ use crate::levels;
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Shard and id.
+/// Shard, message id.
 type Name = (u32, u128);
-/// Instant, shard and id.
+/// Time, shard, message id.
 type Due = (u64, u32, u128);
-/// Shard, first id of an address, order, message.
+/// Shard, first message id of an e-mail address, order id, message id.
 type Booked = (u32, u128, u128, u128);
 
-/// What is written to many at once waits behind all else: a link to choose a password is good for an hour only. No clock gets this far.
+/// The offset that queues bulk e-mail behind everything else, such as password reset links that expire in an
+/// hour. No real timestamp is this large.
 const MANY_MS: u64 = 1 << 62;
-/// Among how many messages the last one is looked for that says in which language somebody reads.
+/// The maximum number of messages scanned to find a recipient's language.
 const LANGUAGES_LOOKED: usize = 50;
 
-/// The place of a message in the queue, if it waits.
+/// Returns a message's sort key in the delivery queue, if it is pending.
 fn queued_ms(message: &Message) -> Option<u64> {
     let State::Waiting { next_ms, .. } = message.state else { return None };
     let begins_ms = if message.draft.about.topic().is_some() { MANY_MS } else { 0 };
     Some(begins_ms + next_ms.min(MANY_MS - 1))
 }
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     messages: String,
@@ -100,7 +102,7 @@ impl Names {
         self.wishes.visit(visitor)
     }
 
-    /// Whether anything was ever written.
+    /// Returns whether the tables have been created.
     pub(super) fn are_in(&self, state: &WriteTransaction) -> Result<bool, Broken> {
         Ok(state.list_tables()?.any(|table| table.name() == self.messages))
     }
@@ -115,7 +117,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             messages: state.open_table(TableDefinition::new(&names.messages))?,
@@ -129,7 +131,7 @@ impl<'t> Tables<'t> {
         self.messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Writes a message; `before` is how it stands there.
+    /// Stores a message. `before` is the currently stored version, if any.
     pub(super) fn put(&mut self, message: &Message, before: Option<&Message>) -> Result<(), Broken> {
         let (shard, id) = (shard_of(&message.draft.to), message.draft.id.0);
         if let Some(queued_ms) = before.and_then(queued_ms) {
@@ -159,7 +161,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Removes the oldest messages that were written before an instant.
+    /// Deletes up to `max` of the oldest messages created before `before_ms`.
     pub(super) fn sweep(&mut self, before_ms: u64, max: usize) -> Result<(), Broken> {
         let mut old = Vec::new();
         for row in self.ages.range(..(before_ms, 0, 0))?.take(max) {
@@ -169,14 +171,14 @@ impl<'t> Tables<'t> {
         old.iter().try_for_each(|(shard, message)| self.remove(*shard, message))
     }
 
-    /// What was written to an address.
+    /// Returns all messages to an e-mail address.
     pub(super) fn all_to(&self, to: &EmailAddress) -> Result<Vec<Message>, Broken> {
         let (shard, ids) = (shard_of(to), MessageId::all_to(to));
         let rows = self.messages.range((shard, *ids.start())..=(shard, *ids.end()))?;
         rows.map(|row| decode(row?.1.value())).collect()
     }
 
-    /// Removes what an account was written at an address.
+    /// Deletes an account's messages and order index entries for an e-mail address.
     pub(super) fn forget(&mut self, to: &EmailAddress, account: AccountId) -> Result<(), Broken> {
         let (shard, first) = (shard_of(to), first_to(to));
         let mut theirs = self.all_to(to)?;
@@ -187,7 +189,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// The shards that have a message, or an order.
+    /// Returns the shards that contain a message or an order index entry.
     pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = BTreeSet::new();
         let mut next = Some(0);
@@ -202,16 +204,16 @@ impl<'t> Tables<'t> {
     }
 }
 
-/// The tables of people, open for writing.
+/// The notification, opt-out and short message tables, open for writing.
 pub(super) struct People<'t> {
     pub(super) notifications: Notifications<'t>,
     pub(super) choices: Choices<'t>,
-    /// None below level 6.
+    /// `None` below feature level 6.
     short: Option<ShortMessages<'t>>,
 }
 
 impl<'t> People<'t> {
-    /// Opens the tables and creates those that are missing. Below level 5 there are none.
+    /// Opens the tables, creating missing ones. Must not be called below feature level 5.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names, level: Level) -> Result<Self, Broken> {
         Ok(Self {
             notifications: Notifications::open(state, &names.notifications)?,
@@ -220,7 +222,7 @@ impl<'t> People<'t> {
         })
     }
 
-    /// Tells an account something, once; true if a short message waits by that.
+    /// Adds a notification unless it already exists. Returns `true` if this queued a short message.
     pub(super) fn tell(&mut self, note: &Note, now_ms: u64) -> Result<bool, Broken> {
         let is_first = self.notifications.add(note, now_ms)?;
         self.short.as_mut().filter(|_short| is_first).map_or(Ok(false), |short| short.forward(note, now_ms))
@@ -231,24 +233,24 @@ fn first_to(to: &EmailAddress) -> u128 {
     *MessageId::all_to(to).start()
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The messages of the group that has this namespace.
+    /// Creates a view of the messages in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// At most `limit` messages that are to be sent by now, last those that go to many at once; and when the next one is, if there are no
-    /// more.
+    /// Returns up to `limit` messages due at `now_ms`, with bulk e-mail last, and the due time of the next
+    /// remaining message.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn due(&self, now_ms: u64, limit: usize) -> Result<(Vec<Message>, Option<u64>), Broken> {
         let Some(waiting) = read_table::<Due, ()>(self.state, &self.names.waiting)? else {
             return Ok((Vec::new(), None));
@@ -268,24 +270,24 @@ impl<'t> Snapshot<'t> {
         Ok((due, next))
     }
 
-    /// What goes to phones.
+    /// Returns a reader for SMS and push messages.
     #[must_use]
     pub const fn short(&self) -> short::Reader<'_> {
         short::Reader { state: self.state, names: &self.names.short }
     }
 
-    /// How many messages are to be sent.
+    /// Returns the number of pending messages.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn waiting(&self) -> Result<u64, Broken> {
         Ok(read_table::<Due, ()>(self.state, &self.names.waiting)?.map_or(Ok(0), |waiting| waiting.len())?)
     }
 
-    /// A message.
+    /// Looks up a message by id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn message(&self, shard: u32, id: MessageId) -> Result<Option<Message>, Broken> {
         let Some(messages) = read_table::<Name, Records>(self.state, &self.names.messages)? else {
             return Ok(None);
@@ -293,10 +295,11 @@ impl<'t> Snapshot<'t> {
         messages.get((shard, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// In which language an address was written to last, among some of the messages to it; none if there are none.
+    /// Returns the language of the newest message in a bounded sample of those to an e-mail address, or
+    /// `None` if there are none.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn language_of(&self, to: &EmailAddress) -> Result<Option<String>, Broken> {
         let Some(messages) = read_table::<Name, Records>(self.state, &self.names.messages)? else {
             return Ok(None);
@@ -312,18 +315,18 @@ impl<'t> Snapshot<'t> {
         Ok(last.map(|last| last.draft.language))
     }
 
-    /// At most `limit` orders that were booked with an address, the latest first.
+    /// Returns up to `limit` orders booked with an e-mail address, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn orders(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, Broken> {
         self.orders_that(of, limit, |_whose| true)
     }
 
-    /// At most `limit` orders that guests booked with an address, the latest first.
+    /// Returns up to `limit` guest orders booked with an e-mail address, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn orders_of_guests(&self, of: &EmailAddress, limit: usize) -> Result<Vec<OrderId>, Broken> {
         self.orders_that(of, limit, |whose| whose == 0)
     }
@@ -352,10 +355,10 @@ impl<'t> Snapshot<'t> {
         Ok(found)
     }
 
-    /// What was written to an address about an order, the oldest first, as far as it is kept.
+    /// Returns the retained messages to an e-mail address about an order, oldest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn about(&self, to: &EmailAddress, order: OrderId) -> Result<Vec<Message>, Broken> {
         let Some(orders) = read_table::<Booked, u128>(self.state, &self.names.orders)? else {
             return Ok(Vec::new());
@@ -369,10 +372,10 @@ impl<'t> Snapshot<'t> {
         Ok(messages)
     }
 
-    /// At most `limit` things that an account was told before the one at a place, the latest first.
+    /// Returns up to `limit` of an account's notifications before the cursor `before`, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn told(
         &self,
         account: AccountId,
@@ -382,50 +385,50 @@ impl<'t> Snapshot<'t> {
         notifications::told(self.state, &self.names.notifications, account, before, limit)
     }
 
-    /// How many of them the account has not read.
+    /// Counts an account's unread notifications.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn unread(&self, account: AccountId) -> Result<usize, Broken> {
         notifications::unread(self.state, &self.names.notifications, account)
     }
 
-    /// What an account does not want to be written at an address, or a guest.
+    /// Returns the opt-outs that apply to an account or guest at an e-mail address.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn unwanted(&self, at: Mailbox, account: Option<AccountId>) -> Result<Unwanted, Broken> {
         choices::read(self.state, &self.names.choices, at, account)
     }
 
-    /// What an organizer announced, the latest first.
+    /// Returns an organizer's announcements, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn announcements(&self, by: AccountId) -> Result<Vec<Announcement>, Broken> {
         announcements::written(self.state, &self.names.announcements, by)
     }
 
-    /// At most `limit` announcements that are still to be written to people.
+    /// Returns up to `limit` announcements whose fan-out is unfinished.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn announcing(&self, limit: usize) -> Result<Vec<Announcement>, Broken> {
         announcements::under_way(self.state, &self.names.announcements, limit)
     }
 
-    /// The messages with a set time that an organizer wrote.
+    /// Returns an organizer's scheduled messages.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn timed(&self, by: AccountId) -> Result<Vec<TimedMessage>, Broken> {
         timed::written(self.state, &self.names.timed, by)
     }
 
-    /// At most `limit` messages with a set time, of all organizers, after one of them.
+    /// Returns up to `limit` scheduled messages of all organizers, starting after `after`.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn timed_all(
         &self,
         after: Option<(AccountId, u128)>,
@@ -434,10 +437,11 @@ impl<'t> Snapshot<'t> {
         timed::some(self.state, &self.names.timed, after, limit)
     }
 
-    /// To how many people a message with a set time was written for a date; none if it was not yet.
+    /// Returns the number of recipients of a scheduled message for one performance, or `None` if it has not
+    /// been sent yet.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn timed_sent(
         &self,
         message: &TimedMessage,
@@ -446,18 +450,19 @@ impl<'t> Snapshot<'t> {
         timed::sent(self.state, &self.names.timed, message, performance)
     }
 
-    /// At most `limit` performances for whose tickets people wait, after one of them.
+    /// Returns up to `limit` performances that have a waitlist, starting after `after`.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn wished(&self, after: Option<PerformanceId>, limit: usize) -> Result<Vec<PerformanceId>, Broken> {
         wishes::wished(self.state, &self.names.wishes, after, limit)
     }
 
-    /// At most `limit` of those who wait for tickets of a performance behind a place in the line, each with theirs.
+    /// Returns up to `limit` entries of a performance's waitlist after position `behind`, with their
+    /// positions.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn wishes(
         &self,
         performance: PerformanceId,
@@ -467,18 +472,19 @@ impl<'t> Snapshot<'t> {
         wishes::behind(self.state, &self.names.wishes, performance, behind, limit)
     }
 
-    /// Who was written to of those who wait for tickets of a performance.
+    /// Returns how far a performance's waitlist has been notified.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn calls(&self, performance: PerformanceId) -> Result<Calls, Broken> {
         wishes::calls(self.state, &self.names.wishes, performance)
     }
 
-    /// Whether somebody was written, from an instant on, that they have tickets for a performance: at an address, or as an account.
+    /// Returns whether the e-mail address or account has received a booking confirmation for the performance
+    /// since `since_ms`.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn has_booked(
         &self,
         (to, account): (&EmailAddress, Option<AccountId>),

@@ -1,4 +1,4 @@
-//! The part by itself: commands against its tables.
+//! Tests that apply commands to the messages part in isolation.
 
 use marquee_ledger::change::{Notice, TicketNotice};
 use marquee_ledger::order::Buyer;
@@ -37,7 +37,7 @@ impl Bench {
         Self { state, part: Messages::new("g1"), now_ms: 1_000, level: levels::LATEST }
     }
 
-    /// What is answered, and whether something waits by it.
+    /// Applies a command. Returns its result and whether it queued anything.
     fn ask(&mut self, command: &Command) -> (Result<Outcome, Refusal>, bool) {
         let mut changes = Vec::new();
         let write = self.state.begin_write().unwrap();
@@ -61,7 +61,7 @@ impl Bench {
         assert_eq!(self.ask(&command), (Ok(Outcome::Noted), false));
     }
 
-    /// What is to be sent now, and when the next one is.
+    /// Returns the messages that are due now, and the due time of the next one.
     fn due(&self) -> (Vec<MessageId>, Option<u64>) {
         let read = self.state.begin_read().unwrap();
         let (due, next_ms) = Snapshot::new(&read, "g1").due(self.now_ms, 10).unwrap();
@@ -74,7 +74,7 @@ impl Bench {
         orders.into_iter().map(|order| order.0).collect()
     }
 
-    /// What an account was told, the latest first: the order, and whether it has been read.
+    /// Returns the order id and read status of each of an account's notifications, newest first.
     fn told(&self, account: AccountId) -> Vec<(u128, bool)> {
         let read = self.state.begin_read().unwrap();
         let told = Snapshot::new(&read, "g1").told(account, None, 10).unwrap();
@@ -110,7 +110,7 @@ fn a_message_is_written_once_and_waits_until_it_is_sent() {
     bench.now_ms = 5_000;
     assert_eq!(bench.due(), (vec![ann.id], None));
     bench.settle(&ann, Sending::GivenUp { because: "ä".repeat(1_000) });
-    // News that are older than what is known.
+    // A late result does not override the final status.
     bench.settle(&ann, Sending::Later { next_ms: 6_000, because: String::new() });
     assert_eq!((bench.due(), bench.write(&ann)), ((vec![], None), 0));
     let many = Command::Write { shard: 1, messages: vec![ann; AT_ONCE_MAX + 1] };
@@ -135,7 +135,7 @@ fn what_was_booked_with_an_address_is_known_longer_than_its_messages_and_forgott
     bench.now_ms += 184 * 86_400_000;
     bench.write(&draft("bob", 6));
     assert_eq!((bench.due().0.len(), bench.orders("ann").len()), (1, 2));
-    // Somebody makes an account with the address of others, and deletes it.
+    // Someone creates an account with an e-mail address that guests have used, then deletes it.
     let account = AccountId(9);
     bench.write(&Draft { account: Some(account), ..draft("ann", 8) });
     assert_eq!(bench.orders("ann"), [8, 7, 3]);
@@ -170,7 +170,7 @@ fn nobody_fills_a_mailbox_by_asking() {
     assert_eq!(bench.write(&asks(10)), 1);
 }
 
-/// An account that is in the shard of an address.
+/// Returns an account in the same shard as the e-mail address.
 fn account_of(name: &str) -> AccountId {
     AccountId::from_parts(1, shard_of(&address(name)), 7)
 }
@@ -196,7 +196,7 @@ fn an_account_reads_what_it_was_told_and_nobody_else_does() {
     bench.do_it(&Command::Read { account: ann, until_ms: 1_000 });
     bench.do_it(&Command::Read { account: ann, until_ms: 0 });
     assert_eq!(bench.told(ann), [(4, false), (3, true)]);
-    // What came to an address of another shard is told of by itself, however often.
+    // A message to an address in another shard is added by a separate, idempotent command.
     let elsewhere = Note::of(&Draft { account: Some(ann), ..draft("bob", 6) }).unwrap();
     for _again in 0..2 {
         bench.now_ms += 1;
@@ -265,7 +265,7 @@ fn people_are_written_about_what_they_want_and_about_their_purchases() {
     bench.write(&Draft { account: Some(ann), ..draft("ann", 3) });
     assert_eq!(bench.due().0.len(), 1, "tickets come always");
 
-    // Whoever reads the mail chooses for all who are written to there, and an account may choose again.
+    // The mailbox's owner chooses for all recipients at the address, and an account can then override that.
     bench.do_it(&Command::Refuse { at, topic: Topic::News });
     for account in [Some(ann), None, Some(AccountId(9))] {
         assert!(!bench.is_wanted("ann", account, Topic::News), "{account:?}");
@@ -279,7 +279,7 @@ fn people_are_written_about_what_they_want_and_about_their_purchases() {
     assert!(bench.is_wanted("ann", Some(ann), Topic::Reminders), "it went with the account");
     assert!(bench.is_wanted("bob", None, Topic::News));
 
-    // It was chosen while the message waited.
+    // The recipient opted out while the message was pending.
     bench.write(&reminder("ann", 8));
     bench.settle(&reminder("ann", 8), Sending::Unwanted);
     assert!(!bench.due().0.contains(&reminder("ann", 8).id));
@@ -312,7 +312,7 @@ fn an_address_that_letters_come_back_from_is_left_alone_except_by_what_is_asked_
     bench.write(&reminder("bob", 1));
     assert_eq!(bench.due().0, [reminder("bob", 1).id], "others are written to");
 
-    // They ask for something, and it arrives.
+    // An expected e-mail is delivered, which ends the suppression.
     let next = draft("ann", 2);
     bench.write(&next);
     bench.settle(&next, Sending::Sent);
@@ -327,7 +327,7 @@ fn an_address_that_letters_come_back_from_is_left_alone_except_by_what_is_asked_
         "a server that knows no such mailbox says the same"
     );
 
-    // Somebody says that the address is right; and after a month it is tried again anyway.
+    // The suppression also ends when a user confirms the address, or after a month.
     let right = Command::Return { shard: shard_of(&next.to), id: next.id, news: Return::AddressRight };
     bench.do_it(&right);
     bench.write(&reminder("ann", 4));
@@ -548,7 +548,7 @@ fn people_are_known_by_their_address_however_it_is_written() {
     }
 }
 
-/// A ticket that is offered.
+/// Returns a message that offers a ticket transfer.
 fn offer(name: &str, order: u128) -> Draft {
     let notice = Notice::Ticket { ticket: 0, what: TicketNotice::Offered };
     Draft { about: About::Order { order: OrderId(order), notice }, ..draft(name, order) }

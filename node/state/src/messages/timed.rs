@@ -1,12 +1,13 @@
-//! What organizers write to who has tickets at a set time before or after each date.
+//! Scheduled messages from organizers to ticket holders, sent at a set time before or after each performance.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `messages_timed` | account id, message id | [`TimedMessage`] |
-//! | `messages_timed_sent` | account id, message id, performance id | to how many people it was written |
+//! | `messages_timed_sent` | account id, message id, performance id | the number of recipients |
 //!
-//! Like announcements, they are kept in the shard of who wrote them, whose home brings them to people when it is time. When that is
-//! follows from the dates as the catalog has them: nothing is planned ahead that a date which is moved or called off would make wrong.
+//! Like announcements, they are stored in the author's shard, whose leader fans them out when they are due.
+//! Due times are computed from the current catalog rather than stored, so rescheduling or canceling a
+//! performance cannot make them stale.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, PerformanceId, TableVisitor};
@@ -19,51 +20,51 @@ use super::command::Refusal;
 use crate::accounts::EmailAddress;
 use crate::tables::read_table;
 
-/// How many days before a date they go out at the earliest, and how many after it at the latest.
+/// The allowed offset from the performance, in days; negative is before it.
 pub const DAYS: std::ops::RangeInclusive<i16> = -365..=60;
-/// How many price categories one names.
+/// The maximum number of price categories per message.
 pub const CATEGORIES_MAX: usize = 50;
-/// How many an account has.
+/// The maximum number of scheduled messages per account.
 pub const KEPT_MAX: usize = 200;
-/// How many of them go out on the same day before or after the dates of an event.
+/// The maximum number of scheduled messages with the same day offset for the same performances.
 pub const PER_DAY_MAX: usize = 3;
 const DAY_MINUTES: u16 = 24 * 60;
 
-/// Who reads it.
+/// The audience of a scheduled message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Readers {
-    /// Who has tickets: the buyer, and whoever was given one.
+    /// Current ticket holders: the buyer and the recipients of transfers.
     #[stored(since = 6)]
     Holders,
-    /// Who bought tickets that are valid, whoever has them.
+    /// Buyers of valid tickets, even if they have transferred them.
     #[stored(since = 6)]
     Buyers,
 }
 
-/// What is said, to whom and when.
+/// The content, audience and schedule of a scheduled message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 8)]
 pub struct Timed {
-    /// What is shown.
+    /// The event that the message is about.
     pub event: EventId,
-    /// For one date of it only; for all if none is named, also those that are added later.
+    /// A single performance, or `None` for all of the event's performances, including those added later.
     pub performance: Option<PerformanceId>,
-    /// How many days after the date; less than 0 is before it.
+    /// The offset from the performance, in days; negative is before it.
     pub days: i16,
-    /// The minute of the day, by the clock of the venue.
+    /// The time of day in minutes, in the venue's time zone.
     pub minute: u16,
-    /// Who reads it.
+    /// The audience.
     pub readers: Readers,
-    /// The keys of the price categories of their tickets; all if none is named.
+    /// Restricts the audience to tickets with these price category keys; empty for all.
     pub categories: Vec<String>,
-    /// What is said.
+    /// The message text.
     pub text: String,
-    /// Where answers go.
+    /// The e-mail address for replies.
     pub reply_to: EmailAddress,
 }
 
 impl Timed {
-    /// Whether it keeps to what one may say, and when.
+    /// Returns whether the content and schedule are within the limits.
     fn is_within_bounds(&self) -> bool {
         self.text.chars().count() <= TEXT_CHARS_MAX
             && self.categories.len() <= CATEGORIES_MAX
@@ -71,37 +72,38 @@ impl Timed {
             && self.minute < DAY_MINUTES
     }
 
-    /// Whether it goes out at the same times as another one.
+    /// Returns whether both messages have the same schedule.
     fn is_when(&self, other: &Self) -> bool {
         (self.event, self.performance, self.days, self.minute)
             == (other.event, other.performance, other.days, other.minute)
     }
 }
 
-/// A message with a set time.
+/// A stored scheduled message.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 6)]
 pub struct TimedMessage {
-    /// Made by who writes it; the same when that is repeated.
+    /// The id, chosen by the submitter and identical on retries.
     pub id: u128,
-    /// Whose account wrote it.
+    /// The author's account.
     pub by: AccountId,
-    /// Since when it goes out at these times, in milliseconds since 1970: what was due before is not made up for.
+    /// When the current schedule took effect, in Unix milliseconds. Sends that would have been due earlier
+    /// are skipped.
     pub since_ms: u64,
-    /// What is said, to whom and when.
+    /// The content, audience and schedule.
     pub timed: Timed,
-    /// For how many dates it went out.
+    /// The number of performances it has been sent for.
     pub dates: u32,
-    /// To how many people, each counted once for a date.
+    /// The total number of recipients, counted once per performance.
     pub recipients: u32,
 }
 
-/// Account, message.
+/// Account id, message id.
 type Key = (u128, u128);
-/// Account, message, performance.
+/// Account id, message id, performance id.
 type Sent = (u128, u128, u128);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     all: String,
@@ -135,12 +137,12 @@ pub(super) struct TimedMessages<'t> {
 }
 
 impl<'t> TimedMessages<'t> {
-    /// Opens the tables and creates those that are missing. Below level 6 there are none.
+    /// Opens the tables, creating missing ones. Must not be called below feature level 6.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self { all: state.open_table(names.all())?, sent: state.open_table(names.sent())? })
     }
 
-    /// Takes one in, or changes it. What it was sent for stays so.
+    /// Creates or updates a scheduled message, keeping its send history.
     pub(super) fn put(
         &mut self,
         by: AccountId,
@@ -170,7 +172,7 @@ impl<'t> TimedMessages<'t> {
         Ok(Ok(()))
     }
 
-    /// Notes that one was written to so many people for a date.
+    /// Records that a message was sent for a performance, and to how many recipients.
     pub(super) fn finish(
         &mut self,
         by: AccountId,
@@ -194,7 +196,7 @@ impl<'t> TimedMessages<'t> {
         Ok(())
     }
 
-    /// Forgets what an account wrote. Nothing of it goes out any more.
+    /// Deletes an account's scheduled messages, so that none is sent.
     pub(super) fn forget(&mut self, by: AccountId) -> Result<(), Broken> {
         self.all.retain_in((by.0, 0)..=(by.0, u128::MAX), |_key, _record| false)?;
         self.sent.retain_in((by.0, 0, 0)..=(by.0, u128::MAX, u128::MAX), |_sent, _recipients| false)?;
@@ -209,7 +211,7 @@ fn all_of(
     table.range((by.0, 0)..=(by.0, u128::MAX))?.map(|row| decode(row?.1.value())).collect()
 }
 
-/// What an account wrote.
+/// Returns an account's scheduled messages.
 pub(super) fn written(
     state: &ReadTransaction,
     names: &Names,
@@ -219,7 +221,7 @@ pub(super) fn written(
     table.map_or_else(|| Ok(Vec::new()), |table| all_of(&table, by))
 }
 
-/// At most `limit` of all accounts, after one of them.
+/// Returns up to `limit` scheduled messages of all accounts, starting after `after`.
 pub(super) fn some(
     state: &ReadTransaction,
     names: &Names,
@@ -232,7 +234,8 @@ pub(super) fn some(
     rows.map(|row| decode(row?.1.value())).collect()
 }
 
-/// To how many people one was written for a date; none if it was not yet.
+/// Returns the number of recipients for one performance, or `None` if the message has not been sent for it
+/// yet.
 pub(super) fn sent(
     state: &ReadTransaction,
     names: &Names,

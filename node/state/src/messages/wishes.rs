@@ -1,13 +1,13 @@
-//! Who wants to hear when tickets come back to a performance that is sold out.
+//! Waitlists for sold-out performances.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `messages_wishes` | shard, performance id, place in the line | [`Wish`] |
-//! | `messages_wishers` | shard, performance id, hash of who it is | place in the line |
+//! | `messages_wishes` | shard, performance id, position | [`Wish`] |
+//! | `messages_wishers` | shard, performance id, hash of the account or e-mail address | position |
 //! | `messages_calls` | shard, performance id | [`Calls`] |
 //!
-//! A performance's line is in one shard, whoever stands in it, so that it has an order. The shard follows from the performance's id and
-//! does not move with its venue: how many seats are free is known everywhere.
+//! A performance's whole waitlist is stored in one shard, so that it has a single order. The shard is derived
+//! from the performance id. It need not move with the venue, because every node knows the seat availability.
 
 use std::collections::BTreeSet;
 
@@ -22,16 +22,16 @@ use crate::accounts::EmailAddress;
 use crate::directory::SHARDS;
 use crate::tables::read_table;
 
-/// How many people stand in the line for a performance.
+/// The maximum length of a waitlist.
 pub const LINE_MAX: u64 = 10_000;
 
-/// Who wants to hear of it.
+/// A person on a waitlist.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Wisher {
-    /// An account, at the address that it has then.
+    /// An account, notified at whatever e-mail address it has at that time.
     #[stored(since = 6)]
     Account(AccountId),
-    /// Whoever reads the mail at an address.
+    /// A guest, identified by e-mail address.
     #[stored(since = 6)]
     Guest(EmailAddress),
 }
@@ -48,33 +48,34 @@ impl Wisher {
     }
 }
 
-/// The wish to hear when tickets come back.
+/// A waitlist entry.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 3)]
 pub struct Wish {
-    /// Whose it is.
+    /// The person waiting.
     pub who: Wisher,
-    /// In which language they are written to.
+    /// The language for notifications.
     pub language: String,
-    /// Since when, in milliseconds since 1970.
+    /// The time they joined, in Unix milliseconds.
     pub since_ms: u64,
 }
 
-/// Who was written to of those who wait for tickets. A round lasts from when seats come back until none is free any more.
+/// The notification progress of a waitlist. A round starts when seats become available, and ends when none is
+/// left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Calls {
-    /// Counts the rounds.
+    /// The round number.
     pub round: u32,
-    /// The place of who was written to last in this round; 0 before the first.
+    /// The position of the last person notified in this round; 0 before the first.
     pub place: u64,
-    /// For how many free seats people were written to; 0 while none is free.
+    /// The number of available seats that people have been notified about; 0 while sold out.
     pub seats: u32,
-    /// When that was noted, in milliseconds since 1970.
+    /// The time this was recorded, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// The shard that has the line for a performance.
+/// Returns the shard that holds a performance's waitlist.
 #[must_use]
 pub fn shard_of_line(performance: PerformanceId) -> u32 {
     let hash = blake3::hash(&performance.0.to_be_bytes());
@@ -82,9 +83,9 @@ pub fn shard_of_line(performance: PerformanceId) -> u32 {
     u32::from(u16::from_be_bytes([first, second])) % SHARDS
 }
 
-/// Shard, performance, place or hash.
+/// Shard, performance id, position or hash.
 type Key = (u32, u128, u64);
-/// Shard, performance.
+/// Shard, performance id.
 type Line = (u32, u128);
 
 fn line_of(performance: PerformanceId) -> Line {
@@ -95,7 +96,7 @@ fn all_of((shard, performance): Line) -> std::ops::RangeInclusive<Key> {
     (shard, performance, 0)..=(shard, performance, u64::MAX)
 }
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     wishes: String,
@@ -127,7 +128,7 @@ impl Names {
         visitor.table(self.calls())
     }
 
-    /// The shards in which anybody waits.
+    /// Returns the shards that contain a waitlist entry.
     pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         if !state.list_tables()?.any(|table| table.name() == self.wishes) {
             return Ok(BTreeSet::new());
@@ -152,7 +153,7 @@ pub(super) struct Wishes<'t> {
 }
 
 impl<'t> Wishes<'t> {
-    /// Opens the tables and creates those that are missing. Below level 6 there are none.
+    /// Opens the tables, creating missing ones. Must not be called below feature level 6.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             wishes: state.open_table(names.wishes())?,
@@ -161,7 +162,7 @@ impl<'t> Wishes<'t> {
         })
     }
 
-    /// Puts somebody at the end of the line, once; false if it is full.
+    /// Appends a person to the waitlist unless they are already on it. Returns `false` if it is full.
     pub(super) fn add(&mut self, performance: PerformanceId, wish: &Wish) -> Result<bool, Broken> {
         let line = line_of(performance);
         let who = (line.0, line.1, wish.who.hash());
@@ -170,12 +171,13 @@ impl<'t> Wishes<'t> {
         }
         let first = self.wishes.range(all_of(line))?.next().transpose()?.map(|row| row.0.value().2);
         let last = self.wishes.range(all_of(line))?.next_back().transpose()?.map(|row| row.0.value().2);
-        // Who left in between has left a gap: only a long line has to be counted.
+        // Positions can have gaps, so their span is an upper bound on the length. Count only if it reaches
+        // the limit.
         let is_long = first.zip(last).is_some_and(|(first, last)| last - first >= LINE_MAX - 1);
         if is_long && self.wishes.range(all_of(line))?.count() as u64 >= LINE_MAX {
             return Ok(false);
         }
-        // Nobody gets a place that somebody had before who was written to in this round.
+        // Never reuse a position that has already been notified in this round.
         let called = self.calls.get(line)?.map(|record| decode::<Calls>(record.value())).transpose()?;
         let place = last.max(called.map(|calls| calls.place)).unwrap_or(0) + 1;
         self.wishes.insert((line.0, line.1, place), encode(wish).as_slice())?;
@@ -192,7 +194,7 @@ impl<'t> Wishes<'t> {
         Ok(())
     }
 
-    /// Lets all go who wait for a performance.
+    /// Deletes a performance's waitlist.
     pub(super) fn end(&mut self, performance: PerformanceId) -> Result<(), Broken> {
         let line = line_of(performance);
         self.wishes.retain_in(all_of(line), |_key, _wish| false)?;
@@ -201,7 +203,7 @@ impl<'t> Wishes<'t> {
         Ok(())
     }
 
-    /// Notes who was written to; what is older than what is known changes nothing.
+    /// Records the notification progress, unless the stored progress is further along.
     pub(super) fn note(&mut self, performance: PerformanceId, calls: &Calls) -> Result<(), Broken> {
         let line = line_of(performance);
         let known = self.calls.get(line)?.map(|record| decode::<Calls>(record.value())).transpose()?;
@@ -212,7 +214,7 @@ impl<'t> Wishes<'t> {
     }
 }
 
-/// At most `limit` performances that people wait for, after one of them.
+/// Returns up to `limit` performances that have a waitlist, starting after `after`.
 pub(super) fn wished(
     state: &ReadTransaction,
     names: &Names,
@@ -234,7 +236,7 @@ pub(super) fn wished(
     Ok(found)
 }
 
-/// At most `limit` of those who wait for a performance behind a place, with theirs.
+/// Returns up to `limit` waitlist entries after position `place`, with their positions.
 pub(super) fn behind(
     state: &ReadTransaction,
     names: &Names,
@@ -253,7 +255,7 @@ pub(super) fn behind(
     rows.take(limit).map(wish).collect()
 }
 
-/// Who was written to about a performance.
+/// Returns how far a performance's waitlist has been notified.
 pub(super) fn calls(
     state: &ReadTransaction,
     names: &Names,

@@ -1,4 +1,4 @@
-//! What can be asked of the reviews, and what they answer.
+//! Review commands and their results.
 
 use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
@@ -6,87 +6,87 @@ use serde::Deserialize;
 
 use super::entity::{Stars, Summary};
 
-/// What is asked. Every command may be repeated.
+/// A review command. All are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Writes a person's review of an event, or writes it anew. An answer stays.
+    /// Creates or replaces an account's review of an event. Keeps any reply from the organizer.
     #[stored(since = 0, fields = 5)]
     Write {
-        /// Of which event.
+        /// The reviewed event.
         event: EventId,
-        /// Whose.
+        /// The author's account.
         account: AccountId,
-        /// The name that readers see.
+        /// The author's display name.
         author: String,
-        /// How good it was.
+        /// The rating.
         stars: Stars,
-        /// Some words.
+        /// The review text.
         text: String,
     },
-    /// Takes a person's review of an event back. That there is none is no mistake.
+    /// Deletes an account's review of an event. Succeeds even if there is none.
     #[stored(since = 0, fields = 2)]
     Remove {
-        /// Of which event.
+        /// The reviewed event.
         event: EventId,
-        /// Whose.
+        /// The author's account.
         account: AccountId,
     },
-    /// Answers a review for the organizer, or takes the answer back.
+    /// Sets or removes the organizer's reply to a review.
     #[stored(since = 0, fields = 3)]
     Answer {
-        /// Of which event.
+        /// The reviewed event.
         event: EventId,
-        /// Which review.
+        /// The review's number.
         number: u64,
-        /// The words.
+        /// The reply text; `None` removes the reply.
         text: Option<String>,
     },
-    /// Hides a review, or shows it again.
+    /// Hides or unhides a review.
     #[stored(since = 0, fields = 4)]
     Hide {
-        /// Of which event.
+        /// The reviewed event.
         event: EventId,
-        /// Which review.
+        /// The review's number.
         number: u64,
-        /// Who of support does it.
+        /// The support agent who makes the change.
         by: AccountId,
-        /// Why it is hidden; none to show it again.
+        /// The reason for hiding it; `None` unhides it.
         because: Option<String>,
     },
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// It stands there under this number.
+    /// The review was stored.
     #[stored(since = 0, fields = 1)]
     Written {
         /// The review's number.
         number: u64,
     },
-    /// It is gone, or never was.
+    /// The review was deleted, or did not exist.
     #[stored(since = 0)]
     Removed,
 }
 
-/// Why a command was not carried out. A refusal touches nothing.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// No such review, or no such event.
     #[error("there is no such review")]
     #[stored(since = 0)]
     UnknownReview,
-    /// More characters than a review has.
+    /// The text exceeds the length limit.
     #[error("a review has at most {max} characters", max = super::entity::TEXT_MAX)]
     #[stored(since = 0)]
     TooLong,
 }
 
-/// What changed, for all nodes.
+/// A change to an event's review summary, published to all nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Change {
-    /// Of which event.
+    /// The reviewed event.
     pub event: EventId,
-    /// All its reviews.
+    /// The new summary.
     pub summary: Summary,
 }

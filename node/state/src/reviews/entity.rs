@@ -1,4 +1,4 @@
-//! What is kept of a review, and of all reviews of an event.
+//! The stored records for reviews and per-event summaries.
 
 use std::ops::RangeInclusive;
 
@@ -6,22 +6,22 @@ use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// The most characters of a review or an answer.
+/// The maximum length of a review or reply, in characters.
 pub const TEXT_MAX: usize = 2_000;
-/// How many stars a review gives.
+/// The range of star ratings.
 pub const STARS: RangeInclusive<u8> = 1..=5;
-/// The weight of everybody's mean in an event's score, in reviews.
+/// The weight of the global mean in an event's score, as a number of reviews.
 const PRIOR_REVIEWS: f64 = 8.0;
-/// Everybody's mean as long as nobody has reviewed anything.
+/// The global mean to assume while there are no reviews at all.
 const PRIOR_MEAN: f64 = 3.7;
 
-/// One star to five.
+/// A rating from one to five stars.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[serde(try_from = "u8", into = "u8")]
 #[stored(since = 0)]
 pub struct Stars(u8);
 
-/// No number of stars.
+/// The error for a rating that is out of range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("stars are a number from 1 to 5")]
 pub struct NoStars;
@@ -40,103 +40,103 @@ impl From<Stars> for u8 {
     }
 }
 
-/// What one person thought of an event.
+/// One person's review of an event.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 10)]
 pub struct Review {
-    /// Of which event.
+    /// The reviewed event.
     pub event: EventId,
-    /// Its number: reviews of an event are counted from 1, and numbers are never used again.
+    /// The review's number within the event. Numbers start at 1 and are never reused.
     pub number: u64,
-    /// Whose it is.
+    /// The author's account.
     pub account: AccountId,
-    /// The name that readers see.
+    /// The author's display name.
     pub author: String,
-    /// How good it was.
+    /// The rating.
     pub stars: Stars,
-    /// Some words. May be empty.
+    /// The review text. May be empty.
     pub text: String,
-    /// When it was written, in milliseconds since 1970.
+    /// The creation time, in Unix milliseconds.
     pub created_ms: u64,
-    /// When it was written anew, in milliseconds since 1970.
+    /// The time of the last edit, in Unix milliseconds.
     pub updated_ms: u64,
-    /// What the organizer says to it.
+    /// The organizer's reply.
     pub answer: Option<Answered>,
-    /// Why it is hidden.
+    /// The moderation record, if the review is hidden.
     pub hidden: Option<Hidden>,
 }
 
-/// What the organizer says to a review.
+/// An organizer's reply to a review.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub struct Answered {
-    /// The words.
+    /// The reply text.
     pub text: String,
-    /// When it was said, in milliseconds since 1970.
+    /// The time of the reply, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// Why a review is hidden.
+/// The moderation record of a hidden review.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
 pub struct Hidden {
-    /// Who of support hid it.
+    /// The support agent who hid it.
     pub by: AccountId,
-    /// Why.
+    /// The reason for hiding it.
     pub because: String,
-    /// When, in milliseconds since 1970.
+    /// The time it was hidden, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// All reviews of an event that are not hidden.
+/// The rating histogram of an event's visible reviews.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 1)]
 pub struct Summary {
-    /// How many reviews have one star, two, and so on.
+    /// The number of reviews with one star, two stars, and so on.
     pub counts: [u32; 5],
 }
 
 impl Summary {
-    /// How many there are.
+    /// Returns the number of reviews.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.counts.iter().map(|count| u64::from(*count)).sum()
     }
 
-    /// The sum of their stars.
+    /// Returns the sum of all ratings.
     #[must_use]
     pub fn stars(&self) -> u64 {
         (1..).zip(self.counts).map(|(stars, count)| stars * u64::from(count)).sum()
     }
 
-    /// The mean of their stars; none without a review.
+    /// Returns the mean rating, or `None` if there are no reviews.
     #[must_use]
     pub fn mean(&self) -> Option<f64> {
         let count = self.count();
         (count > 0).then(|| self.stars() as f64 / count as f64)
     }
 
-    /// What an event is ranked by, from 1 to 5: the mean of its reviews and of some more like `everybody`'s, so that one
-    /// enthusiast does not outdo a hundred who were content.
+    /// Returns the ranking score, from 1 to 5. It is a Bayesian average with the mean of `everybody` as its
+    /// prior, so that one five-star review does not outrank a hundred good ones.
     #[must_use]
     pub fn score(&self, everybody: &Self) -> f64 {
         let prior = everybody.mean().unwrap_or(PRIOR_MEAN);
         (prior * PRIOR_REVIEWS + self.stars() as f64) / (PRIOR_REVIEWS + self.count() as f64)
     }
 
-    /// Counts a review.
+    /// Adds a rating.
     pub fn add(&mut self, stars: Stars) {
         let count = &mut self.counts[usize::from(stars.0) - 1];
         *count = count.saturating_add(1);
     }
 
-    /// Counts a review no more.
+    /// Removes a rating.
     pub fn take(&mut self, stars: Stars) {
         let count = &mut self.counts[usize::from(stars.0) - 1];
         *count = count.saturating_sub(1);
     }
 
-    /// With all reviews of another event.
+    /// Returns the sum of this summary and `other`.
     #[must_use]
     pub fn and(mut self, other: &Self) -> Self {
         for (count, more) in self.counts.iter_mut().zip(other.counts) {
@@ -145,7 +145,7 @@ impl Summary {
         self
     }
 
-    /// Without the reviews of an event that are in it.
+    /// Returns this summary minus `other`, which must be included in it.
     #[must_use]
     pub fn without(mut self, other: &Self) -> Self {
         for (count, less) in self.counts.iter_mut().zip(other.counts) {

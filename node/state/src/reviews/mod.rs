@@ -1,21 +1,21 @@
-//! What people who were there thought of an event.
+//! Event reviews by attendees.
 //!
-//! A *review* is one person's stars for an event, with words if they like, from somebody who had a ticket to a performance
-//! that is over; a person has one for an event, and may write it anew or take it back. The organizer may answer it once,
-//! and support may hide it, saying why. What is hidden does not count.
+//! A *review* is a star rating with optional text, from someone who had a ticket to a past performance. Each
+//! person has at most one review per event, and can edit or delete it. The organizer can add one reply, and
+//! support can hide the review, giving a reason. Hidden reviews do not count toward the rating.
 //!
-//! Reviews are a [part](Reviews) of the group that has the events, so a review and the event's [`Summary`] change in one
-//! entry of one log. Summaries travel to all nodes with the catalog; the words are asked for at the event's home. The
-//! account's home notes which events an account has reviewed, before the review is written: when the account is deleted,
-//! its reviews go as well.
+//! Reviews are a [part](Reviews) of the group that owns the events, so a review and the event's [`Summary`]
+//! change in the same log entry. Summaries are distributed to all nodes with the catalog; review texts are
+//! read from the event's home node. Before a review is written, the account's shard records which event it is
+//! for, so that deleting the account also deletes its reviews.
 //!
-//! Few reviews say little: what events are ranked by is the mean of their stars *and of some stars like everybody's*
-//! (a Bayesian mean, see [`Summary::score`]).
+//! A handful of reviews is weak evidence, so events are ranked by a Bayesian average that pulls toward the
+//! global mean; see [`Summary::score`].
 //!
 //! Reading order: [`entity`], [`command`], `part` with its `tables`.
 //!
-//! **Architecture invariant**: nothing here knows JSON or status codes. Who may write is the service's to decide; the part
-//! only keeps what belongs together.
+//! **Architecture invariant**: this module does not deal with JSON or status codes. The service layer checks
+//! permissions; this part only keeps reviews and summaries consistent.
 
 pub mod command;
 pub mod entity;

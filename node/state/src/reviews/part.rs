@@ -1,4 +1,4 @@
-//! The reviews' part of the state machine: every write to its tables.
+//! The reviews part of the state machine. All writes to its tables happen here.
 
 use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
 use marquee_schema::{Level, Stored as _};
@@ -18,7 +18,7 @@ pub struct Reviews {
 }
 
 impl Reviews {
-    /// Reviews whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
@@ -60,7 +60,7 @@ impl Part for Reviews {
         }
     }
 
-    /// They are where the events are.
+    /// Returns the events' partition, since reviews are stored with the events.
     fn partition(_command: &Command) -> Partition {
         Partition::Venue(0)
     }
@@ -69,7 +69,7 @@ impl Part for Reviews {
         command.required_level()
     }
 
-    /// What reviews say of an event goes to all nodes with the catalog.
+    /// Publishes a review summary to all nodes as a catalog change.
     fn tell(&mut self, change: Change, _now_ms: u64) -> Option<Public> {
         Some(Public::Catalog(catalog::Change::Rating(change.event, change.summary)))
     }
@@ -88,7 +88,7 @@ impl Part for Reviews {
 
 type Decided = Result<Result<Outcome, Refusal>, Broken>;
 
-/// One command being applied.
+/// The context for applying one command.
 struct Step<'t, 's> {
     tables: Tables<'t>,
     now_ms: u64,
@@ -170,7 +170,7 @@ impl Step<'_, '_> {
         Ok(Ok(Outcome::Written { number }))
     }
 
-    /// Puts a review in the place of another, and counts them.
+    /// Adds, replaces or deletes a review, and updates the event's summary.
     fn replace(
         &mut self,
         event: EventId,

@@ -1,12 +1,12 @@
-//! The reviews' tables.
+//! The tables of the reviews part.
 //!
 //! | table | key | value |
 //! |---|---|---|
-//! | `reviews_reviews` | event id, number | [`Review`] |
+//! | `reviews_reviews` | event id, review number | [`Review`] |
 //! | `reviews_authors` | event id, account id | the number of the account's review |
-//! | `reviews_summaries` | event id | [`Kept`]: the summary, and the last number given |
+//! | `reviews_summaries` | event id | [`Kept`]: the summary and the last review number issued |
 //!
-//! All names stand under the group's namespace. Values are records with a checksum.
+//! All table names are prefixed with the group's namespace. Values are checksummed records.
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::{AccountId, Broken, EventId, TableVisitor};
@@ -20,7 +20,7 @@ use crate::tables::read_table;
 
 type Records = &'static [u8];
 
-/// What is kept of all reviews of an event.
+/// An event's review summary and review counter.
 #[derive(Debug, Clone, Copy, Default, Stored, Deserialize)]
 #[stored(since = 0, fields = 2)]
 pub(super) struct Kept {
@@ -28,7 +28,7 @@ pub(super) struct Kept {
     pub(super) last_number: u64,
 }
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     reviews: String,
@@ -57,7 +57,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             reviews: state.open_table(TableDefinition::new(&names.reviews))?,
@@ -112,24 +112,24 @@ fn summaries(table: &impl ReadableTable<u128, Records>) -> Result<Vec<Change>, B
     Ok(all)
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The reviews of the group that has this namespace.
+    /// Creates a view of the reviews in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// An event's reviews, the latest first, at most `limit`, those before a number if that is given; hidden ones only
-    /// where they are wanted.
+    /// Returns up to `limit` of an event's reviews, newest first. If `before` is given, returns only lower
+    /// numbers. Includes hidden reviews only if `with_hidden` is set.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn list(
         &self,
         event: EventId,
@@ -153,29 +153,29 @@ impl<'t> Snapshot<'t> {
         Ok(reviews)
     }
 
-    /// A review of an event.
+    /// Looks up a review by event and number.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, Broken> {
         let Some(table) = self.table::<(u128, u64), Records>(&self.names.reviews)? else { return Ok(None) };
         table.get((event.0, number))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// A person's review of an event.
+    /// Returns an account's review of an event.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, Broken> {
         let Some(table) = self.table::<(u128, u128), u64>(&self.names.authors)? else { return Ok(None) };
         let number = table.get((event.0, account.0))?.map(|number| number.value());
         number.map_or(Ok(None), |number| self.review(event, number))
     }
 
-    /// The summaries of all events that have one.
+    /// Returns the summaries of all events that have one.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn all(&self) -> Result<Vec<Change>, Broken> {
         let table = self.table::<u128, Records>(&self.names.summaries)?;
         table.map_or_else(|| Ok(Vec::new()), |table| summaries(&table))

@@ -1,4 +1,4 @@
-//! The part by itself: commands against its tables, and what they tell.
+//! Tests that apply commands to the reviews part in isolation.
 
 use marquee_ledger::{AccountId, EventId, Position};
 use marquee_replication::Level;
@@ -63,7 +63,7 @@ fn a_person_has_one_review_and_may_write_it_anew() {
     assert_eq!(bench.told(), [[0, 1, 0, 1, 0]]);
     assert_eq!(bench.list(false), [(2, String::new()), (1, "Good".to_owned())]);
 
-    // Other words with the same stars change no summary.
+    // Editing only the text does not change the summary.
     bench.write(ANN, 4, "Good, I think").unwrap();
     assert!(bench.changes.is_empty());
     assert_eq!(bench.write(BOB, 2, &"x".repeat(2_001)), Err(Refusal::TooLong));
@@ -72,7 +72,7 @@ fn a_person_has_one_review_and_may_write_it_anew() {
     assert_eq!(bench.ask(&remove), Ok(Outcome::Removed));
     assert_eq!(bench.told(), [[0, 1, 0, 0, 0]]);
     assert_eq!(bench.ask(&remove), Ok(Outcome::Removed));
-    // The number is not given again.
+    // Review numbers are not reused.
     assert_eq!(bench.write(ANN, 1, ""), Ok(Outcome::Written { number: 3 }));
 }
 
@@ -88,7 +88,7 @@ fn what_is_hidden_does_not_count_until_it_is_shown_again() {
     };
     bench.ask(&hide(Some("insults"))).unwrap();
     assert_eq!((bench.told(), bench.list(false).len(), bench.list(true).len()), (vec![[0; 5]], 0, 1));
-    // Writing it anew does not bring it back.
+    // Editing a hidden review does not unhide it.
     bench.write(ANN, 1, "Ruder words").unwrap();
     assert!(bench.changes.is_empty() && bench.list(false).is_empty());
     bench.ask(&hide(None)).unwrap();

@@ -1,4 +1,4 @@
-//! What can be asked of conversations, and what they answer.
+//! Support commands and their results.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
@@ -10,91 +10,92 @@ use super::entity::{
     TEXT_CHARS_MAX,
 };
 
-/// How many letters one command takes off.
+/// The maximum number of e-mails that one command dequeues.
 pub const LETTERS_MAX: usize = 200;
 
-/// What is asked.
+/// A support command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Begins a conversation.
+    /// Starts a conversation.
     #[stored(since = 5)]
     Open(Box<Opening>),
-    /// Says something in one.
+    /// Adds a message to a conversation.
     #[stored(since = 5, fields = 5)]
     Say {
-        /// Which.
+        /// The conversation's id.
         conversation: ConversationId,
-        /// Who says it.
+        /// The message's author.
         by: Author,
-        /// What.
+        /// The message text.
         text: String,
-        /// Up to which line they have read: what was asked later is not answered by it.
+        /// The number of the last message that the author has read. A reply does not count as answering later
+        /// questions.
         seen: u16,
-        /// Whether the others are written to: the requester, or from level 6 on who helps.
+        /// Whether to e-mail the other side: the requester or, from feature level 6, the agent.
         is_mailed: bool,
     },
-    /// Has somebody see to a conversation, or nobody.
+    /// Assigns or unassigns a conversation.
     #[stored(since = 5, fields = 2)]
     Assign {
-        /// Which.
+        /// The conversation's id.
         conversation: ConversationId,
-        /// Who.
+        /// The new assignee; `None` unassigns it.
         to: Option<AccountId>,
     },
-    /// Says where a conversation stands.
+    /// Sets a conversation's status.
     #[stored(since = 5, fields = 3)]
     Mark {
-        /// Which.
+        /// The conversation's id.
         conversation: ConversationId,
-        /// Where.
+        /// The new status.
         state: State,
-        /// Up to which line that was read.
+        /// The number of the last message that the caller has read.
         seen: u16,
     },
-    /// Takes off letters that were written.
+    /// Dequeues e-mails that were handed to the messages part.
     #[stored(since = 5, fields = 2)]
     Post {
         /// The shard of their conversations.
         shard: u32,
-        /// At most [`LETTERS_MAX`]: each its conversation, and the line that it tells of.
+        /// At most [`LETTERS_MAX`] e-mails, each identified by conversation and message number.
         letters: Vec<(ConversationId, u16)>,
     },
-    /// Removes all conversations of an account.
+    /// Deletes all conversations of an account.
     #[stored(since = 5, fields = 1)]
     Forget {
-        /// Whose.
+        /// The requester's account.
         account: AccountId,
     },
-    /// Removes one conversation.
+    /// Deletes one conversation.
     #[stored(since = 5, fields = 1)]
     Remove {
-        /// Which.
+        /// The conversation's id.
         conversation: ConversationId,
     },
 }
 
-/// What a conversation begins with.
+/// The data for starting a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 7)]
 pub struct Opening {
-    /// Who needs help.
+    /// The person asking for help.
     pub requester: Requester,
-    /// Proves a guest's right to it.
+    /// The secret that gives a guest access to the conversation.
     pub secret: Secret,
-    /// What it is about.
+    /// The subject line.
     pub subject: String,
-    /// The order that it is about.
+    /// The related order, if any.
     pub order: Option<OrderId>,
     /// That order's event.
     pub event: Option<EventId>,
-    /// The question.
+    /// The first message.
     pub text: String,
-    /// Whether the requester is written to.
+    /// Whether to e-mail a confirmation to the requester.
     pub is_mailed: bool,
 }
 
 impl Command {
-    /// The shard that it is for.
+    /// Returns the shard that the command targets.
     #[must_use]
     pub fn shard(&self) -> u32 {
         match self {
@@ -109,54 +110,54 @@ impl Command {
     }
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// A conversation began.
+    /// A conversation was started.
     #[stored(since = 5)]
     Opened(ConversationId),
-    /// It is written; the number of the line.
+    /// The message was added with this number.
     #[stored(since = 5)]
     Said(u16),
-    /// It is noted.
+    /// The change was recorded.
     #[stored(since = 5)]
     Noted,
 }
 
-/// Why a command was not carried out. Nothing was changed.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// There is none with this id.
+    /// The conversation does not exist.
     #[error("there is no such conversation")]
     #[stored(since = 5)]
     Unknown,
-    /// The subject or the text is empty, or longer than they may be.
+    /// The subject or text is empty or too long, or the subject is not a single line.
     #[error(
         "a subject has 1 to {SUBJECT_CHARS_MAX} characters on one line, and a message 1 to {TEXT_CHARS_MAX}"
     )]
     #[stored(since = 5)]
     Unfit,
-    /// The conversation has as many lines as it may.
+    /// The conversation has reached its message limit.
     #[error("a conversation has at most {LINES_MAX} messages, {ASKED_MAX} before the last answers")]
     #[stored(since = 5)]
     Full,
-    /// The same person began too many.
+    /// The requester has reached the daily limit of new conversations.
     #[error("at most {OPENED_PER_DAY_MAX} conversations begin in a day")]
     #[stored(since = 5)]
     TooMany,
-    /// The requester, or somebody else who helps, wrote something meanwhile.
+    /// The requester or another agent has written a message that the caller has not read.
     #[error("somebody has written something since")]
     #[stored(since = 5)]
     Asked,
-    /// The requester wrote too much.
+    /// The requester has reached the daily limit of messages.
     #[error("at most {ASKED_PER_DAY_MAX} messages are written in a day")]
     #[stored(since = 5)]
     WrittenEnough,
 }
 
-/// What changed, for who brings letters.
+/// A change notification for the worker that forwards e-mails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// A letter is due that was not.
+    /// A new e-mail is queued.
     Due,
 }

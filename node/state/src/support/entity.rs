@@ -1,4 +1,4 @@
-//! A conversation, and what is said in it.
+//! The stored records for conversations and their messages.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, OrderId};
@@ -7,35 +7,37 @@ use serde::Deserialize;
 
 use crate::accounts::{EmailAddress, shard_of};
 
-/// The longest subject, in characters.
+/// The maximum length of a subject, in characters.
 pub const SUBJECT_CHARS_MAX: usize = 150;
-/// The longest text of a line, in characters.
+/// The maximum length of a message, in characters.
 pub const TEXT_CHARS_MAX: usize = 4_000;
-/// How many lines a conversation has at the most.
+/// The maximum number of messages per conversation.
 pub const LINES_MAX: u16 = 200;
-/// The last of them are kept for who answers.
+/// The conversation length at which the requester can no longer write. The remaining messages are reserved
+/// for agents.
 pub const ASKED_MAX: u16 = 180;
-/// How many conversations somebody opens in a day.
+/// The maximum number of new conversations per requester per day.
 pub const OPENED_PER_DAY_MAX: usize = 10;
-/// How many messages a requester writes in a day, in all of their conversations.
+/// The maximum number of messages per requester per day, across all their conversations.
 pub const ASKED_PER_DAY_MAX: u16 = 50;
 
-/// Who needs help.
+/// The person who asks for help.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Requester {
-    /// Their account; none for guests.
+    /// The requester's account; `None` for guests.
     pub account: Option<AccountId>,
-    /// Where they are answered.
+    /// The e-mail address for replies.
     pub email: EmailAddress,
-    /// How they want to be called; may be empty.
+    /// The requester's name. May be empty.
     pub name: String,
-    /// In which language they are written to, as a BCP 47 tag.
+    /// The language for e-mails, as a BCP 47 tag.
     pub language: String,
 }
 
 impl Requester {
-    /// Whose conversations stand together.
+    /// Returns the key that groups a requester's conversations: the account id, or a hash of the e-mail
+    /// address.
     pub(super) fn person(&self) -> u128 {
         match self.account {
             Some(account) => account.0,
@@ -48,32 +50,32 @@ impl Requester {
         }
     }
 
-    /// The shard that keeps their conversations.
+    /// Returns the shard that stores the requester's conversations.
     #[must_use]
     pub fn shard(&self) -> u32 {
         self.account.map_or_else(|| shard_of(&self.email), AccountId::partition)
     }
 }
 
-/// Where a conversation stands.
+/// The status of a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 pub enum State {
-    /// The requester waits for an answer.
+    /// The requester is waiting for a reply.
     #[stored(since = 5)]
     Open,
-    /// The requester has one.
+    /// An agent has replied.
     #[stored(since = 5)]
     Answered,
-    /// It is settled.
+    /// The issue is resolved.
     #[stored(since = 5)]
     Closed,
 }
 
 impl State {
-    /// All of them.
+    /// All statuses.
     pub const ALL: [Self; 3] = [Self::Open, Self::Answered, Self::Closed];
 
-    /// A stable word.
+    /// Returns the status's stable name.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -83,7 +85,7 @@ impl State {
         }
     }
 
-    /// Its place in keys of tables.
+    /// Returns the status's value in table keys.
     pub(super) const fn rank(self) -> u8 {
         match self {
             Self::Open => 0,
@@ -93,62 +95,62 @@ impl State {
     }
 }
 
-/// A conversation, without what is said in it.
+/// A conversation's metadata, without its messages.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 12)]
 pub struct Conversation {
-    /// Its id.
+    /// The unique id of the conversation.
     pub id: ConversationId,
-    /// Who needs help.
+    /// The person asking for help.
     pub requester: Requester,
-    /// Proves a guest's right to it.
+    /// The secret that gives a guest access to the conversation.
     pub secret: Secret,
-    /// What it is about, in the requester's words.
+    /// The subject line, written by the requester.
     pub subject: String,
-    /// The order that it is about.
+    /// The related order, if any.
     pub order: Option<OrderId>,
-    /// That order's event: its organizer helps as well.
+    /// That order's event. Its organizer can also act as an agent.
     pub event: Option<EventId>,
-    /// Where it stands.
+    /// The current status.
     pub state: State,
-    /// Since when, in milliseconds since 1970.
+    /// The time it entered this status, in Unix milliseconds.
     pub since_ms: u64,
-    /// Who sees to it.
+    /// The assigned agent.
     pub assignee: Option<AccountId>,
-    /// How many lines it has.
+    /// The number of messages.
     pub lines: u16,
-    /// The number of the requester's last one.
+    /// The number of the requester's last message.
     pub asked: u16,
-    /// The day on which the requester wrote last, counted from 1970, and how much then in all of their conversations. Their latest
-    /// conversation counts it; that of others means nothing.
+    /// The day on which the requester last wrote, in days since 1970, and their message count on that day
+    /// across all conversations. Only meaningful in the requester's latest conversation.
     #[serde(default)]
     pub written: (u64, u16),
 }
 
-/// Who says something.
+/// The author and visibility of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Author {
-    /// Who needs help.
+    /// The person asking for help.
     #[stored(since = 5)]
     Requester,
-    /// Who helps, to the requester.
+    /// An agent, replying to the requester.
     #[stored(since = 5)]
     Agent(AccountId),
-    /// Who helps, to others who do. The requester never sees it.
+    /// An agent, writing an internal note that the requester never sees.
     #[stored(since = 5)]
     Note(AccountId),
 }
 
-/// What somebody says.
+/// A message in a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 5, fields = 4)]
 pub struct Line {
-    /// Its number in the conversation, from 1 on.
+    /// The message's number in the conversation, starting at 1.
     pub number: u16,
-    /// Who says it.
+    /// The author.
     pub by: Author,
-    /// The text.
+    /// The message text.
     pub text: String,
-    /// When, in milliseconds since 1970.
+    /// The time it was written, in Unix milliseconds.
     pub at_ms: u64,
 }

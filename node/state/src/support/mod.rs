@@ -1,14 +1,17 @@
-//! Support: what people who need help and those who help write to each other.
+//! Support conversations between customers and agents.
 //!
-//! A conversation is kept in its requester's shard, that of their account, or of their address if they have none; its id names the
-//! shard, so that any node finds it. It waits for an answer, is answered, or is closed; whoever asks again lets it wait again.
+//! A conversation is stored in its requester's shard: that of their account, or of their e-mail address for
+//! guests. Its id contains the shard, so any node can route to it. A conversation is open, answered or
+//! closed, and a new message from the requester reopens it.
 //!
-//! What the requester is written by mail is noted beside the conversation in the same commit. The home of the shard brings it to the
-//! [messages](crate::messages), which may belong to another group, and only then takes the note off.
+//! When a message must be sent by e-mail, the same commit queues it next to the conversation. The shard's
+//! leader hands it to the [messages](crate::messages) part, which may be in another group, and only then
+//! dequeues it.
 //!
 //! Reading order: [`entity`], [`command`], `part` with its `tables`.
 //!
-//! **Architecture invariant**: nothing here knows who may help whom; services ask before they write.
+//! **Architecture invariant**: this module does not check permissions. The service layer does that before it
+//! submits a command.
 
 pub mod command;
 pub mod entity;

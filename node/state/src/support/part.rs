@@ -1,4 +1,4 @@
-//! The conversations' part of the state machine: every write to their tables.
+//! The support part of the state machine. All writes to its tables happen here.
 
 use std::collections::BTreeSet;
 
@@ -18,9 +18,9 @@ use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How long a conversation is kept in which nothing happens, in milliseconds: a year.
+/// The retention period of an inactive conversation, in milliseconds: one year.
 const KEPT_MS: u64 = 365 * DAY_MS;
-/// How many old conversations go when one begins.
+/// The maximum number of expired conversations deleted whenever a new one starts.
 const SWEPT: usize = 2;
 
 /// The conversations of one group.
@@ -29,16 +29,16 @@ pub struct Support {
 }
 
 impl Support {
-    /// Conversations whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
     }
 
-    /// The shards that have conversations.
+    /// Returns the shards that contain conversations.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         if self.names.are_in(state)? {
             Tables::open(state, &self.names)?.shards()
@@ -54,7 +54,7 @@ impl Part for Support {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Creates nothing: see `tables`.
+    /// Does nothing, because the tables are created on first use; see `tables`.
     fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
         Ok(())
     }
@@ -119,7 +119,7 @@ impl Part for Support {
         None
     }
 
-    /// What is only noted may be noted twice; what is said would be said twice.
+    /// Returns `false` for commands that add a message, which a retry would duplicate.
     fn may_repeat(command: &Command) -> bool {
         match command {
             Command::Assign { .. }
@@ -132,7 +132,7 @@ impl Part for Support {
     }
 }
 
-/// Why a step ends early.
+/// The reason why a command was aborted.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
@@ -161,9 +161,9 @@ fn settled(answer: Result<Outcome, Stop>) -> Result<Result<Outcome, Refusal>, Br
 struct Step<'s> {
     tables: Tables<'s>,
     now_ms: u64,
-    /// The entry's index.
+    /// The index of the log entry.
     index: u64,
-    /// Whether those who help are told of questions.
+    /// Whether the feature level notifies agents of new questions.
     tells_helpers: bool,
     changes: &'s mut Vec<Change>,
 }
@@ -182,7 +182,7 @@ impl Step<'_> {
             return Err(Refusal::TooMany.into());
         }
         let written = self.written_after(self.latest_of(&opening.requester)?.as_ref())?;
-        // Nothing is refused from here on.
+        // No refusals past this point.
         self.tables.sweep(self.now_ms.saturating_sub(KEPT_MS), SWEPT)?;
         let conversation = Conversation {
             id: self.free_id(shard)?,
@@ -209,13 +209,15 @@ impl Step<'_> {
         Ok(Outcome::Opened(conversation.id))
     }
 
-    /// The latest conversation of somebody, which counts what they write in all of them: one record tells, however many they have.
+    /// Returns a requester's latest conversation. It holds the daily message count for all their
+    /// conversations, so one read is enough.
     fn latest_of(&self, requester: &Requester) -> Result<Option<Conversation>, Broken> {
         let latest = self.tables.of_person(requester.shard(), requester.person(), 1)?;
         latest.first().map_or(Ok(None), |id| self.tables.conversation(*id))
     }
 
-    /// What somebody has written on this day after one more message.
+    /// Returns today's day number and the requester's message count including one more, or refuses if the
+    /// limit is reached.
     fn written_after(&self, latest: Option<&Conversation>) -> Result<(u64, u16), Refusal> {
         let today = self.now_ms / DAY_MS;
         match latest.map_or((today, 0), |latest| latest.written) {
@@ -225,7 +227,7 @@ impl Step<'_> {
         }
     }
 
-    /// Several may begin in one entry, or in entries of the same instant.
+    /// Returns an unused id. Several conversations can start in one log entry or in the same millisecond.
     fn free_id(&self, shard: u32) -> Result<ConversationId, Broken> {
         let mut counter = self.index;
         loop {
@@ -252,7 +254,7 @@ impl Step<'_> {
         if before.lines >= lines_max {
             return Err(Refusal::Full.into());
         }
-        // Two who help at once do not answer the same twice.
+        // Prevent two agents from answering the same question concurrently.
         if let Author::Agent(agent) = by
             && self.tables.is_answered_since(id, seen, agent)?
         {
@@ -263,7 +265,7 @@ impl Step<'_> {
             Author::Agent(_) | Author::Note(_) => None,
         };
         let written = latest.as_ref().map(|latest| self.written_after(Some(latest))).transpose()?;
-        // Nothing is refused from here on.
+        // No refusals past this point.
         let mut after = before.clone();
         after.lines += 1;
         match (latest, written) {
@@ -277,7 +279,7 @@ impl Step<'_> {
                 after.asked = after.lines;
                 after.stand(State::Open, self.now_ms);
             }
-            // Whoever asked again while this was written waits on.
+            // If the requester wrote again in the meantime, the conversation stays open.
             Author::Agent(_) if seen >= before.asked => after.stand(State::Answered, self.now_ms),
             Author::Agent(_) | Author::Note(_) => {}
         }
@@ -289,7 +291,7 @@ impl Step<'_> {
             .put_line(id, &Line { number: after.lines, by, text: text.to_owned(), at_ms: self.now_ms })?;
         let is_told = match by {
             Author::Agent(_) => true,
-            // Who sees to it, or else the event's organizer.
+            // Notify the assignee, or else the event's organizer.
             Author::Requester => self.tells_helpers && (after.assignee.is_some() || after.event.is_some()),
             Author::Note(_) => false,
         };
@@ -318,7 +320,7 @@ impl Step<'_> {
 }
 
 impl Conversation {
-    /// Who waits already goes on waiting since then.
+    /// Sets the status. A conversation that is already open keeps its original waiting time.
     fn stand(&mut self, state: State, now_ms: u64) {
         if state != State::Open || self.state != State::Open {
             self.since_ms = now_ms;

@@ -1,15 +1,16 @@
-//! The conversations' tables.
+//! The tables of the support part.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `support_conversations` | conversation id | [`Conversation`] |
-//! | `support_lines` | conversation id, number | [`Line`] |
-//! | `support_queue` | state, instant, conversation id | – : which stands where since when |
-//! | `support_people` | shard, account id or hash of an address, conversation id | – : whose they are |
-//! | `support_letters` | shard, conversation id, number | – : of which lines somebody is to be written |
+//! | `support_lines` | conversation id, message number | [`Line`] |
+//! | `support_queue` | status, time, conversation id | none; indexes conversations by status and the time they entered it |
+//! | `support_people` | shard, account id or e-mail address hash, conversation id | none; indexes conversations by requester |
+//! | `support_letters` | shard, conversation id, message number | none; the messages that still need an e-mail |
 //!
-//! All names stand under the group's namespace. Values are records with a checksum. The tables are made with the first conversation: a
-//! group below level 5 has none, so that nodes which do not know them can take its state.
+//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
+//! created with the first conversation. A group below feature level 5 therefore has none, so older nodes can
+//! still install its snapshots.
 
 use std::collections::BTreeSet;
 
@@ -21,19 +22,19 @@ use super::entity::{Author, Conversation, Line, State};
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Conversation and number.
+/// Conversation id, message number.
 type LineKey = (u128, u16);
-/// State, instant and conversation.
+/// Status, time, conversation id.
 type Standing = (u8, u64, u128);
-/// Shard, person and conversation.
+/// Shard, requester key, conversation id.
 type Whose = (u32, u128, u128);
-/// Shard, conversation and number.
+/// Shard, conversation id, message number.
 type Letter = (u32, u128, u16);
 
-/// A place in the queue of a state: since when, and which conversation.
+/// A cursor in a status queue: the time the conversation entered the status, and its id.
 pub type Place = (u64, ConversationId);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     conversations: String,
@@ -63,7 +64,7 @@ impl Names {
         visitor.table::<Letter, ()>(TableDefinition::new(&self.letters))
     }
 
-    /// Whether anybody ever asked for help.
+    /// Returns whether the tables have been created.
     pub(super) fn are_in(&self, state: &WriteTransaction) -> Result<bool, Broken> {
         Ok(state.list_tables()?.any(|table| table.name() == self.conversations))
     }
@@ -79,7 +80,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             conversations: state.open_table(TableDefinition::new(&names.conversations))?,
@@ -94,7 +95,7 @@ impl<'t> Tables<'t> {
         self.conversations.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Writes a conversation; `before` is how it stands there.
+    /// Stores a conversation. `before` is the currently stored version, if any.
     pub(super) fn put(&mut self, after: &Conversation, before: Option<&Conversation>) -> Result<(), Broken> {
         match before {
             Some(before) => _ = self.queue.remove(standing(before))?,
@@ -110,7 +111,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Whether others than this account answered after a line.
+    /// Returns whether another agent has replied after message number `seen`.
     pub(super) fn is_answered_since(
         &self,
         id: ConversationId,
@@ -147,7 +148,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// At most `limit` conversations of a person, the latest first.
+    /// Returns up to `limit` of a requester's conversations, newest first.
     pub(super) fn of_person(
         &self,
         shard: u32,
@@ -158,7 +159,7 @@ impl<'t> Tables<'t> {
         rows.rev().take(limit).map(|row| Ok(ConversationId(row?.0.value().2))).collect()
     }
 
-    /// Removes conversations in which nothing happened since an instant.
+    /// Deletes up to `max` conversations that have been inactive since before `before_ms`.
     pub(super) fn sweep(&mut self, before_ms: u64, max: usize) -> Result<(), Broken> {
         let mut old = Vec::new();
         for state in State::ALL {
@@ -170,7 +171,7 @@ impl<'t> Tables<'t> {
         old.into_iter().try_for_each(|id| self.remove(id))
     }
 
-    /// The shards that have a conversation.
+    /// Returns the shards that contain a conversation.
     pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = BTreeSet::new();
         let mut next = Some(0);
@@ -191,23 +192,23 @@ fn whose(conversation: &Conversation) -> Whose {
     (conversation.id.partition(), conversation.requester.person(), conversation.id.0)
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The conversations of the group that has this namespace.
+    /// Creates a view of the conversations in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// A conversation.
+    /// Looks up a conversation by id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, Broken> {
         let Some(all) = read_table::<u128, Records>(self.state, &self.names.conversations)? else {
             return Ok(None);
@@ -215,10 +216,10 @@ impl<'t> Snapshot<'t> {
         all.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
 
-    /// What was said in a conversation, the first first.
+    /// Returns a conversation's messages, oldest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn lines(&self, id: ConversationId) -> Result<Vec<Line>, Broken> {
         let Some(lines) = read_table::<LineKey, Records>(self.state, &self.names.lines)? else {
             return Ok(Vec::new());
@@ -226,10 +227,10 @@ impl<'t> Snapshot<'t> {
         lines.range((id.0, 0)..=(id.0, u16::MAX))?.map(|row| decode(row?.1.value())).collect()
     }
 
-    /// One thing that was said.
+    /// Looks up one message of a conversation.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn line(&self, id: ConversationId, number: u16) -> Result<Option<Line>, Broken> {
         let Some(lines) = read_table::<LineKey, Records>(self.state, &self.names.lines)? else {
             return Ok(None);
@@ -237,10 +238,10 @@ impl<'t> Snapshot<'t> {
         lines.get((id.0, number))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// At most `limit` conversations of an account that began before one of them, the latest first.
+    /// Returns up to `limit` of an account's conversations started before `before`, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn of_account(
         &self,
         account: AccountId,
@@ -256,11 +257,11 @@ impl<'t> Snapshot<'t> {
         ids.filter_map(|id: Result<_, Broken>| id.and_then(|id| self.conversation(id)).transpose()).collect()
     }
 
-    /// At most `limit` conversations that stand somewhere, after a place in that queue. Who waits longest comes first; of the
-    /// others, the latest.
+    /// Returns up to `limit` conversations with this status, after the cursor `after`. Open conversations are
+    /// ordered longest-waiting first, and the others newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn queue(
         &self,
         state: State,
@@ -287,10 +288,10 @@ impl<'t> Snapshot<'t> {
         }
     }
 
-    /// At most `limit` letters that are to be written: each its conversation, and the line that it tells of.
+    /// Returns up to `limit` queued e-mails, each as a conversation and a message number.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn letters(&self, limit: usize) -> Result<Vec<(Conversation, u16)>, Broken> {
         let Some(letters) = read_table::<Letter, ()>(self.state, &self.names.letters)? else {
             return Ok(Vec::new());

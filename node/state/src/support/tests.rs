@@ -1,4 +1,4 @@
-//! The part by itself: commands against its tables.
+//! Tests that apply commands to the support part in isolation.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::{AccountId, ConversationId, EventId, Position};
@@ -98,7 +98,7 @@ fn who_asks_waits_until_the_last_question_is_answered() {
     assert_eq!(bench.queue(State::Open, None).len(), 2);
     assert_eq!(bench.queue(State::Open, Some((place.since_ms, first.min(second)))), [first.max(second)]);
 
-    // Ann asks again while Ben writes; she waits since she asked first.
+    // Ann writes again while Ben is replying. Her waiting time still counts from her first message.
     assert_eq!(bench.say(first, Author::Requester, 0), Ok(Outcome::Said(2)));
     assert_eq!(bench.say(first, Author::Agent(BEN), 1), Ok(Outcome::Said(3)));
     let waits = bench.conversation(first);

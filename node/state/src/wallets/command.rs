@@ -1,50 +1,51 @@
-//! What can be asked about registrations.
+//! Wallet commands and their results.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::entity::RegistrationKey;
 
-/// On how many of Apple's devices one pass is updated; a further one is refused.
+/// The maximum number of Apple devices that can register for one pass.
 pub const DEVICES_MAX: usize = 10;
 
-/// Every command may be repeated. Registrations that are not there are passed over.
+/// A wallet command. All are idempotent, and skip registrations that do not exist.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// A device has a pass, or has it anew.
+    /// Registers a pass on a device, or renews the registration.
     #[stored(since = 7, fields = 2)]
     Register {
-        /// Which, and where.
+        /// The pass and device.
         key: RegistrationKey,
-        /// Replaces the one before.
+        /// The device's push token, which replaces any previous one.
         push_token: String,
     },
-    /// These get no more updates.
+    /// Deletes registrations, which stops their updates.
     #[stored(since = 7)]
     Unregister(Vec<RegistrationKey>),
-    /// These passes have these fingerprints, and are owed an update.
+    /// Records the passes' current fingerprints. A pass whose fingerprint changed needs an update.
     #[stored(since = 7)]
     Revise(Vec<(RegistrationKey, u64)>),
-    /// The updates to these fingerprints were taken. What was registered or revised meanwhile stays owed.
+    /// Records that the provider accepted updates for these fingerprints. A pass that was re-registered or
+    /// revised in the meantime still needs one.
     #[stored(since = 7)]
     Settle(Vec<(RegistrationKey, u64)>),
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// The registration was not there before.
+    /// A new registration was created.
     #[stored(since = 7)]
     Created,
-    /// Anything else.
+    /// The command was applied without creating a registration.
     #[stored(since = 7)]
     Noted,
 }
 
-/// Why a command was not carried out. A refusal touches nothing.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// Trying again helps once another device has let the pass go.
+    /// The pass has reached its device limit. Retry after another device unregisters.
     #[error("a pass is updated on at most {DEVICES_MAX} devices")]
     #[stored(since = 7)]
     TooManyDevices,

@@ -1,4 +1,4 @@
-//! Passes, and where they are.
+//! Wallet passes and their device registrations.
 
 use std::fmt;
 
@@ -6,20 +6,21 @@ use marquee_ledger::{PerformanceId, TicketId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-/// A ticket in one person's hands, written `tkt_…-0-en`. The next holder's pass is another one.
+/// Identifies one holder's pass for a ticket, written as `tkt_…-0-en`. After a transfer, the new holder gets
+/// a different pass.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct PassId {
     /// The ticket.
     pub ticket: TicketId,
-    /// The ticket's serial when the pass was given out.
+    /// The ticket's serial number when the pass was issued.
     pub serial: u32,
-    /// The language that the pass keeps through its updates, as a BCP 47 tag.
+    /// The language of the pass and all its updates, as a BCP 47 tag.
     pub language: String,
 }
 
 impl PassId {
-    /// Reads what `Display` writes.
+    /// Parses the `Display` format.
     #[must_use]
     pub fn read(text: &str) -> Option<Self> {
         let (ticket, rest) = text.split_once('-')?;
@@ -38,26 +39,26 @@ impl fmt::Display for PassId {
     }
 }
 
-/// Who is told when a pass changes.
+/// The target that is notified when a pass changes.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Device {
-    /// A phone or watch, by the identifier of its library of passes, which is not empty.
+    /// An Apple phone or watch, identified by its non-empty device library identifier.
     #[stored(since = 7)]
     Apple(String),
-    /// Google, which knows the phones itself.
+    /// Google Wallet, which tracks the devices itself.
     #[stored(since = 7)]
     Google,
 }
 
-/// What tells registrations apart.
+/// The unique key of a registration.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 3)]
 pub struct RegistrationKey {
-    /// The ticket's performance, by which updates find it.
+    /// The ticket's performance, used to find the passes to update.
     pub performance: PerformanceId,
     /// The pass.
     pub pass: PassId,
-    /// Where the pass is.
+    /// The device that holds the pass.
     pub device: Device,
 }
 
@@ -65,14 +66,16 @@ pub struct RegistrationKey {
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 7, fields = 5)]
 pub struct Registration {
-    /// Which pass, and where.
+    /// The pass and device.
     pub key: RegistrationKey,
-    /// The device's address at Apple's push service; empty for Google.
+    /// The device's token for Apple's push service; empty for Google.
     pub push_token: String,
-    /// Of what the pass showed at its last revision. None at first: it may have changed on its way to the device.
+    /// The fingerprint of the pass's content at its last revision. Initially `None`, because the content may
+    /// have changed since the device downloaded it.
     pub fingerprint: Option<u64>,
-    /// The index of the entry that registered or revised it last. Phones ask for what is beyond the last that they saw.
+    /// The log index of the last registration or revision. Phones request the passes newer than the last
+    /// revision they saw.
     pub revision: u64,
-    /// Whether the provider has taken that revision.
+    /// Whether the provider has accepted the update for that revision.
     pub is_settled: bool,
 }

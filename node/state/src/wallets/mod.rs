@@ -1,12 +1,13 @@
-//! Which passes are in whose wallets, and which of them are owed an update.
+//! Tracks which wallet passes are on which devices, and which of them need an update.
 //!
-//! A [`Registration`] joins a pass to a [`Device`]. When the pass shows something else, the registration is *revised*, and is
-//! owed an update until that is *settled*. Both steps are in the log, so that another home goes on where one stopped.
+//! A [`Registration`] links a pass to a [`Device`]. When the pass's content changes, the registration is
+//! *revised*. It then needs an update until the provider accepts one, which *settles* it. Both steps go
+//! through the log, so a new leader resumes where the previous one stopped.
 //!
-//! All registrations are in the group that has the events: a phone asks for all of its passes at once, whichever venues they
-//! are of, and nothing has to follow a venue that moves.
+//! All registrations are stored in the group that owns the events. A phone requests all its passes at once,
+//! across venues, and this way nothing has to move with a venue.
 //!
-//! **Architecture invariant**: no code and no name is kept here.
+//! **Architecture invariant**: no ticket codes or personal names are stored here.
 
 mod command;
 mod entity;

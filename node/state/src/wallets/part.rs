@@ -1,4 +1,4 @@
-//! The wallets' part of the state machine.
+//! The wallets part of the state machine.
 
 use std::convert::Infallible;
 
@@ -19,10 +19,10 @@ pub struct Wallets {
 }
 
 impl Wallets {
-    /// Whose all registrations are.
+    /// The partition that owns all registrations.
     pub const OWNER: Partition = Partition::Venue(0);
 
-    /// Registrations whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
@@ -35,7 +35,7 @@ impl Part for Wallets {
     type Refusal = Refusal;
     type Change = Infallible;
 
-    /// Creates nothing: see `tables`.
+    /// Does nothing, because the tables are created on first use; see `tables`.
     fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Infallible>) -> Result<(), Broken> {
         Ok(())
     }

@@ -1,12 +1,12 @@
-//! The wallets' tables.
+//! The tables of the wallets part.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `wallets_registrations` | performance id, pass id, device (empty for Google) | [`Registration`] |
-//! | `wallets_devices` | Apple's device, pass id | the registration's revision |
+//! | `wallets_devices` | Apple device, pass id | the registration's revision |
 //!
-//! All names stand under the group's namespace. The tables are made with the first command: a group below level 7 has none, so
-//! that nodes which do not know them can take its state.
+//! All table names are prefixed with the group's namespace. The tables are created with the first command. A
+//! group below feature level 7 therefore has none, so older nodes can still install its snapshots.
 
 use std::ops::Bound;
 
@@ -62,7 +62,7 @@ impl<'t> Tables<'t> {
             .transpose()
     }
 
-    /// On how many of Apple's devices the key's pass is.
+    /// Counts the Apple devices registered for the key's pass.
     pub(super) fn apple_devices(&self, key: &RegistrationKey) -> Result<usize, Broken> {
         let (performance, pass, _device) = columns(key);
         let next = format!("{pass}\0");
@@ -87,20 +87,20 @@ impl<'t> Tables<'t> {
     }
 }
 
-/// The registrations as of one commit. Reading fails only when the storage broke.
+/// A read-only view of the registrations as of one commit. Reads fail only on a storage error.
 pub struct Snapshot<'s> {
     state: &'s ReadTransaction,
     names: Names,
 }
 
 impl<'s> Snapshot<'s> {
-    /// Of the group whose tables have names under `namespace`.
+    /// Creates a view of the registrations in the group with this namespace.
     #[must_use]
     pub fn new(state: &'s ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// The performances that have registrations, at one look-up each.
+    /// Returns the performances that have registrations, using one lookup per performance.
     pub fn performances(&self) -> Result<Vec<PerformanceId>, Broken> {
         let mut found = Vec::new();
         let Some(table) = read_table::<ByPerformance, Records>(self.state, &self.names.registrations)? else {
@@ -114,7 +114,7 @@ impl<'s> Snapshot<'s> {
         Ok(found)
     }
 
-    /// At most `limit` registrations of a performance, behind `after`.
+    /// Returns up to `limit` registrations for a performance, starting after `after`.
     pub fn of_performance(
         &self,
         id: PerformanceId,
@@ -130,7 +130,7 @@ impl<'s> Snapshot<'s> {
         rows.take(limit).map(|row| decode(row?.1.value())).collect()
     }
 
-    /// The ids of the passes on one of Apple's devices, with their revisions.
+    /// Returns the id and revision of each pass on an Apple device.
     pub fn on_device(&self, device: &str) -> Result<Vec<(String, u64)>, Broken> {
         let Some(table) = read_table::<ByDevice, u64>(self.state, &self.names.devices)? else {
             return Ok(Vec::new());

@@ -1,4 +1,4 @@
-//! What can be asked of the webhooks, and what they answer.
+//! Webhook commands and their results.
 
 use marquee_ledger::AccountId;
 use marquee_schema::Stored;
@@ -7,144 +7,144 @@ use serde::Deserialize;
 use super::entity::{Attempt, DeliveryId, Endpoint, EndpointId, Happening, Kinds, Secret, State};
 use super::tables::Place;
 
-/// How many endpoints an account has at the most.
+/// The maximum number of endpoints per account.
 pub const ENDPOINTS_MAX: usize = 10;
-/// The longest address, in bytes.
+/// The maximum length of an endpoint URL, in bytes.
 pub const URL_BYTES_MAX: usize = 500;
-/// The most things that one command tells, settles or has sent again.
+/// The maximum number of deliveries that one command queues, settles or replays.
 pub const AT_ONCE_MAX: usize = 1_000;
-/// How many deliveries are kept for an endpoint: the oldest go first.
+/// The number of deliveries kept per endpoint. The oldest are deleted first.
 pub const KEPT_MAX: u32 = 50_000;
-/// How many attempts a delivery remembers.
+/// The number of attempts kept per delivery.
 pub const ATTEMPTS_KEPT: usize = 8;
-/// How much is kept of what an answer says, in bytes.
+/// The maximum stored length of a response, in bytes.
 pub const SAID_BYTES_MAX: usize = 300;
 
-/// What is asked. All of it may be repeated.
+/// A webhook command. All are safe to retry.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Command {
-    /// Adds an endpoint. One that is known stays as it is.
+    /// Adds an endpoint, unless one with this id already exists.
     #[stored(since = 6, fields = 5)]
     Add {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// Its id, made by who adds it.
+        /// The endpoint's id, chosen by the submitter.
         id: EndpointId,
-        /// Where it is: at most [`URL_BYTES_MAX`].
+        /// The URL, at most [`URL_BYTES_MAX`] bytes.
         url: String,
-        /// What it hears of.
+        /// The event types to subscribe to.
         kinds: Kinds,
-        /// What signs for it.
+        /// The signing secret.
         secret: Secret,
     },
-    /// Changes an endpoint.
+    /// Updates an endpoint. Fields that are `None` stay unchanged.
     #[stored(since = 6, fields = 5)]
     Change {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// Which.
+        /// The endpoint to update.
         id: EndpointId,
-        /// Where it is from then on.
+        /// The new URL.
         url: Option<String>,
-        /// What it hears of from then on.
+        /// The new event types.
         kinds: Option<Kinds>,
-        /// Whether anything is sent there.
+        /// Enables or disables the endpoint.
         is_on: Option<bool>,
     },
-    /// Gives an endpoint another secret. That of before signs as well for a day.
+    /// Rotates an endpoint's secret. For one day, deliveries are also signed with the previous one.
     #[stored(since = 6, fields = 3)]
     Roll {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// Which.
+        /// The endpoint to update.
         id: EndpointId,
-        /// What signs for it from then on.
+        /// The new signing secret.
         secret: Secret,
     },
-    /// Removes an endpoint with its deliveries.
+    /// Deletes an endpoint and its deliveries.
     #[stored(since = 6, fields = 2)]
     Remove {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// Which.
+        /// The endpoint to delete.
         id: EndpointId,
     },
-    /// Removes all endpoints of an account.
+    /// Deletes all endpoints of an account.
     #[stored(since = 6, fields = 1)]
     Forget {
-        /// Which account.
+        /// The account that owns the endpoints.
         account: AccountId,
     },
-    /// Tells an account's endpoints what happened. What was told before stays as it is.
+    /// Queues deliveries for an account's subscribed endpoints. Existing deliveries are left unchanged.
     #[stored(since = 6, fields = 2)]
     Tell {
-        /// Which account.
+        /// The account that owns the endpoints.
         account: AccountId,
-        /// At most [`AT_ONCE_MAX`].
+        /// The delivery ids and payloads, at most [`AT_ONCE_MAX`].
         told: Vec<(DeliveryId, Happening)>,
     },
-    /// Tells one endpoint something that is not for the others.
+    /// Queues a test delivery for a single endpoint.
     #[stored(since = 6, fields = 3)]
     Try {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// Which.
+        /// The endpoint to test.
         id: EndpointId,
-        /// What.
+        /// The delivery id and payload.
         told: (DeliveryId, Happening),
     },
-    /// Has a delivery sent again.
+    /// Resends a delivery.
     #[stored(since = 6, fields = 3)]
     Replay {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// To which endpoint.
+        /// The target endpoint.
         id: EndpointId,
-        /// Which.
+        /// The delivery to resend.
         delivery: DeliveryId,
     },
-    /// Has sent again what was told after a place in the log, some at a time.
+    /// Resends the next batch of deliveries after a cursor in the endpoint's delivery log.
     #[stored(since = 6, fields = 3)]
     ReplayAfter {
-        /// Whose.
+        /// The account that owns the endpoint.
         account: AccountId,
-        /// To which endpoint.
+        /// The target endpoint.
         id: EndpointId,
-        /// The place.
+        /// The cursor, exclusive.
         after: Place,
     },
-    /// Notes what came of attempts.
+    /// Records the results of delivery attempts.
     #[stored(since = 6, fields = 2)]
     Settle {
-        /// Of which shard.
+        /// The shard of the endpoints.
         shard: u32,
-        /// At most [`AT_ONCE_MAX`].
+        /// The results, at most [`AT_ONCE_MAX`].
         results: Vec<Settled>,
     },
 }
 
-/// What came of an attempt.
+/// The result of a delivery attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Settled {
-    /// Whose endpoint it was.
+    /// The account that owns the endpoint.
     pub account: AccountId,
-    /// Which.
+    /// The target endpoint.
     pub endpoint: EndpointId,
-    /// What was to be delivered.
+    /// The attempted delivery.
     pub delivery: DeliveryId,
-    /// Since when it was tried: it may have been asked for again meanwhile.
+    /// The delivery's `tried_ms` at the time of the attempt, to detect a replay in the meantime.
     pub tried_ms: u64,
-    /// The attempt.
+    /// The details of the attempt.
     pub attempt: Attempt,
-    /// Where the delivery stands after it.
+    /// The delivery's new status.
     pub state: State,
-    /// Whether the endpoint says that it is gone.
+    /// Whether the endpoint responded with 410 Gone.
     pub is_gone: bool,
 }
 
 impl Command {
-    /// The shard that it is for.
+    /// Returns the shard that the command targets.
     #[must_use]
     pub const fn shard(&self) -> u32 {
         match self {
@@ -162,54 +162,54 @@ impl Command {
     }
 }
 
-/// What came of a command that was not refused.
+/// The result of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 pub enum Outcome {
-    /// An endpoint as it stands.
+    /// The endpoint's current state.
     #[stored(since = 6)]
     Endpoint(Box<Endpoint>),
-    /// Deliveries are sent again.
+    /// Deliveries were queued for resending.
     #[stored(since = 6)]
     Replayed(Replayed),
-    /// It is noted.
+    /// The change was recorded.
     #[stored(since = 6)]
     Noted,
 }
 
-/// Deliveries that are sent again.
+/// The result of replaying a batch of deliveries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 2)]
 pub struct Replayed {
-    /// How many.
+    /// The number of deliveries queued.
     pub count: u32,
-    /// The place of the last one, if there may be more.
+    /// The cursor for the next batch, if there may be more.
     pub next: Option<Place>,
 }
 
-/// Why a command was not carried out. Nothing was changed.
+/// The reason why a command was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// There is no endpoint with this id.
+    /// The endpoint does not exist.
     #[error("there is no such endpoint")]
     #[stored(since = 6)]
     UnknownEndpoint,
-    /// There is no delivery with this id, or not any more.
+    /// The delivery does not exist or has expired.
     #[error("there is no such delivery; they are kept for 30 days")]
     #[stored(since = 6)]
     UnknownDelivery,
-    /// The account has as many as it may.
+    /// The account has reached its limit of endpoints.
     #[error("at most {ENDPOINTS_MAX} endpoints")]
     #[stored(since = 6)]
     TooManyEndpoints,
-    /// Longer than it may be, or more than one command may name.
+    /// The URL is too long, or the command has too many items.
     #[error("an address has at most {URL_BYTES_MAX} bytes, and a command names at most {AT_ONCE_MAX} things")]
     #[stored(since = 6)]
     TooMuch,
 }
 
-/// What changed, for who sends.
+/// A change notification for the delivery worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
-    /// Something waits that did not, or may be sent from now on.
+    /// A delivery was queued, or may have become sendable.
     Waiting,
 }

@@ -1,4 +1,4 @@
-//! Endpoints, and what is delivered to them.
+//! Webhook endpoints and deliveries.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,7 +7,7 @@ use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-/// Text that is no id of this kind.
+/// The error for an invalid endpoint or delivery id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("is no such id")]
 pub struct NotAnId;
@@ -20,7 +20,7 @@ macro_rules! id {
         pub struct $name(pub u128);
 
         impl $name {
-            /// What its text begins with.
+            /// The prefix of the id's text form.
             pub const PREFIX: &'static str = $prefix;
         }
 
@@ -44,16 +44,17 @@ macro_rules! id {
 }
 
 id! {
-    /// An endpoint's id, made by who adds it.
+    /// An endpoint's id, chosen by the submitter of the command that adds it.
     EndpointId "whe_"
 }
 id! {
-    /// What a delivery is known by: a hash of its cause. Two endpoints that hear of the same have the same.
+    /// A delivery's id: a hash of its cause. Deliveries of the same change to different endpoints share the
+    /// id.
     DeliveryId "whd_"
 }
 
 impl DeliveryId {
-    /// The id of what is told for a cause.
+    /// Derives the id from a cause.
     #[must_use]
     pub fn of(cause: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
@@ -66,43 +67,43 @@ impl DeliveryId {
     }
 }
 
-/// What programs hear of.
+/// A webhook event type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum Kind {
-    /// A booking is paid, or was free: its tickets are valid.
+    /// A booking was paid or was free, so its tickets are valid.
     #[stored(since = 6)]
     BookingPaid,
-    /// The payment came when the places were gone: the money goes back.
+    /// The payment arrived after the seats were gone, and is refunded.
     #[stored(since = 6)]
     BookingUnfulfilled,
     /// Tickets of a booking were cancelled.
     #[stored(since = 6)]
     BookingCancelled,
-    /// Money goes back, and the tickets stay valid.
+    /// A refund was issued, and the tickets stay valid.
     #[stored(since = 6)]
     BookingRefunded,
     /// The buyer disputes the payment, or a dispute has ended.
     #[stored(since = 6)]
     BookingDisputed,
-    /// A ticket has passed to somebody else.
+    /// A ticket was transferred.
     #[stored(since = 6)]
     TicketPassed,
     /// A performance was announced.
     #[stored(since = 6)]
     PerformanceScheduled,
-    /// A performance is at another time or place, or sold on other terms.
+    /// A performance's time, location or terms of sale changed.
     #[stored(since = 6)]
     PerformanceChanged,
-    /// A performance was called off.
+    /// A performance was canceled.
     #[stored(since = 6)]
     PerformanceCancelled,
-    /// Somebody wants to see whether an endpoint answers. It is told to that one only.
+    /// A test delivery, sent to a single endpoint.
     #[stored(since = 6)]
     Test,
 }
 
 impl Kind {
-    /// Those that can be chosen.
+    /// The event types that endpoints can subscribe to.
     pub const ALL: [Self; 9] = [
         Self::BookingPaid,
         Self::BookingUnfulfilled,
@@ -115,7 +116,7 @@ impl Kind {
         Self::PerformanceCancelled,
     ];
 
-    /// The stable word that programs know it by.
+    /// Returns the stable name used in the API.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -132,13 +133,13 @@ impl Kind {
         }
     }
 
-    /// The one with this word, of those that can be chosen.
+    /// Looks up a subscribable event type by name.
     #[must_use]
     pub fn by_word(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.word() == word)
     }
 
-    /// Its bit in [`Kinds`], which stays.
+    /// Returns the type's bit in [`Kinds`]. The values are stored and must never change.
     const fn bit(self) -> u32 {
         match self {
             Self::BookingPaid => 1,
@@ -155,7 +156,7 @@ impl Kind {
     }
 }
 
-/// Some kinds.
+/// A set of webhook event types.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Stored, Deserialize)]
 #[serde(transparent)]
 #[stored(since = 6)]
@@ -167,19 +168,19 @@ fn level_of_kinds(bits: &u32) -> Level {
 }
 
 impl Kinds {
-    /// Whether a kind is among them.
+    /// Returns whether the set contains `kind`.
     #[must_use]
     pub const fn has(self, kind: Kind) -> bool {
         self.0 & kind.bit() != 0
     }
 
-    /// Whether there are none.
+    /// Returns whether the set is empty.
     #[must_use]
     pub const fn are_none(self) -> bool {
         self.0 == 0
     }
 
-    /// Each of them.
+    /// Iterates over the types in the set.
     pub fn iter(self) -> impl Iterator<Item = Kind> {
         Kind::ALL.into_iter().filter(move |kind| self.has(*kind))
     }
@@ -202,112 +203,112 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// A program of an organizer's.
+/// An organizer's webhook endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 9)]
 pub struct Endpoint {
-    /// Its id.
+    /// The unique id of the endpoint.
     pub id: EndpointId,
-    /// Whose it is.
+    /// The account that owns the endpoint.
     pub account: AccountId,
-    /// Where it is: a URL.
+    /// The URL that deliveries are sent to.
     pub url: String,
-    /// What it hears of.
+    /// The subscribed event types.
     pub kinds: Kinds,
-    /// What signs for it.
+    /// The signing secret.
     pub secret: Secret,
-    /// The secret of before, which signs as well until an instant in milliseconds since 1970.
+    /// The previous secret, and the time until which it is also used for signing, in Unix milliseconds.
     pub former: Option<(Secret, u64)>,
-    /// When it was added, in milliseconds since 1970.
+    /// The creation time, in Unix milliseconds.
     pub added_ms: u64,
-    /// Whether anything is sent there.
+    /// Whether the endpoint is enabled.
     pub standing: Standing,
-    /// How many deliveries are kept for it.
+    /// The number of stored deliveries.
     pub kept: u32,
 }
 
-/// Whether anything is sent to an endpoint.
+/// The status of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum Standing {
-    /// It is.
+    /// Enabled.
     #[stored(since = 6)]
     On,
-    /// Its organizer switched it off.
+    /// Disabled by the organizer.
     #[stored(since = 6)]
     Off,
-    /// It answered at an instant (milliseconds since 1970) that it is gone.
+    /// Disabled because it responded with 410 Gone at this time, in Unix milliseconds.
     #[stored(since = 6)]
     Gone(u64),
 }
 
-/// Something that happened, as far as a program is told of it.
+/// A webhook event: the payload of a delivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 7)]
 pub struct Happening {
-    /// What.
+    /// The event type.
     pub kind: Kind,
-    /// When, in milliseconds since 1970.
+    /// The time it occurred, in Unix milliseconds.
     pub at_ms: u64,
-    /// Of which event.
+    /// The related catalog event.
     pub event: Option<EventId>,
-    /// Of which performance.
+    /// The related performance.
     pub performance: Option<PerformanceId>,
-    /// Which order.
+    /// The related order.
     pub order: Option<OrderId>,
-    /// Which ticket.
+    /// The related ticket.
     pub ticket: Option<TicketId>,
-    /// The money that came, or goes back.
+    /// The amount paid or refunded.
     pub amount: Option<Money>,
 }
 
-/// An attempt to deliver something.
+/// A delivery attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 4)]
 pub struct Attempt {
-    /// When, in milliseconds since 1970.
+    /// The time of the attempt, in Unix milliseconds.
     pub at_ms: u64,
-    /// How long it took, in milliseconds.
+    /// The duration, in milliseconds.
     pub took_ms: u32,
-    /// The HTTP status of the answer; none if there was no answer.
+    /// The HTTP status; `None` if there was no response.
     pub status: Option<u16>,
-    /// What the answer says, or why there was none; some words of it.
+    /// The start of the response, or the reason why there was none.
     pub said: String,
 }
 
-/// Where a delivery stands.
+/// The status of a delivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 pub enum State {
-    /// It is to be sent, not before this instant in milliseconds since 1970.
+    /// Pending, with the earliest time of the next attempt in Unix milliseconds.
     #[stored(since = 6)]
     Waiting(u64),
-    /// The program has it.
+    /// The endpoint accepted the delivery.
     #[stored(since = 6)]
     Delivered,
-    /// It is not tried any more.
+    /// Retries have stopped.
     #[stored(since = 6)]
     GivenUp,
 }
 
-/// Something that an endpoint is told.
+/// The delivery of one webhook event to one endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 6, fields = 9)]
 pub struct Delivery {
-    /// Its id, the same for each attempt.
+    /// The delivery's id, the same for every attempt.
     pub id: DeliveryId,
-    /// To which endpoint.
+    /// The target endpoint.
     pub endpoint: EndpointId,
-    /// Whose that is.
+    /// The account that owns the endpoint.
     pub account: AccountId,
-    /// What is told.
+    /// The payload.
     pub happening: Happening,
-    /// When it was taken in, in milliseconds since 1970.
+    /// The time it was first queued, in Unix milliseconds.
     pub told_ms: u64,
-    /// Since when it is tried, in milliseconds since 1970: later if it was asked for again.
+    /// The start of the current series of attempts, in Unix milliseconds. A replay resets it.
     pub tried_ms: u64,
-    /// How many times it was tried in vain since then.
+    /// The number of failed attempts in the current series.
     pub failures: u16,
-    /// The last attempts, the first first.
+    /// The most recent attempts, oldest first.
     pub attempts: Vec<Attempt>,
-    /// Where it stands.
+    /// The delivery status.
     pub state: State,
 }

@@ -1,21 +1,24 @@
-//! Webhooks: what organizers' own programs hear of what happens to their events' bookings and dates.
+//! Webhooks, which notify organizers' systems of changes to their bookings and performances.
 //!
-//! An organizer names [endpoints](Endpoint): addresses of programs, each with the kinds of happenings that it wants and a secret by which
-//! it knows who tells it. They are kept in the shard of the organizer's account.
+//! An organizer registers [endpoints](Endpoint). Each has a URL, the event types it subscribes to, and a
+//! signing secret that lets the receiver authenticate deliveries. Endpoints are stored in the shard of the
+//! organizer's account.
 //!
-//! What happened in a venue's group leaves a task in that group's outbox, in the same commit. From there it is brought here: each endpoint
-//! that wants it gets a [`Delivery`], under an id that is made of the cause, so that what is brought twice is there once. The home of the
-//! shard sends what waits, and notes what came back. A program that does not take it is asked again for three days; what was cut off is
-//! sent again under the same id. So a program hears of everything at least once, and knows by the id what it has heard.
+//! A change in a venue's group adds a task to that group's outbox in the same commit. The outbox forwards it
+//! here, and each subscribed endpoint gets a [`Delivery`]. Its id is derived from the cause, so forwarding it
+//! twice creates only one. The shard's leader sends pending deliveries and records the responses. Failed
+//! deliveries are retried for three days, and interrupted ones are resent with the same id. Delivery is
+//! therefore at least once, and receivers can deduplicate by id.
 //!
-//! One that answers that it is gone is switched off. What happens meanwhile waits until it is switched on again, or is too old.
+//! An endpoint that responds with 410 Gone is disabled. New deliveries then wait until it is re-enabled or
+//! they expire.
 //!
-//! A delivery says which things it is about, not how they stand: programs read that where everybody does, so what comes late or in
-//! another order misleads nobody.
+//! A delivery identifies the affected objects but does not carry their state. Receivers fetch that from the
+//! API, so late or reordered deliveries are harmless.
 //!
 //! Reading order: [`entity`], [`command`], `part` with its `tables`.
 //!
-//! **Architecture invariant**: nothing here knows HTTP, or how a delivery is written.
+//! **Architecture invariant**: this module does not deal with HTTP or the payload format.
 
 pub mod command;
 pub mod entity;

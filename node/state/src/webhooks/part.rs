@@ -1,4 +1,4 @@
-//! The webhooks' part of the state machine: every write to their tables.
+//! The webhooks part of the state machine. All writes to its tables happen here.
 
 use std::collections::BTreeSet;
 
@@ -17,11 +17,12 @@ use crate::part::{Entry, Part};
 use crate::partition::Partition;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How long a delivery is kept, in milliseconds.
+/// The retention period of a delivery, in milliseconds.
 const KEPT_MS: u64 = 30 * DAY_MS;
-/// How long a secret signs that was replaced, in milliseconds.
+/// How long a replaced secret is still used for signing, in milliseconds.
 const FORMER_MS: u64 = DAY_MS;
-/// How many old deliveries a command clears away beside as many as it tells, so that they do not pile up.
+/// How many more expired deliveries a command may delete than it has payloads, so that they do not
+/// accumulate.
 const SWEPT_MIN: usize = 8;
 
 /// The webhooks of one group.
@@ -30,16 +31,16 @@ pub struct Webhooks {
 }
 
 impl Webhooks {
-    /// Webhooks whose tables have names under `namespace`.
+    /// Creates the part with its tables under `namespace`.
     #[must_use]
     pub fn new(namespace: &str) -> Self {
         Self { names: Names::new(namespace) }
     }
 
-    /// The shards that have endpoints.
+    /// Returns the shards that contain endpoints.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, Broken> {
         if self.names.are_in(state)? {
             Tables::open(state, &self.names)?.shards()
@@ -55,7 +56,7 @@ impl Part for Webhooks {
     type Refusal = Refusal;
     type Change = Change;
 
-    /// Creates nothing: see `tables`.
+    /// Does nothing, because the tables are created on first use; see `tables`.
     fn open(&mut self, _state: &WriteTransaction, _all: &mut Vec<Change>) -> Result<(), Broken> {
         Ok(())
     }
@@ -96,7 +97,7 @@ impl Part for Webhooks {
     }
 }
 
-/// Why a step ends early.
+/// The reason why a command was aborted.
 enum Stop {
     Refused(Refusal),
     Broken(Broken),
@@ -226,7 +227,7 @@ impl Step<'_> {
         self.put(endpoint)
     }
 
-    /// Has an endpoint told what it was not told before.
+    /// Queues deliveries for an endpoint, skipping those that already exist.
     fn tell<'h>(
         &mut self,
         mut endpoint: Endpoint,
@@ -275,7 +276,7 @@ impl Step<'_> {
         some.iter().try_for_each(|delivery| self.replay(delivery))?;
         let last = some.last().filter(|_last| some.len() == AT_ONCE_MAX);
         let next = last.map(|last| (last.told_ms, last.id));
-        // At most `AT_ONCE_MAX`.
+        // The length is at most `AT_ONCE_MAX`, so the cast is safe.
         Ok(Outcome::Replayed(Replayed { count: some.len() as u32, next }))
     }
 
@@ -288,7 +289,7 @@ impl Step<'_> {
             self.tables.put_endpoint(&Endpoint { standing, ..endpoint })?;
         }
         let Some(before) = self.tables.delivery(result.endpoint, result.delivery)? else { return Ok(()) };
-        // What is settled twice, or about an attempt from before it was asked for again, changes nothing.
+        // Ignore duplicate results, and results of attempts made before a replay.
         let is_known = before.attempts.iter().any(|attempt| attempt.at_ms == result.attempt.at_ms);
         if is_known || before.tried_ms != result.tried_ms || !matches!(before.state, State::Waiting(_)) {
             return Ok(());

@@ -1,15 +1,16 @@
-//! The webhooks' tables.
+//! The tables of the webhooks part.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | `webhooks_endpoints` | shard, account id, endpoint id | [`Endpoint`] |
 //! | `webhooks_deliveries` | endpoint id, delivery id | [`Delivery`] |
-//! | `webhooks_waiting` | endpoint id, instant, delivery id | account id: what is to be sent when |
-//! | `webhooks_log` | endpoint id, instant, delivery id | – : what was told when |
-//! | `webhooks_ages` | instant, endpoint id, delivery id | – : the same over all endpoints, for what is too old |
+//! | `webhooks_waiting` | endpoint id, due time, delivery id | account id; the delivery queue |
+//! | `webhooks_log` | endpoint id, creation time, delivery id | none; each endpoint's delivery log |
+//! | `webhooks_ages` | creation time, endpoint id, delivery id | none; indexes all deliveries by age, for expiry |
 //!
-//! All names stand under the group's namespace. Values are records with a checksum. The tables are made with the first endpoint: a
-//! group below level 6 has none, so that nodes which do not know them can take its state.
+//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
+//! created with the first endpoint. A group below feature level 6 therefore has none, so older nodes can
+//! still install its snapshots.
 
 use std::collections::BTreeSet;
 
@@ -21,19 +22,19 @@ use super::entity::{Delivery, DeliveryId, Endpoint, EndpointId, Standing, State}
 use crate::tables::read_table;
 
 type Records = &'static [u8];
-/// Shard, account and endpoint.
+/// Shard, account id, endpoint id.
 type Owned = (u32, u128, u128);
-/// Endpoint and delivery.
+/// Endpoint id, delivery id.
 type Name = (u128, u128);
-/// Endpoint, instant and delivery.
+/// Endpoint id, time, delivery id.
 type Due = (u128, u64, u128);
-/// Instant, endpoint and delivery.
+/// Time, endpoint id, delivery id.
 type Age = (u64, u128, u128);
 
-/// A place in an endpoint's log: when something was told, and what.
+/// A cursor in an endpoint's delivery log: a delivery's creation time and id.
 pub type Place = (u64, DeliveryId);
 
-/// The names of the tables of one group.
+/// The table names for one group.
 #[derive(Debug, Clone)]
 pub(super) struct Names {
     endpoints: String,
@@ -63,7 +64,7 @@ impl Names {
         visitor.table::<Age, ()>(TableDefinition::new(&self.ages))
     }
 
-    /// Whether anybody ever had an endpoint.
+    /// Returns whether the tables have been created.
     pub(super) fn are_in(&self, state: &WriteTransaction) -> Result<bool, Broken> {
         Ok(state.list_tables()?.any(|table| table.name() == self.endpoints))
     }
@@ -79,7 +80,7 @@ pub(super) struct Tables<'t> {
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables and creates those that are missing.
+    /// Opens the tables, creating missing ones.
     pub(super) fn open(state: &'t WriteTransaction, names: &Names) -> Result<Self, Broken> {
         Ok(Self {
             endpoints: state.open_table(TableDefinition::new(&names.endpoints))?,
@@ -103,7 +104,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Removes an endpoint with all that was told to it.
+    /// Deletes an endpoint and all its deliveries.
     pub(super) fn remove_endpoint(&mut self, endpoint: &Endpoint) -> Result<(), Broken> {
         let id = endpoint.id.0;
         for row in self.log.range((id, 0, 0)..=(id, u64::MAX, u128::MAX))? {
@@ -121,7 +122,7 @@ impl<'t> Tables<'t> {
         self.deliveries.get((endpoint.0, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// Writes a delivery; `before` is how it stands there.
+    /// Stores a delivery. `before` is the currently stored version, if any.
     pub(super) fn put(&mut self, delivery: &Delivery, before: Option<&Delivery>) -> Result<(), Broken> {
         let (endpoint, id) = (delivery.endpoint.0, delivery.id.0);
         match before {
@@ -154,7 +155,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Removes the oldest deliveries that were told before an instant.
+    /// Deletes up to `max` of the oldest deliveries created before `before_ms`.
     pub(super) fn sweep(&mut self, before_ms: u64, max: usize) -> Result<(), Broken> {
         let mut old = Vec::new();
         for row in self.ages.range(..(before_ms, 0, 0))?.take(max) {
@@ -171,15 +172,15 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Removes the oldest deliveries of an endpoint; tells how many there were.
+    /// Deletes up to `count` of an endpoint's oldest deliveries, and returns how many were deleted.
     pub(super) fn remove_oldest(&mut self, endpoint: EndpointId, count: u32) -> Result<u32, Broken> {
         let oldest = self.after(endpoint, (0, DeliveryId(0)), count as usize)?;
         oldest.iter().try_for_each(|delivery| self.remove(delivery))?;
-        // At most `count`.
+        // The length is at most `count`, so the cast is safe.
         Ok(oldest.len() as u32)
     }
 
-    /// At most `limit` deliveries of an endpoint after a place in its log, in order.
+    /// Returns up to `limit` of an endpoint's deliveries after a cursor, oldest first.
     pub(super) fn after(
         &self,
         endpoint: EndpointId,
@@ -201,7 +202,7 @@ impl<'t> Tables<'t> {
         Ok(found)
     }
 
-    /// The shards that have an endpoint.
+    /// Returns the shards that contain an endpoint.
     pub(super) fn shards(&self) -> Result<BTreeSet<u32>, Broken> {
         let mut shards = BTreeSet::new();
         let mut next = Some(0);
@@ -218,7 +219,7 @@ const fn owned(account: AccountId, id: EndpointId) -> Owned {
     (account.partition(), account.0, id.0)
 }
 
-/// The first added first.
+/// Returns an account's endpoints, oldest first.
 fn endpoints_of(
     table: &impl ReadableTable<Owned, Records>,
     account: AccountId,
@@ -231,32 +232,32 @@ fn endpoints_of(
     Ok(endpoints)
 }
 
-/// The tables as of one commit.
+/// A read-only view of the tables as of one commit.
 pub struct Snapshot<'t> {
     state: &'t ReadTransaction,
     names: Names,
 }
 
 impl<'t> Snapshot<'t> {
-    /// The webhooks of the group that has this namespace.
+    /// Creates a view of the webhooks in the group with this namespace.
     #[must_use]
     pub fn new(state: &'t ReadTransaction, namespace: &str) -> Self {
         Self { state, names: Names::new(namespace) }
     }
 
-    /// An account's endpoints, the first added first.
+    /// Returns an account's endpoints, oldest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn endpoints(&self, account: AccountId) -> Result<Vec<Endpoint>, Broken> {
         let table = read_table::<Owned, Records>(self.state, &self.names.endpoints)?;
         table.map_or_else(|| Ok(Vec::new()), |table| endpoints_of(&table, account))
     }
 
-    /// An endpoint.
+    /// Looks up an endpoint by account and id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn endpoint(&self, account: AccountId, id: EndpointId) -> Result<Option<Endpoint>, Broken> {
         let Some(table) = read_table::<Owned, Records>(self.state, &self.names.endpoints)? else {
             return Ok(None);
@@ -264,10 +265,10 @@ impl<'t> Snapshot<'t> {
         table.get(owned(account, id))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// The endpoints that something waits for and that are switched on, each with the instant from which on the first is to be sent.
+    /// Returns the enabled endpoints that have pending deliveries, each with its earliest due time.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn waiting(&self) -> Result<Vec<(Endpoint, u64)>, Broken> {
         let Some(waiting) = read_table::<Due, u128>(self.state, &self.names.waiting)? else {
             return Ok(Vec::new());
@@ -287,10 +288,11 @@ impl<'t> Snapshot<'t> {
         Ok(found)
     }
 
-    /// At most `limit` deliveries that an endpoint is to be sent by now; and when the next one is, if there are no more.
+    /// Returns up to `limit` of an endpoint's deliveries due at `now_ms`, and the due time of the next
+    /// remaining one.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn due(
         &self,
         endpoint: EndpointId,
@@ -311,10 +313,10 @@ impl<'t> Snapshot<'t> {
         Ok((due, None))
     }
 
-    /// A delivery.
+    /// Looks up a delivery by endpoint and id.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn delivery(&self, endpoint: EndpointId, id: DeliveryId) -> Result<Option<Delivery>, Broken> {
         let Some(table) = read_table::<Name, Records>(self.state, &self.names.deliveries)? else {
             return Ok(None);
@@ -322,10 +324,10 @@ impl<'t> Snapshot<'t> {
         table.get((endpoint.0, id.0))?.map(|record| decode(record.value())).transpose()
     }
 
-    /// At most `limit` deliveries to an endpoint before a place in its log, the latest first.
+    /// Returns up to `limit` of an endpoint's deliveries before the cursor `before`, newest first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// Fails on a storage error.
     pub fn log(
         &self,
         endpoint: EndpointId,

@@ -1,4 +1,4 @@
-//! The part by itself: commands against its tables.
+//! Tests that apply commands to the webhooks part in isolation.
 
 use marquee_ledger::{AccountId, Position};
 use redb::{Database, ReadableDatabase as _};
@@ -63,13 +63,13 @@ impl Bench {
         self.read(|state| state.delivery(EndpointId(endpoint), DeliveryId(id)).unwrap().unwrap())
     }
 
-    /// What an endpoint is to be sent now, and when the next thing is.
+    /// Returns an endpoint's deliveries that are due now, and the due time of the next one.
     fn due(&self, endpoint: u128) -> (Vec<u128>, Option<u64>) {
         let (due, next_ms) = self.read(|state| state.due(EndpointId(endpoint), self.now_ms, 10).unwrap());
         (due.into_iter().map(|delivery| delivery.id.0).collect(), next_ms)
     }
 
-    /// The endpoints that something waits for.
+    /// Returns the endpoints that have pending deliveries.
     fn waiting(&self) -> Vec<u128> {
         self.read(|state| state.waiting().unwrap().into_iter().map(|(endpoint, _ms)| endpoint.id.0).collect())
     }
@@ -79,7 +79,7 @@ impl Bench {
         log.into_iter().map(|delivery| delivery.id.0).collect()
     }
 
-    /// Notes an attempt at this instant.
+    /// Records an attempt at the current time.
     fn settle(&mut self, endpoint: u128, id: u128, status: u16, state: State) -> Settled {
         let said = "é".repeat(400);
         let settled = Settled {
@@ -133,7 +133,7 @@ fn an_attempt_is_noted_once_and_says_when_the_next_is() {
     assert_eq!((bench.delivery(1, 1).attempts.len(), bench.delivery(1, 2).failures), (ATTEMPTS_KEPT, 0));
     assert_eq!(bench.due(1), (vec![], Some(next_ms)));
 
-    // It was asked for again while an attempt was under way: that one is not the last.
+    // The result of an attempt that was in flight during a replay is ignored.
     bench.now_ms = next_ms;
     bench.ask(&Command::Replay { account: ANN, id: EndpointId(1), delivery: DeliveryId(1) }).unwrap();
     bench
@@ -175,7 +175,7 @@ fn what_was_told_since_an_instant_is_sent_again_some_at_a_time() {
     bench.tell(ANN, (0..count).map(paid).collect());
     bench.tell(ANN, vec![paid(count)]);
     let mut after = (bench.now_ms, DeliveryId(0));
-    // The place itself is left out, which is that of the first.
+    // The cursor is exclusive, so the first delivery is skipped.
     let mut replay = |after| bench.ask(&Command::ReplayAfter { account: ANN, id: EndpointId(1), after });
     let Ok(Outcome::Replayed(first)) = replay(after) else { panic!() };
     after = first.next.unwrap();

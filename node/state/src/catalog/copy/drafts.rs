@@ -1,4 +1,5 @@
-//! The drafts in the copy. They stand apart from the events, and only the methods here give them out.
+//! Draft events in the in-memory catalog. They are stored separately from published events, and only these
+//! methods return them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,52 +32,53 @@ impl Drafts {
 }
 
 impl CatalogIndex {
-    /// An event that is not published yet.
+    /// Looks up an unpublished event by id.
     #[must_use]
     pub fn draft(&self, id: EventId) -> Option<&Arc<Event>> {
         self.drafts.by_id.get(&id)
     }
 
-    /// The drafts of all organizers, in the order in which they were made.
+    /// Iterates over all organizers' drafts in creation order.
     pub fn drafts(&self) -> impl Iterator<Item = &Arc<Event>> {
         self.drafts.by_id.values()
     }
 
-    /// The drafts that have a time of publication, with it, the earliest first.
+    /// Iterates over the drafts scheduled for publication, with their times, earliest first.
     pub fn publications(&self) -> impl Iterator<Item = (u64, EventId)> {
         self.drafts.by_publication.iter().copied()
     }
 
-    /// A public event, or a draft whose preview link has this key.
+    /// Returns a published event, or a draft whose preview key matches `key`.
     #[must_use]
     pub fn event_or_preview(&self, id: EventId, key: &str) -> Option<&Arc<Event>> {
         self.event_or_draft(id).filter(|event| event.showcase.draft.is_none_or(|draft| draft.preview.is(key)))
     }
 
-    /// An event, published or not: for its owner's eyes.
+    /// Returns an event even if it is a draft. Show the result only to its owner.
     #[must_use]
     pub fn event_or_draft(&self, id: EventId) -> Option<&Arc<Event>> {
         self.event(id).or_else(|| self.draft(id))
     }
 
-    /// A performance, published or not: for its owner's eyes.
+    /// Returns a performance even if its event is a draft. Show the result only to its owner.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<&Arc<Performance>> {
         self.performances.get(&id)
     }
 
-    /// All public events, then all drafts.
+    /// Iterates over all published events, then all drafts.
     pub fn events_and_drafts(&self) -> impl Iterator<Item = &Arc<Event>> {
         self.events_all().chain(self.drafts())
     }
 
-    /// Whether a venue has any performance, published or not.
+    /// Returns whether a venue has any performance, published or not.
     #[must_use]
     pub fn has_performances(&self, venue: VenueId) -> bool {
         self.by_venue.range((venue, 0, PerformanceId(0))..).next().is_some_and(|first| first.0 == venue)
     }
 
-    /// The performances that became public from then on: when they were made, or with their event. Walks all events.
+    /// Iterates over the performances that became public at or after `from_ms`, by being created or through
+    /// their event's publication. Scans all events.
     pub fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let published = self.events_all().filter(move |event| event.announced_ms() >= from_ms);
         let drafted = published.flat_map(|event| self.performances_of(event.id));

@@ -1,4 +1,5 @@
-//! Reading the copy twice in one thread. A lock that prefers writers would make the second read wait for the first, for ever.
+//! A reentrant read guard for the in-memory catalog. With a writer-preferring lock, a second read on the same
+//! thread could otherwise deadlock.
 
 use std::cell::RefCell;
 use std::ops::Deref;
@@ -8,15 +9,16 @@ use parking_lot::{RwLock, RwLockReadGuard};
 use super::CatalogIndex;
 
 thread_local! {
-    /// The address of the lock, for each guard of this thread. Guards cannot be sent to another.
+    /// The memory address of the lock behind each guard that this thread holds. Guards cannot move between
+    /// threads.
     static HELD: RefCell<Vec<usize>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The index, which does not change while this lives.
+/// A read guard on the index, which cannot change while the guard exists.
 pub struct CatalogGuard<'c>(RwLockReadGuard<'c, CatalogIndex>);
 
 impl<'c> CatalogGuard<'c> {
-    /// Locks by `first`; a thread that has the lock already gets it again at once.
+    /// Acquires the lock by calling `first`, or recursively without waiting if this thread already holds it.
     pub(super) fn of(
         lock: &'c RwLock<CatalogIndex>,
         first: impl FnOnce() -> RwLockReadGuard<'c, CatalogIndex>,

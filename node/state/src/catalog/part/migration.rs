@@ -1,4 +1,4 @@
-//! How venues come and go; see [`migration`](crate::catalog::migration).
+//! Applies the steps of a venue migration; see [`migration`](crate::catalog::migration).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ impl Step<'_, '_> {
         let venue = step.ledger.venue;
         match &step.ledger.act {
             Act::Prepare | Act::Depart { .. } | Act::Stay | Act::Yield { .. } => self.follow(step),
-            // Orders only: nothing of the catalog follows.
+            // These steps affect only orders, not catalog entities.
             Act::Judge { .. }
             | Act::Late { .. }
             | Act::Withdraw { .. }
@@ -39,7 +39,7 @@ impl Step<'_, '_> {
             Act::Arrive(piece) => {
                 check_items(venue, &step.items)?;
                 let outcome = self.follow(step)?;
-                // A piece that was here before may be older than what came after it.
+                // Ignore a redelivered earlier chunk, which could overwrite newer records.
                 if let Outcome::Transferred(marquee_ledger::Outcome::Stands(Standing {
                     stage: Stage::Arriving(arrival),
                     ..
@@ -55,7 +55,7 @@ impl Step<'_, '_> {
         }
     }
 
-    /// Asks the ledger, and stands as it does.
+    /// Applies the step to the ledger, and mirrors the ledger's resulting migration status.
     fn follow(&mut self, step: &migration::Step) -> Result<Outcome, Stop> {
         let outcome = self.sales.ask(marquee_ledger::Command::Transfer(Box::new(step.ledger.clone())))?;
         let outcome = outcome.map_err(Refusal::Sale)?;
@@ -73,7 +73,8 @@ impl Step<'_, '_> {
         if before.is_some_and(|before| before.stage == MigrationStage::Frozen)
             && migration.stage == MigrationStage::Owned
         {
-            // It stays. Who opened their replica while it was frozen has told nothing of it.
+            // The venue stays here. Republish it, because replicas opened during the freeze did not publish
+            // it.
             for name in self.tables.items(venue)? {
                 self.tell_item(name)?;
             }
@@ -86,7 +87,8 @@ impl Step<'_, '_> {
         let is_arriving =
             self.migrations.get(&venue).is_some_and(|migration| migration.stage == MigrationStage::Arriving);
         let Some(manifest) = step.manifest.as_ref().filter(|_manifest| is_arriving) else {
-            // It has settled already, or never will: the ledger says which, unless it would settle without a manifest.
+            // The venue has already settled or never will, and the ledger reports which. An arriving venue
+            // must not settle without a manifest.
             if is_arriving {
                 return Err(incomplete());
             }
@@ -95,7 +97,7 @@ impl Step<'_, '_> {
         check_items(venue, &step.items)?;
         self.check_manifest(manifest, &step.items)?;
         let outcome = self.follow(step)?;
-        // Nothing is refused from here on.
+        // No refusals past this point.
         self.put_items(&step.items)?;
         let wanted: BTreeSet<ItemName> = manifest.items.iter().map(|(name, _hash)| *name).collect();
         for name in self.tables.items(venue)? {
@@ -104,7 +106,7 @@ impl Step<'_, '_> {
             }
         }
         self.tables.raise_counter(manifest.counter)?;
-        // What is told of it from here on is newer than anything that its former group told.
+        // Ensure that future stamps exceed all those of the venue's previous group.
         let lead = (manifest.stamp + 1).saturating_sub(self.at_index);
         if lead > *self.news_lead {
             *self.news_lead = lead;
@@ -116,7 +118,7 @@ impl Step<'_, '_> {
         Ok(outcome)
     }
 
-    /// Refuses unless all that the manifest names is here, or comes along.
+    /// Refuses unless every record in the manifest is already stored or is included in `along`.
     fn check_manifest(&self, manifest: &Manifest, along: &[Item]) -> Result<(), Stop> {
         let along: BTreeMap<ItemName, &Item> = along.iter().map(|item| (item.name, item)).collect();
         for (name, hash) in &manifest.items {
@@ -134,7 +136,8 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    /// Removes what is here of a venue, first the ledger's rows, at most so many; fewer means that none is left.
+    /// Deletes up to `limit` of a venue's rows, starting with the ledger's. A lower count in the result means
+    /// that none remain.
     fn clear(&mut self, step: &migration::Step, limit: u32) -> Result<Outcome, Stop> {
         let ledger = self.sales.ask(marquee_ledger::Command::Transfer(Box::new(step.ledger.clone())))?;
         let marquee_ledger::Outcome::Treated { count } = ledger.map_err(Refusal::Sale)? else {
@@ -168,7 +171,8 @@ impl Step<'_, '_> {
         self.tables.put_item(name, None)
     }
 
-    /// Makes an item be found by what it belongs to, and by its owner's name for it, unless that is taken here.
+    /// Indexes a record under its parents, and under its external key unless that key is already taken in
+    /// this group.
     fn link_item(&mut self, name: ItemName) -> Result<(), Broken> {
         let Some((kind, stamp, parents)) = self.relations(name)? else { return Ok(()) };
         for parent in parents {
@@ -197,7 +201,7 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    /// What an item that is here is called by its owner, and what it belongs to.
+    /// Returns a stored record's kind, metadata and parent ids.
     fn relations(&self, name: ItemName) -> Result<Option<(EntityKind, Stamp, Vec<u128>)>, Broken> {
         let Some(item) = self.tables.item(name)? else { return Ok(None) };
         Ok(Some(match name.kind {
@@ -229,7 +233,7 @@ impl Step<'_, '_> {
     }
 }
 
-/// Refuses records that are another venue's, or none.
+/// Refuses records that are malformed or belong to another venue.
 fn check_items(venue: u32, items: &[Item]) -> Result<(), Refusal> {
     for Item { name, record } in items {
         let bytes = &record.0;

@@ -1,4 +1,5 @@
-//! Edits of [pictures](crate::catalog::pictures). One that changes nothing makes no version.
+//! Applies edits to [images](crate::catalog::pictures). An edit that changes nothing does not increment the
+//! version.
 
 use std::sync::Arc;
 

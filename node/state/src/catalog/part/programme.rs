@@ -37,7 +37,7 @@ impl Step<'_, '_> {
         self.change_drafts(&due, |_draft| None)
     }
 
-    /// An event for which `change` leaves no draft is published.
+    /// Applies `change` to each draft, and publishes the event if it returns `None`.
     fn change_drafts(
         &mut self,
         ids: &BTreeSet<EventId>,
@@ -48,7 +48,7 @@ impl Step<'_, '_> {
         }
         let events = ids.iter().map(|id| self.event(*id)).collect::<Result<Vec<_>, _>>()?;
         events.iter().try_for_each(|event| self.is_own(event.stamp.owner))?;
-        // Nothing is refused from here on.
+        // No refusals past this point.
         let mut version = 0;
         for mut event in events {
             let draft = event.showcase.draft.and_then(&change);
@@ -70,7 +70,7 @@ impl Step<'_, '_> {
             if is_promoted && self.tables.promoted_count(owner)? >= PROMOTED_MAX {
                 return Err(Refusal::TooManyPromoted.into());
             }
-            // Nothing is refused from here on.
+            // No refusals past this point.
             self.tables.put_promoted(owner, id, is_promoted)?;
             event.showcase.is_promoted = is_promoted;
             self.rewrite_event(&mut event)?;

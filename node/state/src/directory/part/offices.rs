@@ -1,4 +1,4 @@
-//! Box offices that are confined to their venues.
+//! Directory commands for confined box offices.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ impl Step<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    /// Notes that a venue is a group's, if that is the group of a confined box office.
+    /// Adds a venue to a confined box office's list. Does nothing for other groups.
     pub(super) fn add_venue(&mut self, group: GroupId, venue: u32) -> Result<(), Broken> {
         if let Some(mut office) = self.tables.offices.get::<Office>(group.0)?
             && office.stolen_ms.is_none()
@@ -67,7 +67,8 @@ impl Step<'_, '_> {
     }
 }
 
-/// Under which name a box office's token is kept: whoever asks to join with it as a full node names a token that is unknown.
+/// Derives the storage key of a box office token, so that using the token to join as a full node fails as an
+/// unknown token.
 fn kept_as(hash: &TokenHash) -> TokenHash {
     blake3::derive_key("marquee 2026 join token of a box office", hash)
 }
