@@ -1,8 +1,8 @@
-//! The commit pipeline alone: callers that propose one small command after the other, a machine
-//! that writes a record for each, real files.
+//! Benchmarks the commit pipeline on real files. Callers propose small commands sequentially, and the state
+//! machine writes one record for each.
 //!
-//! `cargo bench -p marquee-replication`; the files lie under the target folder, so that they are on
-//! a disk. A row's items are commands.
+//! Run with `cargo bench -p marquee-replication`. The files are created under the target folder, so that they
+//! are on a real disk. Reported items are commands.
 
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a benchmark reports, and stops by a panic")]
 
@@ -50,7 +50,7 @@ impl Node {
         Self { runtime, store: Some(store), group: Some(group), folder }
     }
 
-    /// Each caller proposes its share, one command after the other.
+    /// Splits the commands among concurrent callers, each of which proposes its share sequentially.
     fn rush(&self, callers: u64, commands: u64) {
         let group = self.group.as_ref().unwrap();
         self.runtime.block_on(async {
@@ -86,7 +86,7 @@ impl Drop for Node {
     }
 }
 
-/// How many commands a sample has, so that it lasts a few tenths of a second.
+/// Returns the number of commands per sample, chosen so that a sample takes a few tenths of a second.
 fn commands(callers: u64) -> u64 {
     match callers {
         1 => 1_000,

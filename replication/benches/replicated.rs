@@ -1,7 +1,7 @@
-//! Three nodes in one process: commands per second, and how long a group is without a home when its home dies.
+//! Benchmarks three nodes in one process: commands per second, and failover time after the leader dies.
 //!
-//! Run with `cargo bench -p marquee-replication --bench replicated`. The three share the machine's processors and its
-//! disk with each other and with the callers.
+//! Run with `cargo bench -p marquee-replication --bench replicated`. The nodes and the callers share the
+//! machine's CPUs and disk.
 
 #![allow(missing_docs, clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark")]
 
@@ -76,7 +76,7 @@ impl Cluster {
         futures_util::future::select_all(waits).await.0
     }
 
-    /// Each caller proposes its share, one command after the other.
+    /// Splits the commands among concurrent callers, each of which proposes its share sequentially.
     async fn rush(&self, callers: u64, commands: u64) {
         let group = self.home().await.group.clone();
         let callers: Vec<_> = (0..callers)
@@ -94,7 +94,7 @@ impl Cluster {
         }
     }
 
-    /// The home dies; gives the time until another one answers a command.
+    /// Disconnects the leader and returns the time until a new one acknowledges a command.
     async fn death(&mut self) -> Duration {
         let id = self.home().await.id;
         let place = self.nodes.iter().position(|node| node.id == id).unwrap();

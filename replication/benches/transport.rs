@@ -1,6 +1,7 @@
-//! Calls between two nodes over QUIC on loopback, each node on a runtime of its own with one thread.
+//! Benchmarks calls between two nodes over QUIC on loopback. Each node has its own single-worker runtime.
 //!
-//! `cargo bench -p marquee-replication --bench transport`. A row's items are calls; the second bench's are bytes.
+//! Run with `cargo bench -p marquee-replication --bench transport`. `small_calls` reports calls, and
+//! `large_calls` reports bytes.
 
 #![allow(clippy::unwrap_used, reason = "a benchmark stops by a panic")]
 
@@ -60,7 +61,7 @@ impl Pair {
         pair
     }
 
-    /// Each caller asks its share, one question after the other.
+    /// Splits the calls among concurrent callers, each of which makes its share sequentially.
     fn rush(&self, callers: u64, calls: u64, question_bytes: usize) {
         let (runtime, transport) = &self.caller;
         let question = Bytes::from(vec![7; question_bytes]);
@@ -90,7 +91,7 @@ fn small_calls(bencher: Bencher<'_, '_>, callers: u64) {
     bencher.counter(ItemsCount::new(calls)).bench_local(|| pair.rush(callers, calls, 100));
 }
 
-/// As large as the entries of a rush: some thousand commands.
+/// Calls the size of a log entry under peak load: a few thousand commands.
 #[divan::bench(args = [1, 2, 8], sample_count = 10, sample_size = 1)]
 fn large_calls(bencher: Bencher<'_, '_>, callers: u64) {
     const LENGTH: usize = 256 << 10;

@@ -1,12 +1,13 @@
-//! What a node has, in 64 buckets: two nodes compare hashes, and tell each other more only of the buckets that differ.
+//! A summary of a set as 64 hash buckets. Two nodes compare the hashes, then exchange only the contents of
+//! the buckets that differ.
 
 use bytes::Bytes;
 
 pub(crate) const BUCKETS: usize = 64;
-/// The length of encoded buckets.
+/// The size of an encoded summary, in bytes.
 pub(crate) const BUCKETS_BYTES: usize = BUCKETS * 4;
 
-/// FNV-1a: the same on every machine and in every version.
+/// The FNV-1a hash, which is stable across machines and versions.
 #[derive(Clone, Copy)]
 pub(crate) struct Fnv(u64);
 
@@ -25,13 +26,13 @@ impl Fnv {
         self.bytes(&number.to_le_bytes())
     }
 
-    /// All bits of the hash, mixed into 32.
+    /// Folds the hash into 32 bits.
     pub(crate) fn short(self) -> u32 {
         (self.0 ^ (self.0 >> 32)) as u32
     }
 }
 
-/// A hash for each bucket. What is in a bucket is added in any order.
+/// One hash per bucket, independent of the order in which items are added.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Buckets([u32; BUCKETS]);
 
@@ -42,7 +43,7 @@ impl Default for Buckets {
 }
 
 impl Buckets {
-    /// Adds, or takes away, since it is the same.
+    /// Adds or removes an item's hash. With XOR, both are the same operation.
     pub(crate) fn turn(&mut self, bucket: usize, hash: u32) {
         self.0[bucket % BUCKETS] ^= hash;
     }
@@ -51,7 +52,8 @@ impl Buckets {
         self.0.iter().flat_map(|hash| hash.to_le_bytes()).collect()
     }
 
-    /// The buckets in which the other one differs, a bit each; none when it makes no sense.
+    /// Returns a bitmask of the buckets that differ from the encoded summary `other`, or `None` if it is
+    /// malformed.
     pub(crate) fn differing(&self, other: &[u8]) -> Option<u64> {
         if other.len() != BUCKETS_BYTES {
             return None;
@@ -66,12 +68,12 @@ impl Buckets {
     }
 }
 
-/// In which bucket a hash is.
+/// Returns the bucket that a hash belongs to.
 pub(crate) const fn bucket(hash: u32) -> usize {
     hash as usize % BUCKETS
 }
 
-/// Whether a bucket is among these.
+/// Returns whether `bucket` is set in the bitmask `buckets`.
 pub(crate) const fn is_within(buckets: u64, bucket: usize) -> bool {
     buckets >> (bucket % BUCKETS) & 1 == 1
 }

@@ -1,16 +1,16 @@
-//! The names of groups and nodes.
+//! Identifiers of groups and nodes.
 
 use std::fmt;
 
 pub use marquee_schema::Level;
 use serde::{Deserialize, Serialize};
 
-/// A replicated log with its state. Numbers are never used again.
+/// The id of a group: a replicated log and its state. Ids are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct GroupId(pub u64);
 
 impl GroupId {
-    /// What stands before the names of the group's tables in `state.redb`: `g1` for group 1.
+    /// Returns the prefix of the group's table names in `state.redb`: `g1` for group 1.
     #[must_use]
     pub fn namespace(self) -> String {
         format!("g{}", self.0)
@@ -25,8 +25,8 @@ impl fmt::Display for GroupId {
 
 marquee_schema::scalar!(GroupId, NodeId);
 
-/// A node that holds replicas. A number is never used again: a wiped or damaged node comes back
-/// under another one, since an old number that replays an old configuration could elect itself.
+/// The id of a node that hosts replicas. Ids are never reused: a wiped or damaged node rejoins under a new
+/// id, because under its old id it could replay an old membership configuration and elect itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u64);
 
@@ -36,12 +36,13 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// One of a node's starts. Its nonce is made anew each time, so that two copies of one node differ.
+/// Identifies one run of a node's process. The nonce is regenerated on every start, so two copies of the same
+/// node can be distinguished.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Start {
-    /// Higher than that of the node's last start in which a peer met it.
+    /// The start counter. It is higher than that of the node's last run that connected to a peer.
     pub number: u64,
-    /// By chance.
+    /// A random value.
     pub nonce: u64,
 }
 

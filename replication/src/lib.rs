@@ -1,63 +1,66 @@
-//! How a node keeps what it promised, and how nodes agree.
+//! Durable storage, Raft replication and node-to-node communication.
 //!
-//! # The story
+//! # Overview
 //!
-//! A [`Group`] is a replicated log with a [`Machine`] on top. Callers [`propose`](Group::propose)
-//! commands; the group's proposer takes everything that waits while earlier entries are in
-//! flight and proposes it as one entry holding many commands: the bigger the rush, the better the
-//! batch, and no timer delays a lone command. Consensus is openraft; a lone node is a group with
-//! one voter, on the same path.
+//! A [`Group`] is a replicated log with a state machine ([`Machine`]) on top. Callers
+//! [`propose`](Group::propose) commands. The group's proposer collects the commands that queue up while
+//! earlier entries are in flight and proposes them as a single entry. Batches therefore grow with load, and
+//! no timer delays a single command. Consensus is Raft, implemented by openraft. A standalone node is a group
+//! with one voter and uses the same code path.
 //!
-//! A [`Store`] is the node's one commit pipeline, shared by its groups:
+//! A [`Store`] is the node's commit pipeline, shared by all of its groups:
 //!
 //! ```text
-//! propose → queue → entry ──► log.redb thread ──► consensus ──► state.redb thread ──► answers
-//!                             one fsync for what    commits      one transaction for what
-//!                             waits, of all groups               waits, of all groups
+//! propose → queue → entry ──► log.redb thread ──► consensus ──► state.redb thread ──► responses
+//!                             one fsync for the     commits      one transaction for the
+//!                             writes of all groups               entries of all groups
 //! ```
 //!
-//! * `log.redb` takes the appends and votes of all groups in one write transaction and one fsync.
-//! * `state.redb` takes the committed entries of all groups in one unsynced write transaction, and
-//!   is brought to the disk every [`sync_interval`](StoreOptions::sync_interval). Callers are
-//!   answered after the state transaction, so they read what they wrote.
-//! * A crash replays the log above the last state that is on the disk.
+//! * `log.redb` stores the pending appends and votes of all groups with one write transaction and one fsync.
+//! * `state.redb` applies the committed entries of all groups in one unsynced write transaction, and is
+//!   synced to disk every [`sync_interval`](StoreOptions::sync_interval). Callers get their response after
+//!   the state transaction commits, so they read their own writes.
+//! * After a crash, the log is replayed on top of the last synced state.
 //!
-//! Beside the groups, what every node may know spreads to all: who is there ([`membership`]), what nodes tell of themselves
-//! ([`gossip`]), and what groups publish ([`feed`]). Nothing of it decides who is home; only the log does.
+//! Independently of the groups, three kinds of data spread to every node: which nodes are alive
+//! ([`membership`]), what nodes announce about themselves ([`gossip`]), and what groups publish ([`feed`]).
+//! None of it affects leadership, which only the log decides.
 //!
 //! # Invariants
 //!
-//! 1. A command that was answered is in the log, on the disk, on a quorum, and on this node's own.
-//! 2. Every state transaction holds the group's last applied entry beside its state. So no entry
-//!    is applied twice or left out, wherever a crash falls.
-//! 3. The log is purged only below what is on the disk in the state.
-//! 4. A machine sees entries in log order, with a stamped time that never runs backwards, and
-//!    answers each command exactly once.
-//! 5. A record of either file that rots is seen by its checksum, never applied.
-//! 6. After a failure nothing is written any more: [`Store::failed`] resolves and the node stops.
-//! 7. A machine applies an entry by the rules of the group's [`Level`], which only entries raise. A replica that does not
-//!    know the level stops; it never guesses, and never skips.
-//! 8. Who answers has the state of more than half of the voters, by the last comparison; a home has compared before its
-//!    first answer. A state that was another one is kept until somebody settles what it alone had answered.
+//! 1. An acknowledged command is durable in the log of a quorum, and in this node's own log.
+//! 2. Every state transaction stores the group's last applied entry together with its state. No entry is
+//!    applied twice or skipped, whenever a crash occurs.
+//! 3. The log is purged only below the last entry that is durable in the state.
+//! 4. A state machine sees entries in log order, with timestamps that never decrease, and responds to each
+//!    command exactly once.
+//! 5. A corrupt record in either file is detected by its checksum and never applied.
+//! 6. After a failure nothing more is written: [`Store::failed`] resolves and the node stops.
+//! 7. A state machine applies an entry by the rules of the group's feature level ([`Level`]), which only log
+//!    entries can raise. A replica that does not support the level stops; it never guesses or skips an entry.
+//! 8. A replica serves only if its state matched a majority of the voters in the last comparison. A new
+//!    leader compares before its first response. A diverged state is retained until someone resolves the
+//!    operations that only that replica acknowledged.
 //!
-//! # Several nodes
+//! # Multiple nodes
 //!
-//! A [`GroupNetwork`] takes what peers say to the node's groups and lets the groups reach their peers,
-//! over any [`transport`]. A group's home sends its entries to the other replicas, which answer when they
-//! are on their disks; what more than half of the voters have is committed. A home that is silent for
-//! longer than its lease is replaced ([`timeouts`]); who is home is a watch ([`Group::home`]). A replica
-//! that lacks more than the log has gets the rows of the machine's tables out of a read transaction, which
-//! take the place of its own in one small transaction. A new node is added as a learner, catches up, and
-//! votes ([`Group::set_members`]).
+//! A [`GroupNetwork`] routes messages between the node's groups and their peers, over any [`transport`]. A
+//! group's leader (`home` in identifiers) sends its entries to the other replicas, which acknowledge them
+//! once they are durable. An entry is committed when a majority of the voters has it. A leader that is silent
+//! for longer than its lease is replaced ([`timeouts`]); [`Group::home`] watches the current leader. A
+//! replica that needs entries that were already purged receives a snapshot: the rows of the state machine's
+//! tables, read from one transaction, which replace its own in one small transaction. A new node joins as a
+//! learner, catches up, and then becomes a voter ([`Group::set_members`]).
 //!
-//! The log makes replicas alike only if their machines are. So they compare the [`Digest`]s of their states after applying,
-//! outside the commit path. Who differs from the majority stops serving and takes its state anew; without a majority nobody
-//! serves ([`Standing`], [`Leftover`]).
+//! The log keeps replicas identical only if their state machines behave identically. Replicas therefore
+//! compare the [`Digest`]s of their states after applying, outside the commit path. A replica that differs
+//! from the majority stops serving and replaces its state. If no state has a majority, no replica serves
+//! ([`Standing`], [`Leftover`]).
 //!
-//! # What is deliberately absent
+//! # Non-goals
 //!
-//! The crate knows bytes, groups and indexes, not seats. There is no snapshot to build or to keep:
-//! the state on the disk *is* the snapshot that consensus is told of, so that it may purge the
+//! The crate handles bytes, groups and indexes, and knows nothing about seats. It never builds or stores a
+//! separate snapshot: the durable state *is* the snapshot that is reported to Raft so that Raft can purge the
 //! log.
 
 mod buckets;

@@ -1,4 +1,4 @@
-//! What a group runs.
+//! The state machine that a group replicates.
 
 use std::error::Error;
 use std::fmt;
@@ -11,20 +11,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::identity::Level;
 
-/// Where an entry stands in its group's log, and what its home stamped on it.
+/// An entry's position in its group's log, with the time and feature level that the leader stamped on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
-    /// The log index. It grows by at least one from entry to entry; entries that consensus writes
-    /// for itself leave gaps.
+    /// The log index. It increases by at least one from entry to entry; Raft's internal entries leave gaps.
     pub index: u64,
-    /// Milliseconds since 1970. It never runs backwards, whoever is home.
+    /// Milliseconds since the Unix epoch. It never decreases, even across leader changes.
     pub now_ms: u64,
-    /// The rules to apply it by. They never go back to earlier ones.
+    /// The feature level at which to apply the entry. It never decreases.
     pub level: Level,
 }
 
-/// A hash of all that a machine has done up to an entry. Replicas whose digests differ at one entry differ at every later
-/// one: they have parted.
+/// A hash of everything a state machine has done up to an entry. Replicas whose digests differ at one entry
+/// have diverged, and differ at every later entry too.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Digest(pub [u8; 32]);
 
@@ -40,51 +39,52 @@ impl fmt::Debug for Digest {
     }
 }
 
-/// Tells the digest as of an entry, out of a transaction that has this entry and perhaps later ones.
+/// Returns the digest at a log index, from a transaction that includes that entry and possibly later ones.
 pub type DigestAt = Arc<dyn Fn(&ReadTransaction, u64) -> Result<Digest, MachineError> + Send + Sync>;
 
-/// A deterministic machine over the group's tables in `state.redb`.
+/// A deterministic state machine over the group's tables in `state.redb`.
 ///
-/// It is called on the state thread only, in log order. It sees no clock but [`Position::now_ms`], decides by nothing but
-/// its tables, the commands and their position, and must touch no tables but those of its own group. After an error the transaction is
-/// aborted, the store fails, and the node has to stop: what the machine holds in memory may be
-/// ahead of its tables then.
+/// It is called only on the state thread, in log order. Its only clock is [`Position::now_ms`]. Its decisions
+/// must depend only on its tables, the commands and their position, and it must not touch other groups'
+/// tables. After an error the transaction is aborted, the store fails and the node must stop, because the
+/// machine's in-memory state may be ahead of its tables.
 pub trait Machine: Send + 'static {
-    /// What a command is answered with.
+    /// The response to a command.
     type Answer: Send + 'static;
 
-    /// The highest level whose rules the machine knows. A state or an entry of a higher one stops the replica before the
-    /// machine sees it.
+    /// Returns the highest feature level that the machine supports. A state or entry of a higher level stops
+    /// the replica before the machine sees it.
     fn level_max(&self) -> Level {
         Level::FIRST
     }
 
-    /// Creates missing tables and loads what is kept in memory. Called before the first
-    /// [`apply`](Self::apply), and again, between two entries, whenever the content of the tables was
-    /// replaced by another replica's: whatever is kept in memory then is void. A call of
-    /// [`committed`](Self::committed) follows when the replacement is committed.
+    /// Creates missing tables and loads in-memory state. Called before the first [`apply`](Self::apply), and
+    /// again between two entries whenever a snapshot from another replica has replaced the tables, which
+    /// invalidates all in-memory state. [`committed`](Self::committed) is called once the replacement is
+    /// committed.
     ///
     /// # Errors
-    /// Whatever stops the machine from opening; the group does not open then.
+    /// Any error prevents the group from opening.
     fn open(&mut self, state: &WriteTransaction) -> Result<(), MachineError>;
 
-    /// Names all tables that the machine can have, in an order that does not change. Those that exist are what a replica
-    /// that is too far behind gets, so a table of a later level is created by the entry that raises the group to it.
-    /// Called after [`open`](Self::open), once.
+    /// Visits every table that the machine can have, in a fixed order. A snapshot contains the tables that
+    /// exist, so a table of a later feature level must be created by the entry that raises the group to that
+    /// level. Called once, after [`open`](Self::open).
     ///
     /// # Errors
-    /// What the visitor says.
+    /// Returns the visitor's error.
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), MachineError>;
 
-    /// How the machine's state is compared with that of other replicas, which have the same digest at the same entry.
-    /// Called after [`open`](Self::open), once; what it gives is called at any time, beside everything else.
+    /// Returns the function that reads the digests used to compare this state with other replicas, which must
+    /// have the same digest at the same entry. Called once, after [`open`](Self::open). The returned function
+    /// may be called at any time, concurrently with everything else.
     fn digests(&self) -> DigestAt;
 
-    /// Applies one entry and pushes exactly one answer per command, in their order. A refusal is
-    /// an answer.
+    /// Applies one entry and pushes exactly one response per command, in order. A rejection is a response,
+    /// not an error.
     ///
     /// # Errors
-    /// Only what makes the state unusable, such as failing storage.
+    /// Only for failures that make the state unusable, such as storage errors.
     fn apply(
         &mut self,
         state: &WriteTransaction,
@@ -93,24 +93,24 @@ pub trait Machine: Send + 'static {
         answers: &mut Vec<Self::Answer>,
     ) -> Result<(), MachineError>;
 
-    /// Everything applied since the last call is committed and visible to readers. Called before
-    /// the answers are sent.
+    /// Signals that everything applied since the last call is committed and visible to readers. Called before
+    /// the responses are sent.
     fn committed(&mut self);
 }
 
-/// Is shown the tables of a machine.
+/// A visitor over the tables of a state machine.
 pub trait TableVisitor {
-    /// A table. The types of its keys and values must read whatever they wrote.
+    /// Visits one table. Its key and value types must be able to decode everything they encode.
     ///
     /// # Errors
-    /// Whatever the visitor is there for.
+    /// Depends on the visitor.
     fn table<K: Key + 'static, V: Value + 'static>(
         &mut self,
         definition: TableDefinition<'_, K, V>,
     ) -> Result<(), MachineError>;
 }
 
-/// Why a machine cannot go on.
+/// A fatal state machine error.
 #[derive(Debug)]
 pub struct MachineError(Box<dyn Error + Send + Sync>);
 
@@ -124,7 +124,7 @@ where
 }
 
 impl MachineError {
-    /// The error with all its causes, as one line.
+    /// Formats the error and all its causes on one line.
     #[must_use]
     pub fn chain(&self) -> String {
         let mut line = self.0.to_string();
@@ -138,7 +138,7 @@ impl MachineError {
     }
 }
 
-// `MachineError` is not an `Error` itself, so that `?` converts every error into it.
+// `MachineError` does not implement `Error`, so that `?` can convert any error into it.
 impl fmt::Display for MachineError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

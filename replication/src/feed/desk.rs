@@ -1,5 +1,5 @@
-//! What callers leave for the feed's task. They never wait, and nothing is dropped: of one object only the newest stays,
-//! so what waits is bounded by what there is.
+//! The inbox of the feed task. Callers never block and nothing is dropped. Only the newest version of each
+//! object is queued, so the inbox is bounded by the number of objects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,23 +11,23 @@ use tokio::sync::Notify;
 use super::object::{FeedKey, FeedObject, FeedSink, FeedState, FeedVersion, FleetingObject};
 use crate::identity::GroupId;
 
-/// What a replica published of a group and was not taken in yet.
+/// A group's published changes that have not been stored yet.
 #[derive(Debug, Default)]
 pub(super) struct Publication {
-    /// All that the state has; the objects came after it.
+    /// A full state to store first. `objects` are newer than it.
     pub(super) replace: Option<FeedState>,
     pub(super) objects: BTreeMap<FeedKey, FeedObject>,
-    /// How far the replica had come with them.
+    /// The replica's log position as of these changes.
     pub(super) head: FeedVersion,
 }
 
 #[derive(Default)]
 pub(super) struct Papers {
-    /// Groups whose states were replaced; what waits of them came later.
+    /// Groups whose state was replaced. Their pending publications are newer than the replacement.
     pub(super) reopened: BTreeSet<GroupId>,
     pub(super) publications: BTreeMap<GroupId, Publication>,
     pub(super) fleeting: BTreeMap<(GroupId, FeedKey), FleetingObject>,
-    /// Whether this node is the home of the groups it replicates.
+    /// For each locally replicated group, whether this node is its leader.
     pub(super) homes: BTreeMap<GroupId, bool>,
     pub(super) sinks: Vec<Arc<dyn FeedSink>>,
 }
@@ -58,7 +58,7 @@ impl Desk {
             papers.homes.insert(group, is_home);
             let publication = papers.publications.entry(group).or_default();
             publication.head = publication.head.max(state.head);
-            // What else waited is part of the state.
+            // Older pending objects are already included in the state.
             publication.objects.retain(|_key, object| object.version.index > state.head.index);
             publication.replace = Some(state);
         });
@@ -93,7 +93,7 @@ impl Desk {
         self.leave(|papers| papers.sinks.push(sink));
     }
 
-    /// Puts back what could not be taken in; what was left meanwhile is newer.
+    /// Requeues a publication that could not be stored. Anything queued in the meantime is newer.
     pub(super) fn put_back(&self, group: GroupId, publication: Publication) {
         let mut papers = self.papers.lock();
         match papers.publications.get_mut(&group) {
@@ -107,7 +107,7 @@ impl Desk {
                     add(&mut waiting.objects, object);
                 }
             }
-            // The whole state is newer than what came before it.
+            // A pending full state supersedes earlier publications.
             Some(_) => {}
         }
     }

@@ -1,18 +1,18 @@
-//! What can go wrong with the feed's file.
+//! Errors of the feed store.
 
 use super::record::Damaged;
 use crate::store::StoreError;
 
-/// Why the feed's file cannot be used. Nothing is lost by it that the cluster does not have.
+/// An error using the feed's file. No data is lost, because the rest of the cluster has a copy.
 #[derive(Debug, thiserror::Error)]
 pub enum FeedStoreError {
-    /// The file cannot be opened or made.
+    /// The file cannot be opened or created.
     #[error(transparent)]
     Open(#[from] StoreError),
-    /// The database failed.
+    /// A database operation failed.
     #[error("the feed's file failed: {0}")]
     Database(Box<redb::Error>),
-    /// A record is not what was written.
+    /// A record is corrupt.
     #[error("the feed's file is damaged")]
     Damaged,
     /// The store was closed.

@@ -1,4 +1,4 @@
-//! Fleeting objects: in memory, the last one wins, told at most once a second.
+//! Ephemeral ("fleeting") objects: held in memory only, last write wins, and broadcast at most once a second.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,9 +10,9 @@ use super::summary::key_bucket;
 use crate::buckets::{Buckets, Fnv, is_within};
 use crate::identity::GroupId;
 
-/// How often one object is told.
+/// The minimum interval between broadcasts of one object.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How many objects are kept.
+/// The maximum number of objects held.
 const OBJECTS_MAX: usize = 200_000;
 
 type Place = (GroupId, FeedKey);
@@ -22,17 +22,17 @@ struct Entry {
     told_at: Option<Instant>,
 }
 
-/// The fleeting objects that a node knows.
+/// The ephemeral objects known to this node.
 #[derive(Default)]
 pub(super) struct FleetingObjects {
     entries: BTreeMap<Place, Entry>,
-    /// Own ones that are still to be told.
+    /// Locally published objects that have not been broadcast yet.
     untold: BTreeSet<Place>,
     buckets: Buckets,
 }
 
 impl FleetingObjects {
-    /// Takes the newer ones, and says which they were.
+    /// Stores and returns the objects that are newer than the known ones.
     pub(super) fn accept(&mut self, objects: Vec<FleetingObject>) -> Vec<FleetingObject> {
         objects.into_iter().filter(|object| object.is_within_limits() && self.accept_one(object)).collect()
     }
@@ -54,14 +54,14 @@ impl FleetingObjects {
         true
     }
 
-    /// Takes this node's own, which are to be told.
+    /// Stores locally published objects and queues them for broadcast.
     pub(super) fn publish(&mut self, objects: Vec<FleetingObject>) -> Vec<FleetingObject> {
         let accepted = self.accept(objects);
         self.untold.extend(accepted.iter().map(|object| (object.group, object.key.clone())));
         accepted
     }
 
-    /// What is to be told now.
+    /// Dequeues the objects that are due for broadcast.
     pub(super) fn due(&mut self, now: Instant) -> Vec<FleetingObject> {
         let mut due = Vec::new();
         self.untold.retain(|place| {
@@ -76,7 +76,7 @@ impl FleetingObjects {
         due
     }
 
-    /// When something is to be told.
+    /// Returns when the next broadcast is due.
     pub(super) fn due_at(&self) -> Option<Instant> {
         let told_at = |place: &Place| self.entries.get(place)?.told_at;
         self.untold.iter().map(|place| told_at(place).map_or_else(Instant::now, |at| at + INTERVAL)).min()
@@ -86,7 +86,7 @@ impl FleetingObjects {
         self.entries.values().map(|entry| entry.object.clone()).collect()
     }
 
-    /// The objects in some buckets, a bit each.
+    /// Returns the objects in the buckets selected by this bitmask.
     pub(super) fn within(&self, buckets: u64) -> Vec<FleetingObject> {
         let is_asked = |object: &&FleetingObject| is_within(buckets, key_bucket(object.group, &object.key));
         self.entries.values().map(|entry| &entry.object).filter(is_asked).cloned().collect()

@@ -1,46 +1,53 @@
-//! The feed: what groups publish, on every node.
+//! The feed: replicates the objects that groups publish to every node.
 //!
-//! Every object has one writer, its group, so no merge rule is needed: the higher [`FeedVersion`] wins, and whole objects
-//! travel. A node's copy is in a [`FeedStore`]; it serves everything that a node can say when it is cut off.
+//! Every object has a single writer, its group, so no merging is needed: whole objects are sent, and the
+//! higher [`FeedVersion`] wins. A node keeps its copy in a [`FeedStore`], from which it serves everything
+//! that stays available while it is disconnected.
 //!
 //! ```text
 //! commit ─► publish ─► copy ─► sinks (search, lists, pages)
-//!              │ at the home
+//!              │ on the leader
 //!              ▼
-//!          broadcast ─► a few peers ─► each passes on what was news to it ─► copy ─► sinks
+//!          broadcast ─► a few peers ─► each forwards what was new to it ─► copy ─► sinks
 //!
-//! every second, with one peer: compare summaries ─► whoever is behind pulls ─► copy ─► sinks
+//! every second, with one peer: compare summaries ─► the lagging node pulls ─► copy ─► sinks
 //! ```
 //!
-//! # What a head says
+//! # Heads
 //!
-//! A group's *head* on a node is a claim: every public change of the group up to there is in the copy. It moves only
-//! * by a [`publish`](Feed::publish) of a replica on this node, after a [`replace_all`](Feed::replace_all);
-//! * by a broadcast that begins where the head is, and has everything;
-//! * by a pull, to where the answer says that it is complete.
+//! A group's *head* on a node is the log position up to which the local copy has every public change of the
+//! group. Only these advance it:
 //!
-//! A broadcast that begins further ahead leaves a gap: its objects are taken (the higher version wins), the head stays, and
-//! a pull fills it. Commits without public objects do not move heads, so a busy group does not make anybody pull.
+//! * a [`publish`](Feed::publish) by a replica on this node, after a [`replace_all`](Feed::replace_all);
+//! * a complete broadcast that starts at the head;
+//! * a pull, up to the position that the response declares complete.
+//!
+//! A broadcast that starts beyond the head leaves a gap. Its objects are stored (the higher version wins),
+//! the head does not move, and a pull fills the gap. Commits without public objects do not advance heads, so
+//! a busy group causes no pulls.
 //!
 //! # Deletion
 //!
-//! A deleted object is a tombstone, kept for at least [`tombstone_steps`](FeedOptions::tombstone_steps) of its group's log
-//! and [`tombstone_age`](FeedOptions::tombstone_age). The *watermark* says which may be gone: who asks for a range that
-//! begins below it is told to take a snapshot instead, and afterwards buries what the snapshot did not have and the peer
-//! does not know under any group.
+//! A deleted object becomes a tombstone, which is retained for at least
+//! [`tombstone_steps`](FeedOptions::tombstone_steps) entries of its group's log and for at least
+//! [`tombstone_age`](FeedOptions::tombstone_age). The *watermark* is the index up to which tombstones may
+//! have been pruned. A node that requests a range starting below it must fetch a snapshot instead. It then
+//! deletes the objects that are not in the snapshot and that the peer does not have under any other group.
 //!
 //! # Confined nodes
 //!
-//! A [confined](crate::trust) node gets everything, and nothing is taken from it: the other replicas of its group publish that.
+//! A [confined](crate::trust) node receives the whole feed, but no feed data is accepted from it. The other
+//! replicas of its group publish its objects.
 //!
-//! # Bounds
+//! # Limits
 //!
-//! Publishers never wait; of one object only the newest waits. Broadcasts that do not fit their queue are dropped and
-//! counted; pulls heal it. Long bodies are not broadcast but pulled. A slow sink gets everything again instead of filling
-//! memory, and holds nobody up. A node answers a few pulls at once and says that it is busy to others.
+//! Publishers never block, and only the newest version of each object is queued. Broadcasts that overflow
+//! their queue are dropped and counted; pulls recover them. Large bodies are pulled instead of broadcast. A
+//! slow sink blocks nothing, and gets a full resend instead of an unbounded queue. A node serves a few pulls
+//! at a time and responds to further ones that it is busy.
 //!
-//! **Architecture invariant**: the feed knows keys, versions and bytes. Randomness comes from the seed, time from tokio's
-//! clock, and with an in-memory store everything happens on the caller's thread.
+//! **Architecture invariant**: the feed only handles keys, versions and bytes. All randomness comes from the
+//! seed and all time from tokio's clock. With an in-memory store, everything runs on the caller's thread.
 
 mod desk;
 mod error;
@@ -80,21 +87,21 @@ use crate::gossip::Gossip;
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Kind, Switch, Transport};
 
-/// How many messages of peers wait.
+/// The capacity of the queue of incoming messages.
 const MESSAGES_MAX: usize = 512;
 
-/// How a node takes part in the feed.
+/// A node's feed settings.
 #[derive(Clone, Debug)]
 pub struct FeedOptions {
-    /// All randomness comes from it.
+    /// The seed for all randomness.
     pub seed: u64,
-    /// How often a node compares what it has with a peer.
+    /// The interval at which a node compares its copy with a peer's.
     pub interval: Duration,
-    /// To how many peers a change is told by each who hears of it.
+    /// The number of peers to which each node forwards a new change.
     pub fanout: usize,
-    /// For how many steps of its group's log a tombstone is kept, at least.
+    /// The minimum number of its group's log entries for which a tombstone is retained.
     pub tombstone_steps: u64,
-    /// For how long a tombstone is kept while the node runs, at least.
+    /// The minimum time for which a tombstone is retained, counted while the node runs.
     pub tombstone_age: Duration,
 }
 
@@ -110,22 +117,22 @@ impl Default for FeedOptions {
     }
 }
 
-/// What the feed has counted.
+/// Counters of the feed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FeedMetrics {
-    /// Messages, questions and objects that made no sense, were of another version, or too long.
+    /// Messages, requests and objects rejected because they were malformed, of another version, or too large.
     pub refused: u64,
-    /// Messages dropped since too many waited, coming or going.
+    /// Incoming and outgoing messages dropped because a queue was full.
     pub dropped: u64,
-    /// Broadcasts that were news.
+    /// Received broadcasts that were new to this node.
     pub broadcasts: u64,
-    /// Pulls that went to their end.
+    /// Pulls that completed.
     pub pulls: u64,
-    /// Pulls that did not.
+    /// Pulls that failed.
     pub pulls_failed: u64,
-    /// Snapshots taken in.
+    /// Snapshots received.
     pub snapshots: u64,
-    /// How many times the copy was found damaged or failed, and is pulled again.
+    /// The number of times the local copy was found corrupt or failed, and had to be pulled again.
     pub rebuilds: u64,
 }
 
@@ -146,10 +153,10 @@ impl Counts {
     }
 }
 
-/// When the home of each group was last heard, and had nothing that this node lacks.
+/// For each group, the last time this node was known to be up to date with the leader.
 type Heard = Arc<Mutex<BTreeMap<GroupId, Instant>>>;
 
-/// A running feed. Clones are handles on the same one; it stops with the last.
+/// A handle to the running feed. Clones share one instance, which stops when the last is dropped.
 #[derive(Clone)]
 pub struct Feed {
     node: NodeId,
@@ -169,7 +176,7 @@ impl fmt::Debug for Feed {
 }
 
 impl Feed {
-    /// Registers for [`Kind::FeedBroadcast`] and [`Kind::FeedPull`] and starts.
+    /// Registers handlers for [`Kind::FeedBroadcast`] and [`Kind::FeedPull`] and starts the feed.
     #[must_use]
     pub fn start(
         transport: Arc<dyn Transport>,
@@ -209,47 +216,48 @@ impl Feed {
         Self { node, desk, store, heard, counts, rebuild, stop, task }
     }
 
-    /// Publishes what a commit changed. Every replica calls it, after every commit, in order; only the home broadcasts.
-    /// Never waits.
+    /// Publishes the objects that a commit changed. Every replica calls this after every commit, in order,
+    /// but only the leader broadcasts. Never blocks.
     ///
-    /// Until [`replace_all`](Self::replace_all) was called for the group, its objects are taken in but nothing is taken for
-    /// complete.
+    /// Until [`replace_all`](Self::replace_all) has been called for the group, its objects are stored but its
+    /// head does not advance.
     pub fn publish(&self, group: GroupId, head: FeedVersion, objects: Vec<FeedObject>, is_home: bool) {
         let objects = self.within_limits(objects);
         self.desk.publish(group, head, objects, is_home);
     }
 
-    /// Publishes all that a replica's state has: after its start, whenever [`rebuild`](Self::rebuild) says so, and after
-    /// [`reopen`](Self::reopen). Objects that are the same keep their version; the group's objects up to the head that are
-    /// missing become tombstones. Nothing is broadcast: peers see a higher head and pull. What was published meanwhile and
-    /// is newer than the head stays.
+    /// Publishes a replica's full state. Call this at startup, whenever [`rebuild`](Self::rebuild) changes,
+    /// and after [`reopen`](Self::reopen). Unchanged objects keep their version. The group's objects up to
+    /// the head that are missing from the state become tombstones. Nothing is broadcast: peers see the higher
+    /// head and pull. Objects published in the meantime that are newer than the head are kept.
     pub fn replace_all(&self, group: GroupId, state: FeedState, is_home: bool) {
         let state = FeedState { objects: self.within_limits(state.objects), ..state };
         self.desk.replace_all(group, state, is_home);
     }
 
-    /// Says that the group's state was replaced by another replica's, so that what is published next may not follow what
-    /// was published last. Nothing is taken for complete until the next [`replace_all`](Self::replace_all).
+    /// Signals that the group's state was replaced by a snapshot, so the next publication may not follow on
+    /// from the last. Publications do not advance the head until the next [`replace_all`](Self::replace_all).
     pub fn reopen(&self, group: GroupId) {
         self.desk.reopen(group);
     }
 
-    /// Publishes a value that is not worth storing, under a number that rises. An empty body says that there is none.
+    /// Publishes an ephemeral value, which is not stored on disk. `seq` must increase. An empty body means
+    /// that there is no value.
     pub fn publish_fleeting(&self, group: GroupId, key: FeedKey, seq: (u64, u64), body: Bytes) {
         self.desk.publish_fleeting(group, key, seq, body);
     }
 
-    /// Says whether this node is a group's home, when that changes without a commit.
+    /// Sets whether this node is a group's leader, for changes that occur without a commit.
     pub fn set_home(&self, group: GroupId, is_home: bool) {
         self.desk.set_home(group, is_home);
     }
 
-    /// Adds a sink: it gets everything that is stored, and then every change.
+    /// Adds a sink, which receives all stored objects and then every change.
     pub fn subscribe(&self, sink: Arc<dyn FeedSink>) {
         self.desk.subscribe(sink);
     }
 
-    /// An object, or its tombstone, as stored.
+    /// Returns the stored object or tombstone for a key.
     #[must_use]
     pub fn object(&self, key: &FeedKey) -> Option<FeedObject> {
         let object = self.store.reader().and_then(|reader| reader.object(key));
@@ -259,33 +267,34 @@ impl Feed {
         })
     }
 
-    /// The node that it runs on.
+    /// Returns the id of the local node.
     #[must_use]
     pub const fn node(&self) -> NodeId {
         self.node
     }
 
-    /// How far each group has come here.
+    /// Returns each group's head in the local copy.
     #[must_use]
     pub fn heads(&self) -> BTreeMap<GroupId, FeedVersion> {
         self.store.heads().into_iter().map(|(group, record)| (group, record.head)).collect()
     }
 
-    /// How long ago the group's home was last heard, and this node had all that it had; none when that was never so
-    /// since the start.
+    /// Returns the time since this node was last known to be up to date with the group's leader, or `None` if
+    /// it has not been since startup.
     #[must_use]
     pub fn staleness(&self, group: GroupId) -> Option<Duration> {
         self.heard.lock().get(&group).map(Instant::elapsed)
     }
 
-    /// The number rises when the copy was lost while the node runs. Who replicates groups has to
-    /// [`replace_all`](Self::replace_all) of them then; the others' come back by themselves.
+    /// Returns a watch on a counter that increases when the local copy is lost at runtime. The caller must
+    /// then call [`replace_all`](Self::replace_all) for every locally replicated group. Other groups are
+    /// pulled again automatically.
     #[must_use]
     pub fn rebuild(&self) -> watch::Receiver<u64> {
         self.rebuild.clone()
     }
 
-    /// What was counted so far.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> FeedMetrics {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
@@ -301,11 +310,11 @@ impl Feed {
         }
     }
 
-    /// Stops, and brings the copy to the disk.
+    /// Stops the feed and syncs the local copy to disk.
     pub async fn close(&self) {
         self.stop.cancel();
         if let Some(task) = self.task.lock().await.take() {
-            // A panic of the task was told by the runtime.
+            // The runtime has already reported any panic in the task.
             let _ = task.await;
         }
         self.store.close().await;

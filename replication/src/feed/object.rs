@@ -1,4 +1,4 @@
-//! What the feed carries.
+//! The data types that the feed carries.
 
 use std::fmt;
 
@@ -7,19 +7,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::identity::GroupId;
 
-/// The longest id of an object.
+/// The maximum length of an object id, in bytes.
 pub const ID_BYTES_MAX: usize = 64;
-/// The longest body of an object.
+/// The maximum size of an object body, in bytes.
 pub const BODY_BYTES_MAX: usize = 16 << 20;
-/// The longest body of a fleeting object.
+/// The maximum size of an ephemeral object's body, in bytes.
 pub const FLEETING_BYTES_MAX: usize = 64 << 10;
 
-/// The name of an object in the whole cluster.
+/// The cluster-wide key of an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FeedKey {
-    /// What sort of thing it is; the node's business.
+    /// The object's type. Opaque to the feed.
     pub kind: u8,
-    /// Which one; at most [`ID_BYTES_MAX`] bytes.
+    /// The object's id within its type. At most [`ID_BYTES_MAX`] bytes.
     pub id: Bytes,
 }
 
@@ -29,13 +29,14 @@ impl fmt::Debug for FeedKey {
     }
 }
 
-/// How new an object is, or how far a group has come. The higher wins, whatever group it comes from.
+/// The version of an object, or the position of a group's head. The higher version wins, regardless of its
+/// group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FeedVersion {
-    /// Of an object: the epoch of its placement, which rises when it moves to another group. Of a group's head: the epoch
-    /// of its log, which rises only when the log was replaced by another one.
+    /// For an object: the epoch of its placement, which increases when it moves to another group. For a
+    /// group's head: the epoch of its log, which increases only when the log is replaced.
     pub epoch: u64,
-    /// The place in the group's log.
+    /// The index in the group's log.
     pub index: u64,
 }
 
@@ -45,16 +46,16 @@ impl fmt::Display for FeedVersion {
     }
 }
 
-/// A whole object, or its tombstone.
+/// A complete object, or its tombstone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FeedObject {
-    /// Which.
+    /// The object's key.
     pub key: FeedKey,
-    /// Who publishes it.
+    /// The group that publishes it.
     pub group: GroupId,
-    /// How new it is.
+    /// The object's version.
     pub version: FeedVersion,
-    /// What it is; none when it is deleted. At most [`BODY_BYTES_MAX`] bytes.
+    /// The content, or `None` for a tombstone. At most [`BODY_BYTES_MAX`] bytes.
     pub body: Option<Bytes>,
 }
 
@@ -63,34 +64,36 @@ impl FeedObject {
         self.key.id.len() <= ID_BYTES_MAX && self.bytes() <= BODY_BYTES_MAX + ID_BYTES_MAX
     }
 
-    /// About how many bytes it takes.
+    /// Returns the approximate size in bytes.
     pub(super) fn bytes(&self) -> usize {
         self.key.id.len() + self.body.as_ref().map_or(0, Bytes::len)
     }
 }
 
-/// All that a replica's state has of its group, as of a place in the log.
+/// All public objects in a replica's state, as of one log position.
 #[derive(Clone, Debug, Default)]
 pub struct FeedState {
-    /// The place.
+    /// The log position.
     pub head: FeedVersion,
-    /// Its objects.
+    /// The objects, with their content.
     pub objects: Vec<FeedObject>,
-    /// Of objects that never change, and that [`Feed::object`](super::Feed::object) has: only which. When the copy has
-    /// lost one of them by then, the state is not taken for complete, and [`Feed::rebuild`](super::Feed::rebuild) rises.
+    /// The keys of immutable objects that [`Feed::object`](super::Feed::object) already has, whose content
+    /// need not be repeated. If the local copy has lost one of them in the meantime, the state is not
+    /// considered complete and [`Feed::rebuild`](super::Feed::rebuild) increases.
     pub kept: Vec<FeedKey>,
 }
 
-/// A value that is worth its spreading only while it is new, as the number of free seats is. Not stored.
+/// An ephemeral value that is only useful while it is recent, such as the number of available seats. Not
+/// stored on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FleetingObject {
-    /// Who publishes it.
+    /// The group that publishes it.
     pub group: GroupId,
-    /// Which.
+    /// The object's key.
     pub key: FeedKey,
-    /// The home's term, and a number that rises in it. The higher wins.
+    /// The leader's term, and a sequence number that increases within it. The higher one wins.
     pub seq: (u64, u64),
-    /// What it is; at most [`FLEETING_BYTES_MAX`] bytes. Empty when there is nothing to tell any more.
+    /// The content, at most [`FLEETING_BYTES_MAX`] bytes. Empty if there is no longer a value.
     pub body: Bytes,
 }
 
@@ -104,15 +107,15 @@ impl FleetingObject {
     }
 }
 
-/// Who takes what the feed brings.
+/// A consumer of feed objects.
 ///
-/// First everything that is stored, in pieces; then every change that this node accepts, in order. A sink that falls far
-/// behind gets everything again instead of what it missed. Its functions are called by one thread, or one task, that is
-/// the sink's own, so they may take their time.
+/// A sink first receives all stored objects in batches, then every change that this node accepts, in order. A
+/// sink that falls far behind receives everything again instead of the changes that it missed. Each sink is
+/// called from its own thread or task, so its methods may be slow.
 pub trait FeedSink: Send + Sync + 'static {
-    /// Objects and tombstones; of one key always newer ones, except when everything comes again.
+    /// Receives objects and tombstones. Versions of a key only increase, except during a full resend.
     fn take(&self, objects: &[FeedObject]);
 
-    /// Fleeting objects; of one key always newer ones, except when everything comes again.
+    /// Receives ephemeral objects. Versions of a key only increase, except during a full resend.
     fn take_fleeting(&self, objects: &[FleetingObject]);
 }

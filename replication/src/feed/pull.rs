@@ -1,7 +1,8 @@
-//! Pulls: what a node lacks, from a peer that has it.
+//! Pulls: fetching missing objects from a peer.
 //!
-//! An answer says up to which head it is complete. Only that is believed, and only after everything before it was taken
-//! in. A peer that is no further says so instead of sending nothing.
+//! A response declares the head up to which it is complete. The local head advances only that far, and only
+//! after everything before it has been stored. A peer that is not ahead responds explicitly instead of
+//! sending an empty result.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,33 +18,33 @@ use super::wire::{Answer, PIECE_BYTES, Question, decode, encode};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Duplex, Kind, Transport};
 
-/// How long a peer may take for the next frame.
+/// The timeout for each frame.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// How many pulls a node answers at once.
+/// The maximum number of pulls that a node serves concurrently.
 pub(super) const ANSWERS_MAX: usize = 8;
-/// How many keys are looked up at once.
+/// The maximum number of keys per lookup request.
 const LOOKUP_MAX: usize = 500;
 
-/// What a pull brings to the feed.
+/// A message from a pull to the feed task.
 pub(super) enum Pulled {
     Piece { objects: Vec<FeedObject>, claim: Option<Claim> },
     Settled { group: GroupId, forget: Vec<FeedKey>, complete_to: FeedVersion, watermark: u64 },
     Ended { group: GroupId, peer: NodeId, failure: Option<&'static str> },
 }
 
-/// A pull of a group from a peer.
+/// A pull of one group's objects from one peer.
 pub(super) struct Pull {
     pub(super) transport: Arc<dyn Transport>,
     pub(super) store: FeedStore,
     pub(super) peer: NodeId,
     pub(super) group: GroupId,
-    /// What this node has.
+    /// This node's current head for the group.
     pub(super) after: FeedVersion,
-    /// Bounded, so that a peer cannot bring more than is taken in.
+    /// Bounded, so that a peer cannot send faster than the feed can store.
     pub(super) to_feed: mpsc::Sender<Pulled>,
 }
 
-/// Why a pull ends early, for the log.
+/// The reason a pull failed, for logging.
 type Failure = &'static str;
 
 impl Pull {
@@ -54,7 +55,7 @@ impl Pull {
             Err(failure) => Err(failure),
         };
         let ended = Pulled::Ended { group: self.group, peer: self.peer, failure: result.err() };
-        // The feed has gone otherwise.
+        // An error means that the feed has stopped.
         let _ = self.to_feed.send(ended).await;
     }
 
@@ -74,7 +75,7 @@ impl Pull {
         self.to_feed.send(pulled).await.map_err(|_gone| "the feed is closed")
     }
 
-    /// Whether a range was enough.
+    /// Pulls the changes after the local head. Returns `false` if a snapshot is needed instead.
     async fn range(&self) -> Result<bool, Failure> {
         let group = self.group;
         let mut stream = self.ask(&Question::Range { group, after: self.after }).await?;
@@ -113,7 +114,8 @@ impl Pull {
         let index_max = if complete_to.epoch > self.after.epoch { u64::MAX } else { complete_to.index };
         let others = self.store.read(move |reader| reader.others(group, index_max, &seen)).await;
         let others = others.map_err(|_error| "the copy cannot be read")?;
-        // What is not in the snapshot may have moved to another group, and must not vanish until that one is pulled.
+        // An object missing from the snapshot may have moved to another group. It must not disappear before
+        // that group is pulled.
         let mut forget = Vec::new();
         for keys in others.chunks(LOOKUP_MAX) {
             let found = self.look_up(keys).await?;
@@ -143,7 +145,7 @@ async fn answer(stream: &mut Duplex) -> Result<Answer, Failure> {
     decode(&frame).ok_or("its answer makes no sense")
 }
 
-/// Answers a pull. Whether the question made sense.
+/// Serves a pull. Returns `false` if the request was malformed.
 pub(super) async fn serve(mut stream: Duplex, store: FeedStore, answers: Arc<Semaphore>) -> bool {
     let question = match timeout(DEADLINE, stream.receiver.receive()).await {
         Ok(Ok(Some(frame))) => decode::<Question>(&frame),
@@ -151,7 +153,7 @@ pub(super) async fn serve(mut stream: Duplex, store: FeedStore, answers: Arc<Sem
     };
     let Some(question) = question else { return false };
     let Ok(_permit) = answers.try_acquire() else {
-        // Who asked may have gone.
+        // The peer may have stopped waiting.
         let _ = finish(&mut stream, &Answer::Busy).await;
         return true;
     };
@@ -197,8 +199,8 @@ async fn serve_question(stream: &mut Duplex, store: &FeedStore, question: Questi
     }
 }
 
-/// Sends a group's objects from an index on. Complete is what was so at the first piece: what changes meanwhile gets a
-/// higher index, and is another pull's.
+/// Sends a group's objects, starting at index `first`. The response is complete up to the head at the time of
+/// the first chunk. Later changes have higher indexes and are left to the next pull.
 async fn serve_group(
     stream: &mut Duplex,
     store: &FeedStore,

@@ -1,11 +1,11 @@
-//! How objects and heads are kept.
+//! The storage format of objects and heads.
 //!
 //! ```text
 //! object    CRC-32C of key and rest | format 1 | 0 or 1 (a tombstone) | group 8 | epoch 8 | index 8 | body
 //! head      CRC-32C of group and rest | format 1 | epoch 8 | index 8 | watermark 8
 //! ```
 //!
-//! Numbers are little-endian. A key is the kind and the id.
+//! Integers are little-endian. A key is the kind followed by the id.
 
 use bytes::Bytes;
 
@@ -15,17 +15,17 @@ use crate::identity::GroupId;
 const FORMAT: u8 = 1;
 const SUM: usize = 4;
 
-/// A record that is not what was written.
+/// A record is corrupt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a record is damaged")]
 pub(super) struct Damaged;
 
-/// How far a group has come here.
+/// A group's head and watermark in the local copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct HeadRecord {
-    /// Everything up to here was taken in.
+    /// All changes up to this position are stored.
     pub(super) head: FeedVersion,
-    /// Tombstones up to this index may be gone.
+    /// Tombstones up to this index may have been pruned.
     pub(super) watermark: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Who is told: a queue and a worker for each sink.
+//! Delivery to sinks, each with its own queue and worker.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,13 +11,13 @@ use super::object::{FeedObject, FeedSink, FleetingObject};
 use super::store::{FeedStore, Reader};
 use super::wire::PIECE_BYTES;
 
-/// How many pieces of news wait for a sink.
+/// The maximum number of batches queued for a sink.
 const NEWS_MAX: usize = 256;
-/// How many bytes of objects wait for a sink.
+/// The maximum total size of the objects queued for a sink, in bytes.
 const BYTES_MAX: usize = 32 << 20;
 
 enum News {
-    /// Everything, as of one moment.
+    /// A point-in-time view of all objects.
     All {
         reader: Box<Reader>,
         fleeting: Vec<FleetingObject>,
@@ -57,7 +57,7 @@ impl Worker {
 struct Subscription {
     queue: mpsc::Sender<News>,
     waiting_bytes: Arc<AtomicUsize>,
-    /// It missed something, so that it has to get everything again, when it has read what waits.
+    /// Whether the sink missed changes. It gets a full resend once its queue is empty.
     is_behind: bool,
     _task: Option<AbortOnDropHandle<()>>,
 }
@@ -67,7 +67,7 @@ struct Subscription {
 pub(super) struct Sinks(Vec<Subscription>);
 
 impl Sinks {
-    /// Adds a sink, which is to get everything first.
+    /// Adds a sink, which starts with a full send.
     pub(super) fn add(&mut self, sink: Arc<dyn FeedSink>, store: &FeedStore) {
         let (queue, mut news) = mpsc::channel(NEWS_MAX);
         let waiting_bytes = Arc::<AtomicUsize>::default();
@@ -93,7 +93,7 @@ impl Sinks {
         self.0.push(Subscription { queue, waiting_bytes, is_behind: true, _task: task });
     }
 
-    /// Gives everything to the sinks that have to get it, and have read what waited.
+    /// Queues a full resend for every sink that needs one and whose queue is empty.
     pub(super) fn catch_up(&mut self, store: &FeedStore, fleeting: impl Fn() -> Vec<FleetingObject>) {
         for subscription in &mut self.0 {
             if !subscription.is_behind || subscription.queue.capacity() < NEWS_MAX {
@@ -137,14 +137,14 @@ impl Sinks {
         }
     }
 
-    /// Calls for all sinks that are not behind, and drops those that are gone.
+    /// Calls `tell` for each sink that is not behind, and removes the sinks for which it returns `false`.
     fn each(&mut self, mut tell: impl FnMut(&mut Subscription) -> bool) {
         self.0.retain_mut(|subscription| subscription.is_behind || tell(subscription));
     }
 }
 
 impl Subscription {
-    /// Whether the sink is still there.
+    /// Queues a batch. Returns `false` if the sink's worker has exited.
     fn send(&mut self, news: News) -> bool {
         match self.queue.try_send(news) {
             Ok(()) => true,

@@ -1,11 +1,12 @@
-//! `feed.redb`: the node's copy of what all groups publish.
+//! `feed.redb`: the node's local copy of the objects that all groups publish.
 //!
-//! A file of its own and a thread of its own, so that the catalog never waits for the sale, nor the sale for the catalog.
-//! Transactions are not synced: what a crash takes is pulled again. Every now and then, and at the end, what is there is
-//! brought to the disk, on that thread.
+//! It has its own file and thread, so that catalog updates and sales never wait for each other. Transactions
+//! are not synced, because anything lost in a crash is pulled again. The thread syncs to disk periodically
+//! and on shutdown.
 //!
-//! A file that cannot be read, or has a damaged record, or was written under another key, is thrown away: the cluster has
-//! it all. When the file fails while the node runs, the feed goes on in memory, from nothing, until the next start.
+//! A file that is unreadable, has a corrupt record, or was written with another key is deleted, since the
+//! cluster has all of its data. If the file fails at runtime, the feed continues with an empty in-memory
+//! store until the next restart.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -30,18 +31,18 @@ use crate::store::{
     ChecksummedBackend, StorageKey, StoreError, StoreOptions, Volume, open_database, open_file,
 };
 
-/// Where the feed's copy is kept, and how.
+/// The location and settings of the local feed copy.
 #[derive(Clone, Debug)]
 pub struct FeedStoreOptions {
-    /// The folder of `feed.redb`; made when missing.
+    /// The folder that contains `feed.redb`. Created if missing.
     pub data_dir: PathBuf,
-    /// Memory for its pages, in bytes.
+    /// The page cache size, in bytes.
     pub cache_bytes: usize,
-    /// The key that it is encrypted with; `None` leaves it plain.
+    /// The key for encryption at rest. With `None`, the file is not encrypted.
     pub key: Option<StorageKey>,
 }
 
-/// The copy. Clones are handles on the same one.
+/// The local copy of the feed. Clones are handles to the same store.
 #[derive(Clone)]
 pub struct FeedStore {
     keeper: Arc<Keeper>,
@@ -55,9 +56,9 @@ impl fmt::Debug for FeedStore {
 }
 
 enum Driver {
-    /// Jobs go to a thread.
+    /// Jobs run on a dedicated thread.
     Thread { jobs: Mutex<Option<mpsc::Sender<Order>>>, thread: Mutex<Option<JoinHandle<()>>> },
-    /// Jobs are done where they are asked for: everything on one thread.
+    /// Jobs run on the caller's thread.
     Inline,
 }
 
@@ -66,7 +67,8 @@ struct Order {
     done: oneshot::Sender<Result<Outcome, FeedStoreError>>,
 }
 
-/// That everything of a group between two heads is among the objects given, or came before.
+/// An assertion that every change of a group between two heads is among the accompanying objects or was
+/// delivered earlier.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Claim {
     pub(super) group: GroupId,
@@ -74,56 +76,57 @@ pub(super) struct Claim {
     pub(super) to: FeedVersion,
 }
 
-/// Work on the copy.
+/// An operation on the local copy.
 #[derive(Debug)]
 pub(super) enum Job {
-    /// Take in what is newer.
+    /// Stores the objects that are newer than the local ones.
     Accept { objects: Vec<FeedObject>, claim: Option<Claim> },
-    /// Make a group's objects those of a replica's state.
+    /// Replaces a group's objects with those of a replica's state.
     Replace { group: GroupId, state: FeedState },
-    /// A snapshot was taken in; these keys were not in it, nor anywhere else at the peer.
+    /// Completes a snapshot pull. `forget` lists the keys that the peer has neither in the snapshot nor in
+    /// any other group.
     Settle { group: GroupId, forget: Vec<FeedKey>, complete_to: FeedVersion, watermark: u64 },
-    /// Drop the tombstones below these indexes.
+    /// Deletes the tombstones below these indexes.
     Prune { below: Vec<(GroupId, u64)> },
-    /// Nothing is complete any more.
+    /// Resets all heads, so that everything is pulled again.
     Distrust,
-    /// Bring everything to the disk.
+    /// Syncs to disk.
     Sync,
-    /// The same, and nothing more follows.
+    /// Syncs to disk and marks the file as cleanly closed.
     Close,
 }
 
-/// What came of a job.
+/// The result of a job.
 #[derive(Debug, Default)]
 pub(super) struct Outcome {
-    /// What won, in order.
+    /// The objects that changed, in order.
     pub(super) changes: Vec<FeedObject>,
-    /// Whether the group's head rose.
+    /// Whether the group's head advanced.
     pub(super) is_advanced: bool,
-    /// Whether the claim begins beyond what is complete here.
+    /// Whether the claim starts beyond the local head, leaving a gap.
     pub(super) is_gap: bool,
 }
 
 struct Keeper {
-    /// Whether the file was not closed in order: what it had last may be lost.
+    /// Whether the file was not closed cleanly, so that its most recent writes may be lost.
     is_in_doubt: bool,
-    /// The groups whose whole states were told since.
+    /// The groups whose full state has been published since the file was opened.
     told: Mutex<BTreeSet<GroupId>>,
-    /// None when the store is closed.
+    /// `None` when the store is closed.
     database: RwLock<Option<Arc<Database>>>,
     heads: RwLock<Heads>,
-    /// None without a file.
+    /// `None` if the store is not backed by a file.
     file: Option<PathBuf>,
     is_dirty: AtomicBool,
-    /// Set when a damaged record was met, or the file failed.
+    /// Set when a corrupt record is found or the file fails.
     is_rotten: AtomicBool,
 }
 
 impl FeedStore {
-    /// Opens the copy, or begins with an empty one.
+    /// Opens the local copy, or starts with an empty one if the file is missing or unusable.
     ///
     /// # Errors
-    /// When the file is in use, or the system does not let it be made.
+    /// Fails if the file is in use or cannot be created.
     pub fn open(options: &FeedStoreOptions) -> Result<Self, FeedStoreError> {
         let store_options = StoreOptions {
             cache_bytes: options.cache_bytes,
@@ -157,19 +160,20 @@ impl FeedStore {
         Ok(Self { keeper, driver: Arc::new(driver) })
     }
 
-    /// An empty copy in memory that works where it is asked, for simulations on one thread.
+    /// Creates an empty in-memory copy that runs its jobs on the caller's thread, for single-threaded
+    /// simulation.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns the database's error.
     pub fn in_memory() -> Result<Self, FeedStoreError> {
         Self::open_with(InMemoryBackend::new())
     }
 
-    /// A copy over this backend that works where it is asked, for simulations on one thread. When it cannot be used, give
-    /// an empty one.
+    /// Opens a copy on this backend that runs its jobs on the caller's thread, for single-threaded
+    /// simulation. If the backend's contents are unusable, retry with an empty backend.
     ///
     /// # Errors
-    /// What the database says, or that a record is damaged.
+    /// Fails on a database error or a corrupt record.
     pub fn open_with(backend: impl StorageBackend) -> Result<Self, FeedStoreError> {
         let mut builder = Builder::new();
         builder.set_cache_size(1 << 20);
@@ -177,7 +181,7 @@ impl FeedStore {
         Ok(Self { keeper: Arc::new(keeper), driver: Arc::new(Driver::Inline) })
     }
 
-    /// Whether there is a thread for it, so that sinks get one too.
+    /// Returns whether the store has its own thread, in which case sinks get threads too.
     pub(super) fn has_thread(&self) -> bool {
         match *self.driver {
             Driver::Thread { .. } => true,
@@ -197,7 +201,7 @@ impl FeedStore {
         }
     }
 
-    /// Reads without holding up the runtime, if there are threads.
+    /// Runs a read on the blocking thread pool, or inline if the store has no thread.
     pub(super) async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Reader) -> Result<T, FeedStoreError> + Send + 'static,
@@ -224,24 +228,25 @@ impl FeedStore {
         self.keeper.heads.read().get(&group).copied().unwrap_or_default()
     }
 
-    /// Whether damage was met since the last time this was asked.
+    /// Returns whether corruption was found since the last call.
     pub(super) fn take_rot(&self) -> bool {
         self.keeper.is_rotten.swap(false, Ordering::Relaxed)
     }
 
-    /// Brings everything to the disk and gives the file free when the last reader is gone.
+    /// Syncs to disk and closes the store. The file is released when the last reader is dropped.
     pub async fn close(&self) {
-        // It has been thrown away, or there is no file.
+        // An error means that the file was already discarded, or that there is none.
         let _ = self.run(Job::Close).await;
         if let Driver::Thread { jobs, thread } = &*self.driver {
             drop(jobs.lock().take());
             let thread = thread.lock().take();
             if let Some(thread) = thread {
-                // A panic of the thread was told by the runtime.
+                // The runtime has already reported any panic in the thread.
                 let _ = tokio::task::spawn_blocking(move || thread.join()).await;
             }
         }
-        // Handles may live on, in a switch for one.
+        // Release the database explicitly, because other handles may outlive this one, for example in a
+        // `Switch`.
         drop(self.keeper.database.write().take());
     }
 }
@@ -266,7 +271,8 @@ impl Keeper {
         Ok(keeper)
     }
 
-    /// Reads all there is, once: what rotted while the node was off is not found out later.
+    /// Verifies every record at startup, so that corruption that occurred while the node was down is found
+    /// immediately.
     fn check(&self) -> Result<(), FeedStoreError> {
         let read = self.database()?.begin_read()?;
         for row in read.open_table(OBJECTS)?.iter()? {
@@ -287,7 +293,7 @@ impl Keeper {
 
     fn work(&self, orders: &mpsc::Receiver<Order>) {
         while let Ok(Order { job, done }) = orders.recv() {
-            // Who asked may have gone.
+            // The caller may have stopped waiting.
             let _ = done.send(self.execute(job));
         }
     }
@@ -303,7 +309,7 @@ impl Keeper {
             | Job::Distrust => self.write(job),
         };
         if let Err(error) = &result {
-            // A store that was closed stays so.
+            // Do not revive a closed store.
             self.database()?;
             tracing::error!(%error, "the feed's file failed; the feed goes on in memory until the next start");
             self.begin_anew()?;
@@ -342,7 +348,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Brings everything to the disk for the last time.
+    /// Performs the final sync and marks the file as cleanly closed.
     fn sync_closed(&self) -> Result<(), FeedStoreError> {
         let mut write = self.database()?.begin_write()?;
         write.set_durability(Durability::Immediate)?;
@@ -352,10 +358,10 @@ impl Keeper {
         Ok(())
     }
 
-    /// Goes on with nothing, in memory.
+    /// Deletes the file and continues with an empty in-memory database.
     fn begin_anew(&self) -> Result<(), FeedStoreError> {
         if let Some(file) = &self.file {
-            // It is thrown away at the next start otherwise.
+            // If this fails, the file is discarded on the next start.
             let _ = fs::remove_file(file);
         }
         let database = Builder::new().create_with_backend(InMemoryBackend::new())?;
@@ -369,7 +375,7 @@ impl Keeper {
     }
 }
 
-/// Whether another file would fare no better.
+/// Returns whether the error comes from the environment, so that recreating the file would not help.
 fn is_of_the_system(error: &StoreError) -> bool {
     match error {
         StoreError::InUse { .. } => true,
@@ -408,7 +414,7 @@ fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, F
                 return Ok(outcome);
             }
             let head = tables.head(group)?;
-            // When nothing changed in between, nobody has to hear of a higher head.
+            // Do not advance the head if nothing changed, since peers would pull for nothing.
             let is_news = has_lost || !outcome.changes.is_empty() || head.head == FeedVersion::default();
             if to > head.head && (is_news || to.epoch > head.head.epoch) {
                 tables.set_head(group, HeadRecord { head: to, ..head })?;
@@ -435,17 +441,17 @@ fn apply(tables: &mut Tables<'_>, job: Job, has_lost: bool) -> Result<Outcome, F
     Ok(outcome)
 }
 
-/// The copy as of one moment.
+/// A point-in-time view of the local copy.
 pub(super) struct Reader {
     read: ReadTransaction,
     keeper: Arc<Keeper>,
 }
 
-/// A piece of a group's objects, in the order of their indexes.
+/// A chunk of a group's objects, in index order.
 #[derive(Debug)]
 pub(super) struct Piece {
     pub(super) objects: Vec<FeedObject>,
-    /// Where the next piece begins; none after the last.
+    /// The start of the next chunk, or `None` after the last.
     pub(super) next: Option<(u64, Vec<u8>)>,
     pub(super) head: HeadRecord,
 }
@@ -458,7 +464,7 @@ impl Reader {
         Ok(record.and_then(|record| self.decoded(&key, record.value())))
     }
 
-    /// The objects of a group from a place on, about as many bytes as asked for, or one object.
+    /// Reads a group's objects starting at `from`, up to about `bytes_max` bytes but at least one object.
     pub(super) fn piece(
         &self,
         group: GroupId,
@@ -493,7 +499,7 @@ impl Reader {
         Ok(piece)
     }
 
-    /// The live objects of a group up to an index, except some: by key.
+    /// Returns the keys of a group's live objects up to `index_max` that are not in `seen`.
     pub(super) fn others(
         &self,
         group: GroupId,
@@ -514,7 +520,7 @@ impl Reader {
         Ok(others)
     }
 
-    /// Hands over everything, by key, in pieces of about so many bytes.
+    /// Passes all objects to `take` in key order, in batches of about `bytes_max` bytes.
     pub(super) fn all(
         &self,
         bytes_max: usize,

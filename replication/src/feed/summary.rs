@@ -1,11 +1,11 @@
-//! What a node has of the feed, in [buckets](crate::buckets).
+//! Summaries of a node's feed contents, as hash [buckets](crate::buckets).
 
 use super::object::{FeedKey, FeedVersion};
 use super::tables::Heads;
 use crate::buckets::{Buckets, Fnv, bucket};
 use crate::identity::GroupId;
 
-/// A node with no more groups than this tells its heads at once.
+/// A node with at most this many groups sends its heads directly instead of a summary.
 pub(super) const HEADS_PLAIN_MAX: usize = 16;
 
 pub(super) fn group_bucket(group: GroupId) -> usize {

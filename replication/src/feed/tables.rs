@@ -1,14 +1,15 @@
-//! The tables of `feed.redb`, and which object wins.
+//! The tables of `feed.redb`, and the rules for which version of an object wins.
 //!
 //! | table | key | value |
 //! |---|---|---|
 //! | objects | kind, id | the object, or its tombstone |
 //! | order | group, index, key | – |
 //! | graves | group, index, key of tombstones | – |
-//! | heads | group | how far the group has come here |
-//! | closed | 0 | –, if the file was closed in order, and so has everything that it had |
+//! | heads | group | the group's head and watermark |
+//! | closed | 0 | –; present if the file was closed cleanly and so lost no writes |
 //!
-//! A row of `order` or `graves` counts only when the object says the same, so that one that is left over does no harm.
+//! `order` and `graves` are indexes. Their rows only count if they match the stored object, so stale rows are
+//! harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,9 +37,9 @@ pub(super) struct Tables<'t> {
     order: Table<'t, OrderKey, ()>,
     graves: Table<'t, OrderKey, ()>,
     heads: Table<'t, u64, &'static [u8]>,
-    /// Heads that were written.
+    /// The heads written in this transaction.
     pub(super) come: Heads,
-    /// Whether a damaged record was met.
+    /// Whether a corrupt record was found.
     pub(super) is_rotten: bool,
 }
 
@@ -76,7 +77,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Stores an object when it is newer than what is there. What comes back is to be told.
+    /// Stores an object if it is newer than the stored one. Returns it if sinks must be notified.
     pub(super) fn offer(&mut self, object: FeedObject) -> Result<Option<FeedObject>, FeedStoreError> {
         let key = object.key.encode();
         let stored = self.find(&key)?;
@@ -107,9 +108,10 @@ impl<'t> Tables<'t> {
         Ok((!is_same).then_some(object))
     }
 
-    /// Makes the group's objects what a replica's state has, as of the head. What is newer than the head stays. An object
-    /// that is the same keeps its version, unless the copy `has_lost` something: then it may have been another in between,
-    /// which somebody else still has under a higher version.
+    /// Replaces the group's objects with a replica's state as of its head. Objects newer than the head are
+    /// kept. An unchanged object keeps its version, unless the copy may have lost writes (`has_lost`). In
+    /// that case the object may have had other content in between, which another node may still hold under a
+    /// higher version.
     pub(super) fn replace(
         &mut self,
         group: GroupId,
@@ -132,7 +134,7 @@ impl<'t> Tables<'t> {
         Ok(changes)
     }
 
-    /// Whether these objects are there, whoever published them.
+    /// Returns whether all these objects exist, in any group.
     pub(super) fn has_all(&mut self, keys: &[FeedKey]) -> Result<bool, FeedStoreError> {
         for key in keys {
             if self.find(&key.encode())?.is_none_or(|object| object.body.is_none()) {
@@ -162,14 +164,14 @@ impl<'t> Tables<'t> {
                 return Ok(None);
             }
             if object.version <= stored.version {
-                // The state is right about what it is; it did not say since when.
+                // The state has the right content but not the index at which it changed, so use the head.
                 object.version.index = head.index;
             }
         }
         self.put(&key, stored, object)
     }
 
-    /// The keys of the group's live objects up to an index.
+    /// Returns the keys of the group's live objects up to `index_max`.
     fn live(&mut self, group: GroupId, index_max: u64) -> Result<Vec<Vec<u8>>, FeedStoreError> {
         let mut keys = Vec::new();
         for row in self.order.range((group.0, 0, [].as_slice())..)? {
@@ -192,7 +194,7 @@ impl<'t> Tables<'t> {
         Ok(live)
     }
 
-    /// Puts a tombstone in place of a group's object.
+    /// Replaces a group's object with a tombstone.
     fn bury(&mut self, group: GroupId, key: &[u8], index: u64) -> Result<Option<FeedObject>, FeedStoreError> {
         let stored = self.find(key)?;
         let Some(object) = stored.clone().filter(|stored| stored.group == group && stored.body.is_some())
@@ -203,7 +205,7 @@ impl<'t> Tables<'t> {
         self.put(key, stored, FeedObject { version, body: None, ..object })
     }
 
-    /// Buries what a snapshot did not have.
+    /// Replaces objects that were missing from a snapshot with tombstones.
     pub(super) fn forget(
         &mut self,
         group: GroupId,
@@ -224,7 +226,7 @@ impl<'t> Tables<'t> {
         Ok(changes)
     }
 
-    /// Drops the tombstones below an index, and raises the watermark to the highest that was dropped.
+    /// Deletes the tombstones below an index, and raises the watermark to the highest one deleted.
     pub(super) fn prune(&mut self, group: GroupId, below: u64) -> Result<(), FeedStoreError> {
         let mut rows = Vec::new();
         for row in self.graves.range((group.0, 0, [].as_slice())..(group.0, below, [].as_slice()))? {
@@ -252,7 +254,7 @@ impl<'t> Tables<'t> {
         Ok(())
     }
 
-    /// Says that nothing is complete, so that everything is pulled again.
+    /// Resets all heads, so that everything is pulled again.
     pub(super) fn reset_heads(&mut self) -> Result<(), FeedStoreError> {
         let mut groups = Vec::new();
         for row in self.heads.iter()? {

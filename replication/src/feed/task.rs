@@ -1,4 +1,4 @@
-//! The feed's task: everything that changes the copy goes through it, one thing after the other.
+//! The feed task, which serializes all changes to the local copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,30 +25,31 @@ use crate::gossip::{Gossip, Told};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Kind, Transport};
 
-/// Longer changes are not broadcast: their bodies are left out, and pulled.
+/// The maximum size of the objects in a broadcast, in bytes. Larger changes are announced without objects,
+/// and pulled.
 const BROADCAST_BYTES_MAX: usize = 256 << 10;
-/// About how long a message with fleeting objects is.
+/// The approximate size of a message of ephemeral objects, in bytes.
 const FLEETING_MESSAGE_BYTES: usize = 128 << 10;
-/// How long a message may be on its way.
+/// The timeout for sending a message.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// How many messages are on their way.
+/// The maximum number of outgoing messages in flight.
 const OUTGOING_MAX: usize = 64;
-/// How many groups are pulled at once.
+/// The maximum number of groups pulled concurrently.
 const PULLS_MAX: usize = 4;
-/// How many pieces of pulls wait.
+/// The capacity of the queue of pulled chunks.
 const PULLED_MAX: usize = 4;
-/// How long a broadcast that came late may still fill a gap before it is pulled.
+/// How long to wait for a late broadcast to fill a gap before pulling.
 const PULL_AFTER: Duration = Duration::from_millis(200);
-/// Every how many summaries fleeting objects are compared too.
+/// Ephemeral objects are compared once in this many rounds.
 const FLEETING_EVERY: u64 = 5;
-/// How often the copy is brought to the disk.
+/// The interval at which the local copy is synced to disk.
 const SYNC_INTERVAL: Duration = Duration::from_secs(10);
-/// How many times within a tombstone's age the heads are noted.
+/// How many times per `tombstone_age` the heads are sampled.
 const AGE_NOTES: u32 = 8;
 
-/// Who is ahead of this node in a group.
+/// The peers that are ahead of this node in one group.
 struct Ahead {
-    /// When the pull may begin.
+    /// The earliest time to start the pull.
     due: Instant,
     peers: BTreeMap<NodeId, FeedVersion>,
 }
@@ -67,20 +68,20 @@ pub(super) struct Task {
     sinks: Sinks,
     fleeting: FleetingObjects,
     outgoing: Arc<Semaphore>,
-    /// Whether this node is the home of the groups it replicates.
+    /// For each locally replicated group, whether this node is its leader.
     homes: BTreeMap<GroupId, bool>,
-    /// The groups whose replica here has said all that it has.
+    /// The groups whose local replica has published its full state.
     whole: BTreeSet<GroupId>,
-    /// The highest head that a broadcast told of.
+    /// The highest head announced by a broadcast, per group.
     announced: BTreeMap<GroupId, FeedVersion>,
     ahead: BTreeMap<GroupId, Ahead>,
     pulls: BTreeMap<GroupId, NodeId>,
     to_feed: mpsc::Sender<Pulled>,
     pulled: Option<mpsc::Receiver<Pulled>>,
-    /// What gossip was told of heads.
+    /// The heads that this node has published through gossip.
     told: BTreeMap<GroupId, FeedVersion>,
     rounds: u64,
-    /// The heads as they were, to know which tombstones are old.
+    /// Past samples of the heads, used to determine the age of tombstones.
     past_heads: Vec<(Instant, BTreeMap<GroupId, u64>)>,
 }
 
@@ -141,7 +142,7 @@ impl Task {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => {
-                    // What was published is in the file when that is closed.
+                    // Store pending publications before the file is closed.
                     self.clear_desk().await;
                     return;
                 }
@@ -170,7 +171,8 @@ impl Task {
         }
     }
 
-    /// Nodes that started together must not stay in step.
+    /// Returns the delay until the next round, with jitter so that nodes that started together do not stay
+    /// synchronized.
     fn pause(&mut self) -> Duration {
         self.options.interval.mul_f64(self.random.random_range(0.8..1.2))
     }
@@ -192,7 +194,7 @@ impl Task {
         }
     }
 
-    // What this node publishes.
+    // Local publications.
 
     async fn clear_desk(&mut self) {
         let papers = self.desk.take();
@@ -263,7 +265,7 @@ impl Task {
         let bytes: usize = objects.iter().map(FeedObject::bytes).sum();
         let is_long = bytes > BROADCAST_BYTES_MAX;
         let objects = if is_long { Vec::new() } else { objects };
-        // Who has not said all that it has does not know what came before.
+        // A replica that has not published its full state cannot vouch for earlier changes.
         let is_partial = is_long || !is_whole;
         let hops = self.hops();
         let head = self.store.head(group).head;
@@ -271,7 +273,8 @@ impl Task {
         self.spread(&Message::Broadcast(broadcast), &[]);
     }
 
-    /// More than enough to reach everybody, the last ones along the ring. A change stops by itself where it is no news.
+    /// Returns the hop limit, which is ample for reaching every node, the last ones along the ring. A
+    /// broadcast also stops at nodes that already have it.
     fn hops(&self) -> u8 {
         let members = self.gossip.members().len().max(2) as f64;
         let fanout = self.options.fanout.max(2) as f64;
@@ -286,8 +289,9 @@ impl Task {
         }
     }
 
-    /// Sends to a few peers: the next one in the ring of numbers, and others by chance. Chance alone leaves out about one
-    /// in fifty; with the ring, who is left out is one whom chance missed and whose predecessor was missed too.
+    /// Sends a message to `fanout` peers: the next one in node id order (the ring successor), and the rest at
+    /// random. Random choice alone misses about one node in fifty. With the ring, a node is missed only if
+    /// its predecessor was missed too.
     fn spread(&mut self, message: &Message, except: &[NodeId]) {
         let members = self.gossip.members();
         let mut peers: Vec<NodeId> = members
@@ -323,7 +327,7 @@ impl Task {
         });
     }
 
-    // What peers tell.
+    // Messages from peers.
 
     async fn take_message(&mut self, from: NodeId, payload: &[u8]) {
         match decode::<Message>(payload) {
@@ -467,12 +471,12 @@ impl Task {
             for peer in ahead.peers.keys() {
                 let is_there = members.get(peer).is_none_or(|member| member.state.is_active());
                 let round_trip = self.transport.round_trip(*peer).unwrap_or(Duration::MAX);
-                // Those that are as near are taken by chance.
+                // Break ties between equally near peers at random.
                 let distance = (!is_there, round_trip, self.random.random::<u32>(), *peer);
                 nearest = nearest.min(Some(distance)).or(Some(distance));
             }
             let Some((_gone, _round_trip, _chance, peer)) = nearest else { continue };
-            // If it fails, another one is next.
+            // If this pull fails, the next attempt uses another peer.
             ahead.peers.remove(&peer);
             self.pulls.insert(group, peer);
             let pull = Pull {
@@ -492,7 +496,7 @@ impl Task {
             Pulled::Piece { mut objects, claim } => {
                 let count = objects.len();
                 objects.retain(FeedObject::is_within_limits);
-                // Who sends what nobody may send is not believed to be complete.
+                // Do not trust the completeness claim of a peer that sent oversized objects.
                 let claim = claim.filter(|_claim| objects.len() == count);
                 if let Some(outcome) = self.do_job(Job::Accept { objects, claim }).await {
                     self.sinks.tell(outcome.changes);
@@ -516,9 +520,10 @@ impl Task {
         }
     }
 
-    // What comes round.
+    // Periodic work.
 
-    /// Compares with a peer, and tells gossip of the heads of the groups that are at home here.
+    /// Compares the local copy with a random peer's, and gossips the heads of the groups that this node
+    /// leads.
     async fn round(&mut self, told: &Told) {
         if self.store.take_rot() {
             Counts::add(&self.counts.rebuilds);
@@ -529,7 +534,7 @@ impl Task {
         self.tell_gossip();
         self.listen(told);
         self.read_gossip(told);
-        // What could not be taken in before is tried again.
+        // Retry publications that could not be stored earlier.
         self.clear_desk().await;
         let members = self.gossip.members();
         let peers: Vec<NodeId> = members
@@ -567,7 +572,7 @@ impl Task {
         }
     }
 
-    /// Notes which homes are heard and have nothing that is lacking here.
+    /// Records the groups for which this node is up to date with the leader's gossiped head.
     fn listen(&self, told: &Told) {
         let now = Instant::now();
         let mut heard = self.heard.lock();
@@ -589,7 +594,7 @@ impl Task {
         }
     }
 
-    /// Drops old tombstones, and brings the copy to the disk.
+    /// Prunes old tombstones and syncs the local copy to disk.
     async fn tidy(&mut self, now: Instant) {
         let heads: BTreeMap<GroupId, u64> =
             self.store.heads().into_iter().map(|(group, record)| (group, record.head.index)).collect();

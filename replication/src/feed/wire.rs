@@ -1,4 +1,4 @@
-//! What travels: one version byte, then a named `MessagePack` structure.
+//! The feed's wire format: a version byte, then a MessagePack structure with named fields.
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -8,7 +8,8 @@ use super::object::{FeedKey, FeedObject, FeedVersion, FleetingObject};
 use crate::identity::{GroupId, NodeId};
 
 const VERSION: u8 = 1;
-/// About how many bytes of objects go into one message or frame; one object may be longer.
+/// The approximate total size of the objects in one message or frame, in bytes. A single object may be
+/// larger.
 pub(super) const PIECE_BYTES: usize = 1 << 20;
 
 /// A message of [`Kind::FeedBroadcast`](crate::transport::Kind::FeedBroadcast).
@@ -20,22 +21,22 @@ pub(super) enum Message {
     Heads(HeadList),
 }
 
-/// A group's change, from its home to everybody.
+/// A change to a group's objects, broadcast by its leader to all nodes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Broadcast {
-    /// The home.
+    /// The leader that started the broadcast.
     pub(super) origin: NodeId,
     pub(super) group: GroupId,
-    /// Everything of the group between these heads is among the objects, unless they are partial.
+    /// `objects` contains all of the group's changes between `from` and `to`, unless `is_partial` is set.
     pub(super) from: FeedVersion,
     pub(super) to: FeedVersion,
-    /// None if they are too long for everybody to get them several times.
+    /// Empty if the objects are too large to deliver to every node several times.
     pub(super) objects: Vec<FeedObject>,
-    /// Whether something between the heads may be missing: it is pulled.
+    /// Whether changes between the two heads may be missing and must be pulled.
     pub(super) is_partial: bool,
-    /// How far whoever passes this on has come.
+    /// The head of the node that forwarded this broadcast.
     pub(super) head: FeedVersion,
-    /// How many more times it may be passed on.
+    /// The number of remaining hops.
     pub(super) hops: u8,
 }
 
@@ -45,61 +46,62 @@ pub(super) struct Fleeting {
     pub(super) hops: u8,
 }
 
-/// What a node has, in short.
+/// A hash summary of a node's feed contents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Summary {
-    /// A hash of the heads of each bucket of groups.
+    /// The hashes of the group heads, per bucket.
     pub(super) heads: Bytes,
-    /// A hash of each bucket of fleeting objects; left out of most summaries.
+    /// The hashes of the ephemeral objects, per bucket. Omitted from most summaries.
     #[serde(default)]
     pub(super) fleeting: Option<Bytes>,
 }
 
-/// Heads, of all groups in some buckets.
+/// The heads of all groups in the selected buckets.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct HeadList {
-    /// Which buckets: a bit each.
+    /// A bitmask of the selected buckets.
     pub(super) buckets: u64,
     /// Group, epoch, index.
     pub(super) heads: Vec<(u64, u64, u64)>,
-    /// Whether the sender would like to know where it is behind.
+    /// Whether the sender wants the receiver's heads in return if it is behind.
     pub(super) asks: bool,
 }
 
 /// The first frame of a stream of [`Kind::FeedPull`](crate::transport::Kind::FeedPull).
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Question {
-    /// What came after this head.
+    /// Requests the changes after this head.
     Range { group: GroupId, after: FeedVersion },
-    /// Everything.
+    /// Requests all of the group's objects.
     Snapshot { group: GroupId },
-    /// These, whatever group they are in.
+    /// Requests these objects, in any group.
     Lookup { keys: Vec<FeedKey> },
 }
 
-/// The frames that follow.
+/// A response frame of a pull.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Answer {
-    /// Some objects, in the order of their indexes. Of a range, everything up to `complete_to` has come.
+    /// A chunk of objects in index order. For a range request, everything up to `complete_to` has now been
+    /// sent.
     Piece { objects: Vec<FeedObject>, complete_to: FeedVersion },
-    /// That was all.
+    /// The end of the response.
     End { complete_to: FeedVersion, watermark: u64 },
-    /// The tombstones of that range are gone: ask for a snapshot.
+    /// The range's tombstones were pruned, so the requester must fetch a snapshot.
     TakeSnapshot,
-    /// This node is no further.
+    /// This node is not ahead of the requester.
     NotAhead,
-    /// Too many ask.
+    /// This node is serving too many pulls.
     Busy,
 }
 
 pub(super) fn encode(message: &impl Serialize) -> Bytes {
     let mut payload = vec![VERSION];
-    // Vectors take everything, and the structures have nothing that MessagePack has not.
+    // Writing to a `Vec` cannot fail, and MessagePack supports all of these types.
     let _ = rmp_serde::encode::write_named(&mut payload, message);
     Bytes::from(payload)
 }
 
-/// None when it is of another version, or damaged.
+/// Decodes a payload. Returns `None` if it has another version or is malformed.
 pub(super) fn decode<T: DeserializeOwned>(payload: &[u8]) -> Option<T> {
     match payload.split_first()? {
         (&VERSION, rest) => rmp_serde::from_slice(rest).ok(),
@@ -107,7 +109,7 @@ pub(super) fn decode<T: DeserializeOwned>(payload: &[u8]) -> Option<T> {
     }
 }
 
-/// Objects in pieces of about [`PIECE_BYTES`].
+/// Splits objects into chunks of about `bytes_max` bytes, such as [`PIECE_BYTES`].
 pub(super) fn pieces<T>(objects: Vec<T>, bytes: impl Fn(&T) -> usize, bytes_max: usize) -> Vec<Vec<T>> {
     let mut pieces = Vec::new();
     let (mut piece, mut length) = (Vec::new(), 0);

@@ -1,9 +1,10 @@
-//! Socket addresses that name nodes.
+//! Synthetic socket addresses that encode node ids.
 //!
-//! chitchat's peers have socket addresses; ours have numbers, and the transport knows where they are. So a node's address
-//! here *is* its number: as an IPv4 address when it has at most 32 bits (which keeps digests short), as the low half of
-//! `fd6d:7100::/64` else. The port says who chose the peer: chitchat's own loop sends to the advertised port, which is
-//! not passed on for a first message; we send to the other one.
+//! chitchat identifies peers by socket address, while our transport routes by node id. A node's address here
+//! therefore *is* its id: an IPv4 address if the id fits in 32 bits, which keeps digests short, and otherwise
+//! the low half of `fd6d:7100::/64`. The port shows who picked the peer. chitchat's own loop sends to the
+//! advertised port, and its opening messages are dropped. Exchanges that this module starts use the other
+//! port.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -11,7 +12,7 @@ use crate::identity::NodeId;
 
 /// The port that nodes advertise.
 const ADVERTISED: u16 = 1;
-/// The port for exchanges that this module begins.
+/// The port for exchanges that this module starts.
 const CHOSEN: u16 = 2;
 
 const PREFIX: u64 = 0xfd6d_7100_0000_0000;
@@ -24,11 +25,11 @@ pub(super) fn chosen(node: NodeId) -> SocketAddr {
     address(node, CHOSEN)
 }
 
-/// The node, and whether this module chose it.
+/// Returns the node id in an address, and whether this module picked that peer.
 pub(super) fn node(address: SocketAddr) -> (NodeId, bool) {
     let number = match address {
         SocketAddr::V4(v4) => u64::from(u32::from(*v4.ip())),
-        // The low half.
+        // Take the low 64 bits.
         SocketAddr::V6(v6) => u128::from(*v6.ip()) as u64,
     };
     (NodeId(number), address.port() == CHOSEN)

@@ -1,32 +1,33 @@
-//! Who says that it is home.
+//! Leader hints spread by gossip.
 
 use crate::gossip::Told;
 use crate::identity::{GroupId, NodeId};
 
-/// A node that says, or said, that it is the home of a group.
+/// A node's claim, possibly stale, to be the leader of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HomeHint {
-    /// Since when, in consensus' time.
+    /// The Raft term of the claim.
     pub term: u64,
-    /// How far it had come.
+    /// The log index that the node had reached.
     pub index: u64,
-    /// Who.
+    /// The node that claims to be the leader.
     pub home: NodeId,
 }
 
-/// The key of a group's hint: `home/g3`.
+/// Returns the gossip key of a group's leader hint, such as `home/g3`.
 #[must_use]
 pub fn home_key(group: GroupId) -> String {
     format!("home/{group}")
 }
 
-/// The value of a group's hint: `term.index`.
+/// Returns the gossip value of a leader hint: `term.index`.
 #[must_use]
 pub fn home_value(term: u64, index: u64) -> String {
     format!("{term}.{index}")
 }
 
-/// The best hint on a group's home: that of the highest term. Only a hint: who is asked there may know better.
+/// Returns the group's leader hint with the highest term. It is only a hint: that node may know of a newer
+/// leader.
 #[must_use]
 pub fn home_hint(told: &Told, group: GroupId) -> Option<HomeHint> {
     let key = home_key(group);

@@ -1,21 +1,24 @@
-//! What nodes tell of themselves: keys and values, spread by chitchat (Scuttlebutt).
+//! Gossip of per-node key-value pairs, implemented by chitchat (Scuttlebutt).
 //!
-//! Each node sets its own keys, everybody reads everybody's. Two nodes compare digests and exchange what the other lacks,
-//! over [`Kind::Gossip`](crate::transport::Kind::Gossip) messages.
+//! Each node sets its own keys and can read those of every node. Two nodes compare digests and exchange what
+//! the other lacks, in [`Kind::Gossip`](crate::transport::Kind::Gossip) messages.
 //!
-//! * **Who speaks to whom, and when, is decided here**, from the seed and the [`Membership`]: the pick of chitchat's own
-//!   loop, which uses ambient randomness, is not sent. (One use of it remains inside chitchat: the order of the nodes
-//!   whose changes do not all fit into one message.)
-//! * **Liveness is the membership's**: chitchat's own detector only decides when the state of a node that is gone for a
-//!   day is forgotten.
-//! * chitchat knows peers by socket addresses. It gets synthetic ones, which name the node: `addresses`.
-//! * A digest names every node, so an exchange grows with the cluster. The pause between exchanges therefore grows with
-//!   it, from [`GossipOptions::interval`] up ([`pause`]): bytes per node and second stay flat, and values take longer in
-//!   a big cluster. Nothing that has to be quick goes this way: deaths go by the membership, the catalog by the feed,
-//!   homes by the groups; gossip is where the rest of the cluster learns of them in the end.
-//! * A digest has to fit 65,507 bytes uncompressed, which is enough for about 1,400 nodes; they travel compressed.
+//! * **This module picks the peers and the timing**, from the seed and the [`Membership`]. Exchanges started
+//!   by chitchat's own loop, which uses unseeded randomness, are dropped. (chitchat still uses it in one
+//!   case: to order nodes whose changes do not all fit in one message.)
+//! * **Liveness comes from the membership protocol.** chitchat's own failure detector only decides when to
+//!   forget a node that has been gone for a day.
+//! * chitchat identifies peers by socket address, so it gets synthetic addresses that encode node ids; see
+//!   `addresses`.
+//! * A digest lists every node, so exchanges grow with the cluster. The interval between them grows
+//!   accordingly, starting at [`GossipOptions::interval`] (see [`pause`]). Bandwidth per node thus stays
+//!   constant, and values spread more slowly in a large cluster. Nothing urgent depends on gossip: failures
+//!   spread through the membership protocol, the catalog through the feed, and leadership through the groups.
+//!   Gossip is how the rest of the cluster eventually learns about them.
+//! * An uncompressed digest must fit in 65,507 bytes, which is enough for about 1,400 nodes. Digests are sent
+//!   compressed.
 //!
-//! If chitchat's task ends (it should not), it is started again under the next generation.
+//! If chitchat's task exits unexpectedly, it is restarted with the next generation.
 
 mod addresses;
 mod hint;
@@ -40,40 +43,41 @@ use crate::identity::NodeId;
 use crate::membership::{Members, Membership};
 use crate::transport::{Switch, Transport};
 
-/// What nodes tell: by node, its keys and values.
+/// The gossiped key-value pairs of each node.
 pub type Told = BTreeMap<NodeId, BTreeMap<String, String>>;
 
-/// How a node takes part.
+/// A node's gossip settings.
 #[derive(Clone, Debug)]
 pub struct GossipOptions {
-    /// The cluster's name; nodes of another one are not listened to.
+    /// The cluster name. Nodes of other clusters are ignored.
     pub cluster: String,
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// Higher than at any start before; from a counter on the disk. At most 2⁴⁰.
+    /// Must be higher than on any earlier start, so take it from a counter on disk. At most 2⁴⁰.
     pub generation: u64,
-    /// The pause between two exchanges with peers, in a cluster of up to 30 nodes. 300 ms is good.
+    /// The interval between exchanges in a cluster of up to 30 nodes. 300 ms is recommended.
     pub interval: Duration,
-    /// All of this module's randomness comes from it.
+    /// The seed for all randomness in this module.
     pub seed: u64,
 }
 
-/// The pause between two exchanges that a node begins: the interval, and 10 ms for each node if that is more.
+/// Returns the delay between the exchanges that a node starts: `interval`, or 10 ms per node if that is
+/// longer.
 #[must_use]
 pub fn pause(interval: Duration, nodes: usize) -> Duration {
     interval.max(Duration::from_millis(10).saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX)))
 }
 
-/// What gossip has counted.
+/// Counters of the gossip protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GossipMetrics {
-    /// Messages that made no sense: of another version, or damaged.
+    /// Messages rejected because they had another version or were malformed.
     pub refused: u64,
-    /// Messages dropped, coming or going, since too many waited.
+    /// Incoming and outgoing messages dropped because a queue was full.
     pub dropped: u64,
-    /// Messages that did not reach their peer.
+    /// Messages that could not be sent to their peer.
     pub unsent: u64,
-    /// How many times chitchat had to be started again.
+    /// The number of times chitchat was restarted.
     pub restarts: u64,
 }
 
@@ -85,7 +89,7 @@ pub(crate) struct Counts {
     restarts: AtomicU64,
 }
 
-/// What this node wants to tell, as far as chitchat was not told of it yet: none removes a key.
+/// This node's own values, and the changes not yet passed to chitchat. A pending `None` removes the key.
 #[derive(Default)]
 struct Wishes {
     own: Mutex<BTreeMap<String, String>>,
@@ -93,7 +97,7 @@ struct Wishes {
     woken: Notify,
 }
 
-/// Running gossip. Clones are handles on the same one; it stops with the last.
+/// A handle to the running gossip protocol. Clones share one instance, which stops when the last is dropped.
 #[derive(Clone)]
 pub struct Gossip {
     node: NodeId,
@@ -112,7 +116,7 @@ impl fmt::Debug for Gossip {
 }
 
 impl Gossip {
-    /// Registers for [`Kind::Gossip`](crate::transport::Kind::Gossip) and starts.
+    /// Registers a handler for [`Kind::Gossip`](crate::transport::Kind::Gossip) and starts gossiping.
     #[must_use]
     pub fn start(
         transport: Arc<dyn Transport>,
@@ -140,7 +144,7 @@ impl Gossip {
         Self { node, wishes, members: membership.members(), told, counts, stop, task }
     }
 
-    /// Tells a value under one of this node's keys.
+    /// Sets one of this node's keys.
     pub fn set(&self, key: &str, value: String) {
         let mut own = self.wishes.own.lock();
         if own.get(key) != Some(&value) {
@@ -150,7 +154,7 @@ impl Gossip {
         }
     }
 
-    /// Tells no value under the key any more.
+    /// Removes one of this node's keys.
     pub fn remove(&self, key: &str) {
         let mut own = self.wishes.own.lock();
         if own.remove(key).is_some() {
@@ -159,18 +163,18 @@ impl Gossip {
         }
     }
 
-    /// What the active members tell, as it changes; this node's own values included.
+    /// Returns a watch on the values of all active members, including this node.
     #[must_use]
     pub fn nodes(&self) -> watch::Receiver<Arc<Told>> {
         self.told.clone()
     }
 
-    /// Who is there.
+    /// Returns the current member list.
     pub(crate) fn members(&self) -> Arc<Members> {
         Arc::clone(&self.members.borrow())
     }
 
-    /// What was counted so far.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> GossipMetrics {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
@@ -182,11 +186,11 @@ impl Gossip {
         }
     }
 
-    /// Stops, and waits until it has.
+    /// Stops gossiping and waits for the task to exit.
     pub async fn close(&self) {
         self.stop.cancel();
         if let Some(task) = self.task.lock().await.take() {
-            // A panic of the task was told by the runtime.
+            // The runtime has already reported any panic in the task.
             let _ = task.await;
         }
     }

@@ -1,4 +1,4 @@
-//! chitchat's transport, on ours.
+//! A chitchat transport on top of the cluster transport.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,23 +15,23 @@ use super::{Counts, addresses};
 use crate::identity::NodeId;
 use crate::transport::{Kind, Switch, Transport};
 
-/// The version of what travels.
+/// The wire format version.
 const VERSION: u8 = 1;
 const PLAIN: u8 = 0;
 const COMPRESSED: u8 = 1;
-/// Shorter messages gain nothing.
+/// Shorter messages do not benefit from compression.
 const COMPRESS_FROM_BYTES: usize = 512;
 const COMPRESSION_LEVEL: i32 = 1;
-/// No message of chitchat's is longer.
+/// The maximum size of a chitchat message.
 const MESSAGE_BYTES_MAX: usize = 65_507;
-/// How long a message may be on its way.
+/// The timeout for sending a message.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// How many messages wait to be read.
+/// The capacity of the queue of incoming messages.
 const INCOMING_MAX: usize = 256;
-/// How many messages are on their way.
+/// The maximum number of outgoing messages in flight.
 const OUTGOING_MAX: usize = 32;
 
-/// Sends and receives; opened again when chitchat is started again.
+/// The transport given to chitchat. It is reopened when chitchat restarts.
 #[derive(Clone)]
 pub(super) struct Post {
     transport: Arc<dyn Transport>,
@@ -80,7 +80,8 @@ impl ChitchatTransport for Post {
     }
 }
 
-/// An error of a socket stops chitchat for good. So what one peer does wrong is counted here, and never an error.
+/// The socket given to chitchat. Any socket error stops chitchat permanently, so problems with a single peer
+/// are only counted and never returned as errors.
 struct PostSocket {
     post: Post,
     incoming: OwnedMutexGuard<mpsc::Receiver<(NodeId, Bytes)>>,
@@ -105,7 +106,7 @@ impl Socket for PostSocket {
     async fn recv(&mut self) -> anyhow::Result<(SocketAddr, ChitchatMessage)> {
         loop {
             let Some((from, payload)) = self.incoming.recv().await else {
-                // The switch is gone, so nothing comes any more.
+                // The switch was dropped, so no further messages will arrive.
                 return std::future::pending().await;
             };
             match decode(&payload) {
@@ -140,7 +141,7 @@ fn encode(message: &ChitchatMessage) -> Bytes {
 fn decode(payload: &[u8]) -> Option<ChitchatMessage> {
     let plain = match payload.split_first_chunk::<2>()? {
         ([VERSION, PLAIN], body) if body.len() <= MESSAGE_BYTES_MAX => body.to_vec(),
-        // The announced length is not trusted: no more than this is unpacked.
+        // Do not trust the declared length: limit the decompressed size.
         ([VERSION, COMPRESSED], body) => zstd::bulk::decompress(body, MESSAGE_BYTES_MAX).ok()?,
         (_, _) => return None,
     };

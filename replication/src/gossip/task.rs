@@ -17,15 +17,15 @@ use super::{Counts, GossipOptions, Told, Wishes, addresses, pause};
 use crate::identity::NodeId;
 use crate::membership::Members;
 
-/// The low bits of a generation count chitchat's restarts since the start.
+/// The number of low bits of a generation that count chitchat restarts since the process started.
 const RESTARTS_BITS: u32 = 16;
-/// How often chitchat's own round is, which only tidies up here.
+/// The interval of chitchat's own round, which is only used for garbage collection.
 const TIDY_INTERVAL: Duration = Duration::from_secs(30);
-/// How long a removed key, and the state of a node that is gone, are remembered.
+/// How long removed keys and the state of departed nodes are retained.
 const REMEMBERED: Duration = Duration::from_secs(24 * 3_600);
-/// How long changes are gathered before they are told, at least.
+/// The minimum time for which changes are batched before they are published.
 const TELL_AFTER: Duration = Duration::from_millis(100);
-/// How long a broken chitchat rests before it is started again.
+/// The delay before restarting chitchat after a failure.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
 
 pub(super) struct Task {
@@ -38,7 +38,7 @@ pub(super) struct Task {
     pub(super) stop: CancellationToken,
 }
 
-/// Why the task does not go on with this chitchat.
+/// The reason the task stopped driving a chitchat instance.
 enum End {
     Stopped,
     Broken,
@@ -56,7 +56,7 @@ impl Task {
                     let changed = Arc::new(Notify::new());
                     let end = self.drive(&chitchat, &changed, &mut random).await;
                     if let End::Stopped = end {
-                        // What it says on its way out does not matter any more.
+                        // Shutdown errors no longer matter.
                         let _ = chitchat.shutdown().await;
                         return;
                     }
@@ -128,7 +128,7 @@ impl Task {
                 }
                 result = self.members.changed() => {
                     if result.is_err() {
-                        // Without a membership there is nobody to speak to.
+                        // The membership protocol has stopped, so there are no peers.
                         self.stop.cancelled().await;
                         return End::Stopped;
                     }
@@ -148,7 +148,8 @@ impl Task {
             }
             if exchange_at <= now {
                 exchange_at = now + self.exchange(chitchat, random);
-                // chitchat does not say when a key of another node is removed.
+                // chitchat emits no event when another node removes a key, so publish again after every
+                // exchange.
                 tell_at.get_or_insert(now + TELL_AFTER);
             }
         }
@@ -164,7 +165,7 @@ impl Task {
         }
     }
 
-    /// Begins an exchange with one active peer; and now and then with one that is down, in case that it is not.
+    /// Starts an exchange with a random active peer, and returns the delay until the next one.
     fn exchange(&self, chitchat: &ChitchatHandle, random: &mut Xoshiro256PlusPlus) -> Duration {
         let members = Arc::clone(&self.members.borrow());
         let peers: Vec<NodeId> = members
@@ -174,18 +175,18 @@ impl Task {
             .collect();
         if !peers.is_empty() {
             let peer = peers[random.random_range(0..peers.len())];
-            // It fails when chitchat broke, which is seen elsewhere.
+            // This fails only if chitchat has exited, which the termination watcher detects.
             let _ = chitchat.gossip(addresses::chosen(peer));
         }
         let pause = pause(self.options.interval, peers.len());
-        // Nodes that started together must not stay in step.
+        // Add jitter so that nodes that started together do not stay synchronized.
         pause.mul_f64(random.random_range(0.9..1.1))
     }
 
     fn tell(&self, chitchat: &Chitchat) {
         let members = Arc::clone(&self.members.borrow());
         let mut told = Told::new();
-        // States come in the order of node and generation, so the latest start of a node wins.
+        // States are ordered by node and generation, so a node's latest generation wins.
         let mut generations: BTreeMap<NodeId, u64> = BTreeMap::new();
         for (id, state) in chitchat.node_states() {
             let (node, _chosen) = addresses::node(id.gossip_advertise_addr);

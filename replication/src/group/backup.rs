@@ -1,8 +1,9 @@
-//! A group's state on its way into a backup, and out of it.
+//! Backup and restore of a group's state.
 //!
-//! A backup has the rows that a replica gets which is too far behind (see [`snapshot`](super::snapshot)), read out of one
-//! transaction while the group goes on. Where they are restored, the group has one voter, which is the node that they are
-//! restored for: whoever else voted has promised things that the backup does not know.
+//! A backup contains the same rows as the snapshot sent to a lagging replica (see
+//! [`snapshot`](super::snapshot)), read from one transaction while the group keeps running. A restored group
+//! has a single voter, the node it was restored for, because the other voters may have acknowledged entries
+//! that the backup lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,27 +23,27 @@ use crate::store::progress::Progress;
 use crate::store::record::LogPoint;
 use crate::store::{Files, StoreError, StoreOptions};
 
-/// About how long a piece is, in bytes. A longer row has its own.
+/// The approximate size of a chunk, in bytes. A larger row gets a chunk of its own.
 const PIECE_BYTES: usize = 1 << 20;
-/// How many bytes of rows may be off the disk during a restoration.
+/// The maximum number of unsynced row bytes during a restore.
 const UNSYNCED_BYTES_MAX: usize = 64 << 20;
 
-/// What a backup says of a group before its rows.
+/// The header that precedes a group's rows in a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupHead {
-    /// Which group.
+    /// The group that was backed up.
     pub group: GroupId,
-    /// The last entry that the rows have.
+    /// The index of the last entry reflected in the rows.
     pub index: u64,
     term: u64,
-    /// The group's time, in milliseconds since 1970.
+    /// The group's time, in milliseconds since the Unix epoch.
     pub now_ms: u64,
-    /// The rules that it goes by.
+    /// The group's feature level.
     pub level: Level,
     tables: Vec<TableHead>,
 }
 
-/// Reads a group's rows, piece by piece.
+/// Reads a group's rows in chunks.
 pub struct BackupReader {
     head: BackupHead,
     tables: Vec<Arc<dyn SnapshotTable>>,
@@ -52,10 +53,11 @@ pub struct BackupReader {
 }
 
 impl<M: Machine> Group<M> {
-    /// What is to be written of the group's state as this transaction sees it; none at the group's beginning.
+    /// Returns a reader over the group's state as seen by this transaction, or `None` if no entry has been
+    /// applied yet.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the state cannot be read.
     pub fn back_up(&self, state: &ReadTransaction) -> Result<Option<BackupReader>, MachineError> {
         let receiver = &self.inner.lasting.receiver;
         let Progress { applied: Some(applied), now_ms, level, .. } =
@@ -82,26 +84,27 @@ impl<M: Machine> Group<M> {
 }
 
 impl BackupReader {
-    /// What stands before the rows.
+    /// Returns the header that precedes the rows.
     #[must_use]
     pub const fn head(&self) -> &BackupHead {
         &self.head
     }
 
-    /// How many rows were read.
+    /// Returns the number of rows read so far.
     #[must_use]
     pub const fn rows(&self) -> u64 {
         self.rows
     }
 
-    /// The next rows; none after the last. The transaction must be the one that the reader was made with.
+    /// Returns the next chunk of rows, or `None` at the end. `state` must be the transaction that the reader
+    /// was created with.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the state cannot be read.
     pub fn next(&mut self, state: &ReadTransaction) -> Result<Option<Bytes>, MachineError> {
         while let Some(table) = self.tables.get(self.table) {
             let mut rows = Rows::default();
-            // There are fewer tables than that.
+            // The table count always fits in a `u32`.
             rows.bytes.put_u32_le(u32::try_from(self.table).unwrap_or(u32::MAX));
             self.after = table.read(state, self.after.as_deref(), &mut rows, PIECE_BYTES)?;
             if self.after.is_none() {
@@ -116,59 +119,60 @@ impl BackupReader {
     }
 }
 
-/// Why a backup is not restored.
+/// An error restoring a backup.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
     /// The files cannot be written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The state's machine refuses what it gets.
+    /// The state machine rejected the restored state.
     #[error("group {group} does not open: {reason}")]
     Machine {
-        /// Which group.
+        /// The affected group.
         group: GroupId,
-        /// Why.
+        /// The underlying error.
         reason: String,
     },
-    /// It was made by a later version.
+    /// The backup was made by a newer version.
     #[error(
         "group {group} is of a later version, which has the table {table:?} or the rules of level {level}: restore it with the \
          version that made the backup"
     )]
     TooNew {
-        /// Which group.
+        /// The affected group.
         group: GroupId,
-        /// A table that this version does not know, if that is it.
+        /// The table that this version does not know. Empty if the feature level is the cause.
         table: String,
-        /// The rules that the group goes by.
+        /// The group's feature level.
         level: Level,
     },
-    /// The rows are none.
+    /// The rows are malformed.
     #[error("the rows of group {group} cannot be read: the backup is damaged")]
     Damaged {
-        /// Which group.
+        /// The affected group.
         group: GroupId,
     },
 }
 
-/// New files, into which groups are restored.
+/// A new set of store files into which groups are restored.
 pub struct Restoration {
     files: Files,
 }
 
 impl Restoration {
-    /// Makes the files.
+    /// Creates the files.
     ///
     /// # Errors
-    /// When there are files already, or they cannot be made.
+    /// Fails if the files already exist or cannot be created.
     pub fn begin(options: &StoreOptions) -> Result<Self, StoreError> {
         Ok(Self { files: Files::create(options)? })
     }
 
-    /// Begins a group; `machine` is a fresh one of its own.
+    /// Starts restoring a group. `machine` must be a new state machine for that group.
     ///
     /// # Errors
-    /// When this version does not know what the group has, or the files cannot be written.
+    /// Fails if this version does not support the group's tables or feature level, or if the files cannot be
+    /// written.
     pub fn group<M: Machine>(
         &self,
         head: BackupHead,
@@ -194,7 +198,7 @@ impl Restoration {
         Ok(GroupRestoration { of: self, head, machine, own, tables, unsynced: 0 })
     }
 
-    /// Writes to the state in a transaction of its own.
+    /// Runs `work` in its own write transaction on the state.
     fn write<T>(
         &self,
         durability: Durability,
@@ -209,7 +213,7 @@ impl Restoration {
     }
 }
 
-/// Why something was not written to the state.
+/// An error writing to the state.
 enum WriteError {
     Store(StoreError),
     Machine(MachineError),
@@ -235,17 +239,17 @@ pub struct GroupRestoration<'r, M> {
     of: &'r Restoration,
     head: BackupHead,
     machine: M,
-    /// All tables of the machine, and those of the backup in its order.
+    /// All tables of the state machine. `tables` has those of the backup, in backup order.
     own: Tables,
     tables: Vec<Arc<dyn SnapshotTable>>,
     unsynced: usize,
 }
 
 impl<M: Machine> GroupRestoration<'_, M> {
-    /// Takes the next rows; tells how many they are.
+    /// Writes the next chunk and returns its number of rows.
     ///
     /// # Errors
-    /// When they are none, or cannot be written.
+    /// Fails if the rows are malformed or cannot be written.
     pub fn take(&mut self, mut rows: Bytes) -> Result<u64, RestoreError> {
         let group = self.head.group;
         let damaged = || RestoreError::Damaged { group };
@@ -255,7 +259,7 @@ impl<M: Machine> GroupRestoration<'_, M> {
         let table = self.tables.get(rows.get_u32_le() as usize).ok_or_else(damaged)?;
         let count = check_rows(table.as_ref(), rows.clone()).map_err(|_garbage| damaged())?;
         self.unsynced += rows.len();
-        // Pages that were replaced are free again only once something is on the disk.
+        // Replaced pages can only be reused after a durable commit.
         let durability =
             if self.unsynced < UNSYNCED_BYTES_MAX { Durability::None } else { Durability::Immediate };
         if matches!(durability, Durability::Immediate) {
@@ -266,11 +270,11 @@ impl<M: Machine> GroupRestoration<'_, M> {
         Ok(count)
     }
 
-    /// Puts everything in its place, on the disk. The node is the group's one voter, and its time is at least this: somebody
-    /// looks on.
+    /// Installs the restored tables and syncs them to disk. `node` becomes the group's only voter. The
+    /// group's time advances to at least `now_ms`, which is trusted because an operator runs the restore.
     ///
     /// # Errors
-    /// When the machine does not open over it, or it cannot be written.
+    /// Fails if the state machine cannot open the restored state, or if it cannot be written.
     pub fn finish(self, node: NodeId, now_ms: u64) -> Result<(), RestoreError> {
         let Self { of, head, mut machine, own, .. } = self;
         let group = head.group;
@@ -286,7 +290,7 @@ impl<M: Machine> GroupRestoration<'_, M> {
             arrived: Some(applied),
             answered: 0,
         };
-        // The log goes first: while the state is missing, it says so.
+        // Write the log first, so that it reveals the missing state if the restore is interrupted.
         let leader_id = Leader { term: applied.term, voted_for: node };
         let vote = encode_vote(&ConsensusVote { leader_id, committed: false });
         of.files

@@ -1,7 +1,7 @@
-//! Read barriers: is this node still home?
+//! Read barriers, which confirm that this node is still the leader.
 //!
-//! One question to a quorum answers all who ask before it is sent. Those who ask while it is on its way wait for the next
-//! one, since an answer to an earlier question proves nothing about a later moment.
+//! One quorum check serves all readers that arrived before it was sent. Readers that arrive while it is in
+//! flight wait for the next one, because an earlier check proves nothing about a later moment.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ use super::state::GroupState;
 use crate::identity::NodeId;
 use crate::machine::Machine;
 
-/// How many may wait for one answer.
+/// The maximum number of readers that wait for one quorum check.
 pub(super) const READERS_MAX: usize = 65_536;
 
-/// Who waits for a barrier.
+/// The response channel of a waiting reader.
 pub(super) type Reader = oneshot::Sender<Result<(), ProposeError>>;
 
-/// Answers readers until there can be no more, or the group closes.
+/// Serves readers until their channel or the group closes.
 pub(super) async fn run<M: Machine>(
     raft: Raft<Consensus, GroupState<M>>,
     node: NodeId,
@@ -40,13 +40,13 @@ pub(super) async fn run<M: Machine>(
         }
         let answer = ask(&raft, node).await;
         for reader in waiting.drain(..) {
-            // A reader may have gone.
+            // The reader may have stopped waiting.
             let _ = reader.send(answer);
         }
     }
 }
 
-/// Asks a quorum, and waits until the state has what was committed by then.
+/// Confirms leadership with a quorum, then waits until everything committed by then is applied.
 async fn ask<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, node: NodeId) -> Result<(), ProposeError> {
     let linearizer = raft.get_read_linearizer(ReadPolicy::ReadIndex).await.map_err(|error| match error {
         RaftError::APIError(LinearizableReadError::ForwardToLeader(to)) => {

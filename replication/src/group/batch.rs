@@ -1,12 +1,13 @@
-//! The commands of one entry, in one piece of bytes that the log stores as it is.
+//! The encoding of an entry's commands as one buffer, which the log stores unchanged.
 //!
 //! ```text
-//! 1 (1)                        | now_ms (8) | count (4) | length (4) × count | commands, one after the other
-//! 2 (1) | level (2) | home (8) | now_ms (8) | …
+//! 1 (1)                          | now_ms (8) | count (4) | length (4) × count | commands, concatenated
+//! 2 (1) | level (2) | leader (8) | now_ms (8) | …
 //! ```
 //!
-//! The first form is that of the first level, which has no number. A replica that knows only that cannot read the second
-//! form, and stops. Numbers are little endian. Reading gives slices of the same bytes, without a copy.
+//! Format 1 is used at the first feature level and has no level field. A replica that only supports that
+//! level cannot read format 2, and stops. Integers are little-endian. Decoding returns slices of the buffer
+//! without copying.
 
 use std::fmt;
 
@@ -21,23 +22,25 @@ const HEAD: usize = 8 + 4;
 const LEVELLED_HEAD: usize = 1 + 2 + 8;
 const LENGTH: usize = 4;
 
-/// What an entry carries.
+/// The encoded payload of a log entry.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Batch(Bytes);
 
-/// What a home stamps on an entry.
+/// The metadata that the leader stamps on an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
-    /// Milliseconds since 1970.
+    /// Milliseconds since the Unix epoch.
     pub(crate) now_ms: u64,
-    /// The rules to apply it by, unless the group has come further by then.
+    /// The feature level at which to apply the entry, unless the group has reached a higher one by then.
     pub(crate) level: Level,
-    /// Who proposed it, and answers its callers. Entries of the first level do not say.
+    /// The leader that proposed the entry and responds to its callers. Not recorded at the first feature
+    /// level.
     pub(crate) home: Option<NodeId>,
 }
 
 impl Batch {
-    /// Stamped commands. Their lengths fit 32 bits, as [`propose`](crate::Group::propose) sees to.
+    /// Encodes the stamp and commands. [`propose`](crate::Group::propose) ensures that their lengths fit in
+    /// 32 bits.
     pub(crate) fn new<'a>(stamp: Stamp, commands: impl ExactSizeIterator<Item = &'a Bytes> + Clone) -> Self {
         let bytes: usize = commands.clone().map(Bytes::len).sum();
         let count = commands.len();
@@ -60,7 +63,7 @@ impl Batch {
         Self(frame.freeze())
     }
 
-    /// The stored form read back.
+    /// Wraps bytes read from the log, without validating them.
     pub(crate) fn from_stored(frame: Bytes) -> Self {
         Self(frame)
     }
@@ -69,7 +72,7 @@ impl Batch {
         &self.0
     }
 
-    /// The stamp, and the commands in their order.
+    /// Decodes the stamp and the commands, in order.
     pub(crate) fn read(&self) -> Result<(Stamp, Vec<Bytes>), Damage> {
         let (format, rest) = self.0.split_first().ok_or(Damage::Length)?;
         let (level, home, head) = match *format {

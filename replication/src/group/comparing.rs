@@ -1,9 +1,10 @@
-//! Comparing: is this replica's state that of the others?
+//! Divergence detection: checks that this replica's state matches the other replicas.
 //!
-//! Soon after something was applied, a replica asks the other voters for the digest of their state at its own last entry.
-//! It does so beside everything else, one comparison at a time, some ten a second at most, and none when nothing was applied
-//! since the last agreement. A replica that was just elected does not wait for its turn: it serves only when more than half
-//! of the voters have its state. See [`Standing`] for what follows when they differ.
+//! Soon after applying entries, a replica asks the other voters for their state digest at its own last
+//! applied index. Comparisons run in the background, one at a time, at most about ten a second, and not at
+//! all if nothing was applied since the last agreement. A newly elected leader compares immediately, because
+//! it serves only once a majority of the voters has its state. See [`Standing`] for what happens when states
+//! differ.
 
 use std::collections::BTreeMap;
 use std::sync::Weak;
@@ -22,16 +23,16 @@ use super::{Engine, Inner, members};
 use crate::identity::NodeId;
 use crate::machine::{Digest, Machine};
 
-/// The time from one comparison to the next.
+/// The interval between comparisons.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The first pause of a home that waits for others which have not answered. It doubles each time.
+/// The initial retry delay of a new leader whose peers have not responded. It doubles on each retry.
 const PAUSE_MIN: Duration = Duration::from_millis(20);
-/// The longest pause while nobody can say who is right.
+/// The maximum retry delay while comparisons are inconclusive.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-/// What a state is compared by whose digest cannot be read: no other replica says this.
+/// The placeholder for a digest that cannot be read. No other replica reports this value.
 const UNREADABLE: Digest = Digest([0; 32]);
 
-/// What came of a comparison.
+/// The result of a comparison.
 struct Compared {
     index: u64,
     own: Digest,
@@ -39,17 +40,17 @@ struct Compared {
     verdict: Verdict,
 }
 
-/// What follows from a comparison.
+/// The action to take after a comparison.
 enum Judgement {
     Right,
-    /// This replica needs the state of this one.
+    /// This replica has diverged and needs the state of node `right`.
     Wrong {
         right: NodeId,
     },
     Open,
 }
 
-/// Compares until the group is gone.
+/// Runs comparisons until the group is dropped.
 pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
     let watches = group.upgrade().map(|inner| {
         let marks = &inner.lasting.marks;
@@ -59,9 +60,9 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
     let regular = Backoff::exponential(PAUSE, PAUSE_MAX).delays();
     let mut pauses = regular;
     let mut next = Instant::now();
-    // The last term of this node's in which it compared.
+    // The leadership term of this node during its last comparison.
     let mut term = 0;
-    // Why the last renewal failed.
+    // The error of the last failed state replacement.
     let mut trouble = String::new();
     while wait_for_reason(&mut applied, &mut found).await.is_some() {
         tokio::select! {
@@ -80,7 +81,7 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
         term = elected;
         let compared = tokio::select! {
             biased;
-            // What is awaited may be the answer of a home that is gone.
+            // Start over when newly elected: the comparison may be waiting for the failed previous leader.
             _ = found.wait_for(|found| found.is_unconfirmed() && found.elected != elected) => continue,
             compared = inner.compare() => compared,
         };
@@ -109,7 +110,8 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
     }
 }
 
-/// Waits until something was applied that was not compared, or this node waits for a comparison; none when the group is gone.
+/// Waits until there are applied entries to compare, or this node needs a comparison before it can serve.
+/// Returns `None` if the group was dropped.
 async fn wait_for_reason(
     applied: &mut watch::Receiver<u64>,
     found: &mut watch::Receiver<Found>,
@@ -131,8 +133,8 @@ async fn wait_for_reason(
 }
 
 impl<M: Machine> Inner<M> {
-    /// Asks the other voters, until it is clear how this replica stands, or nobody says anything more. None when the store is
-    /// closed.
+    /// Queries the other voters until the verdict is clear or replies stop arriving. Returns `None` if the
+    /// store is closed.
     async fn compare(&self) -> Option<Compared> {
         let options = self.engine.load().options.clone();
         let lasting = &self.lasting;
@@ -157,7 +159,7 @@ impl<M: Machine> Inner<M> {
                 Verdict::Agrees | Verdict::Alone { .. } => {
                     return Some(Compared { index, own, answers, verdict });
                 }
-                // Somebody is wrong: who does not say soon who it is cannot help.
+                // Some replica has diverged. Wait only briefly for the remaining voters to break the tie.
                 Verdict::NoMajority { .. } => end = end.min(Instant::now() + options.timeouts.election_max),
                 Verdict::Unknown => {}
             }
@@ -169,7 +171,7 @@ impl<M: Machine> Inner<M> {
         }
     }
 
-    /// Lets this replica serve, or stops it.
+    /// Allows or stops serving, depending on the verdict.
     async fn judge(&self, compared: &Compared, elected: u64) -> Judgement {
         let Compared { index, own, answers, verdict } = compared;
         let accord = &self.lasting.marks.accord;
@@ -179,7 +181,7 @@ impl<M: Machine> Inner<M> {
         let (group, index) = (engine.options.id, *index);
         match verdict {
             Verdict::Agrees if accord.is_frozen() => {
-                // The others changed. Consensus has to begin again where this state ends.
+                // The other replicas now match this one. Raft has to restart from the end of this state.
                 accord.note_renewed();
                 if let Err(error) = self.resume().await {
                     tracing::error!(%group, %error, "consensus did not begin again");
@@ -206,7 +208,7 @@ impl<M: Machine> Inner<M> {
                     .map(|(peer, _)| *peer)
                     .collect();
                 engine.step_down(&right).await;
-                // The home, if it can be: it has the latest.
+                // Prefer the operator's choice, then the leader, which has the most recent state.
                 let wanted = chosen.or(self.lasting.elsewhere.home()).filter(|wanted| right.contains(wanted));
                 match wanted.or(right.first().copied()) {
                     Some(right) => Judgement::Wrong { right },
@@ -228,14 +230,14 @@ impl<M: Machine> Inner<M> {
 }
 
 impl<M: Machine> Engine<M> {
-    /// If this node leads, asks the one of these that has most of the log to lead. If it does not, somebody does soon, since
-    /// this node falls silent.
+    /// If this node is the leader, transfers leadership to the most up-to-date of `heirs`. If the transfer
+    /// fails, an election follows soon, because this node stops sending messages.
     async fn step_down(&self, heirs: &[NodeId]) {
         let lags = members::lags(&self.raft.metrics().borrow_watched());
         let Some(lags) = lags else { return };
         let heir = heirs.iter().min_by_key(|heir| lags.get(heir).copied().unwrap_or(u64::MAX));
         if let Some(heir) = heir {
-            // When consensus has stopped, nobody leads here.
+            // An error means that Raft has stopped, so this node is no longer the leader.
             let _ = self.raft.trigger().transfer_leader(*heir).await;
         }
     }

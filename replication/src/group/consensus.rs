@@ -1,4 +1,4 @@
-//! The types that consensus is spoken with.
+//! The openraft type configuration, and the encodings of entries, votes and memberships.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use crate::store::progress::Progress;
 use crate::store::record::{Damage, LogPoint, LogRecord, read_u32, read_u64};
 
 openraft::declare_raft_types!(
-    /// One leader a term, as in the paper.
+    /// Standard Raft, with one leader per term as in the paper.
     pub(in crate::group) Consensus:
         D = Batch,
         R = Answers,
@@ -31,8 +31,8 @@ pub(in crate::group) type ConsensusEntry =
 pub(in crate::group) type ConsensusVote = Vote<Leader>;
 pub(in crate::group) type ConsensusMembership = StoredMembership<CommittedLeader, NodeId, BasicNode>;
 
-/// The answers to the commands of one entry: a `Vec` of what the machine answers with. Consensus
-/// carries them without knowing the machine.
+/// The responses to the commands of one entry: a type-erased `Vec` of the state machine's response type, so
+/// that Raft can carry them without depending on the machine.
 pub(in crate::group) struct Answers(Mutex<Option<Box<dyn Any + Send>>>);
 
 impl Answers {
@@ -40,7 +40,7 @@ impl Answers {
         Self(Mutex::new(Some(Box::new(answers))))
     }
 
-    /// To an entry that consensus wrote for itself.
+    /// Returns the empty response to one of Raft's internal entries.
     pub(in crate::group) fn none() -> Self {
         Self(Mutex::new(None))
     }
@@ -59,7 +59,7 @@ pub(in crate::group) fn point(log_id: &ConsensusLogId) -> LogPoint {
     LogPoint { term: log_id.leader_id.term, index: log_id.index }
 }
 
-/// What kinds of entries the log has. Numbers stay for ever.
+/// The kinds of log entries. These values are stored and must never change.
 const BLANK: u8 = 0;
 pub(in crate::group) const COMMANDS: u8 = 1;
 const MEMBERSHIP: u8 = 2;
@@ -103,7 +103,7 @@ pub(in crate::group) fn decode_vote(bytes: &[u8]) -> Result<ConsensusVote, Damag
     Ok(Vote { leader_id, committed })
 }
 
-/// The membership that a group's progress keeps: `has point (1) | term (8) | index (8) | members`.
+/// Encodes the membership stored in a group's progress: `has point (1) | term (8) | index (8) | members`.
 pub(in crate::group) fn encode_membership(membership: &ConsensusMembership) -> Bytes {
     let mut bytes = Vec::new();
     match membership.log_id() {
@@ -177,7 +177,7 @@ fn decode_members(reader: &mut Reader<'_>) -> Result<Membership<NodeId, BasicNod
 }
 
 fn put_count(bytes: &mut Vec<u8>, count: usize) {
-    // Members and their addresses are few and short.
+    // Member counts and address lengths are small.
     let count = u32::try_from(count).expect("a membership is small");
     bytes.extend_from_slice(&count.to_le_bytes());
 }

@@ -4,7 +4,7 @@ use crate::identity::GroupId;
 use crate::machine::{Digest, DigestAt};
 use crate::store::{Store, StoreError};
 
-/// Reads digests out of the state as it is.
+/// Reads digests from the current state.
 #[derive(Clone)]
 pub(super) struct Digests {
     pub(super) store: Store,
@@ -13,7 +13,7 @@ pub(super) struct Digests {
 }
 
 impl Digests {
-    /// The digest as of an entry that was applied; none when the state is damaged there.
+    /// Returns the digest at an applied index, or `None` if the state is corrupt there.
     pub(super) fn at(&self, index: u64) -> Result<Option<Digest>, StoreError> {
         let state = self.store.snapshot()?;
         let digest = (self.at)(&state, index);

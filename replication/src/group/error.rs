@@ -1,98 +1,98 @@
-//! Why a group does not open, or does not answer.
+//! Errors opening a group or proposing a command.
 
 use crate::identity::{GroupId, NodeId};
 use crate::store::StoreError;
 
-/// Why a group cannot be opened.
+/// An error opening a group.
 #[derive(Debug, thiserror::Error)]
 pub enum GroupError {
-    /// The store is closed, broken or damaged, or the machine does not open.
+    /// The store is closed, failed or corrupt, or the state machine cannot be opened.
     #[error("group {group} cannot be opened: {source}")]
     Store {
-        /// The group.
+        /// The affected group.
         group: GroupId,
-        /// What the store says.
+        /// The underlying store error.
         source: StoreError,
     },
-    /// The two files do not belong together.
+    /// The log file and the state file do not match.
     #[error(
         "group {group}: the state has come to entry {applied}, but the log {log}; log.redb and state.redb are not \
          from the same moment; let this node join its cluster anew, or restore a backup if it stands alone"
     )]
     FilesDisagree {
-        /// The group.
+        /// The affected group.
         group: GroupId,
-        /// The last entry in the state.
+        /// The index of the last applied entry.
         applied: u64,
-        /// What the log has.
+        /// A description of the log's extent.
         log: String,
     },
-    /// The files are another node's.
+    /// The files belong to another node.
     #[error(
         "the files have group {group} of other nodes ({members}), and this node is {node}; a node keeps its own \
          files, and joins under a new number when it lost them"
     )]
     NotMember {
-        /// The group.
+        /// The affected group.
         group: GroupId,
-        /// This node.
+        /// This node's id.
         node: NodeId,
-        /// Who is in the group.
+        /// The group's members.
         members: String,
     },
-    /// The options do not fit together.
+    /// The configured timeouts are inconsistent.
     #[error("group {group}: the timeouts do not fit together: {reason}")]
     Timeouts {
-        /// The group.
+        /// The affected group.
         group: GroupId,
-        /// What is wrong.
+        /// The constraint that is violated.
         reason: String,
     },
-    /// It can be done only while another node is known to be home. Nothing was changed.
+    /// The operation requires another node to be the leader. Nothing was changed.
     #[error("nobody else is home of group {group}; nothing was changed")]
     NotFollowing {
-        /// The group.
+        /// The affected group.
         group: GroupId,
     },
-    /// Consensus stopped while the group opened.
+    /// Raft stopped while the group was opening.
     #[error("group {group} stopped while it opened: {reason}")]
     Stopped {
-        /// The group.
+        /// The affected group.
         group: GroupId,
-        /// Why.
+        /// The reason it stopped.
         reason: String,
     },
 }
 
-/// Why a command has no answer. Only [`OutcomeUnknown`](Self::OutcomeUnknown) leaves open whether
-/// it was, or will be, carried out.
+/// An error proposing a command. Only after [`OutcomeUnknown`](Self::OutcomeUnknown) may the command have
+/// been applied, or be applied later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Too many commands wait. Nothing was done; try again later.
+    /// The command queue is full. The command was not applied; retry later.
     #[error("too many commands are waiting; nothing was done, try again in a moment")]
     Overloaded,
-    /// This node does not know what time it is. Nothing was done; try again later.
+    /// This node's clock is not verified. The command was not applied; retry later.
     #[error("it is not sure what time it is; nothing was done")]
     Untimed,
-    /// The group is closed or its store broke. Nothing was done.
+    /// The group is closed or its store has failed. The command was not applied.
     #[error("the group has stopped; nothing was done")]
     Stopped,
-    /// The command is longer than an entry may be. Nothing was done; trying again is useless.
+    /// The command exceeds the size limit. It was not applied, and retrying will not help.
     #[error("the command has {bytes} bytes and may have {bytes_max}; nothing was done")]
     TooLarge {
-        /// How long it is.
+        /// The command's size, in bytes.
         bytes: usize,
-        /// How long it may be.
+        /// The size limit, in bytes.
         bytes_max: usize,
     },
-    /// The command is in the log, perhaps, and may be carried out, perhaps after a restart. Ask
-    /// again with the same idempotency key.
+    /// The command may be in the log and may still be applied, possibly after a restart. Retry with the same
+    /// idempotency key.
     #[error("it is unknown whether the command was carried out; ask again with the same key")]
     OutcomeUnknown,
-    /// Another node is home, or none at the moment. Nothing was done.
+    /// Another node is the leader, or there is currently no leader. The command was not applied.
     #[error("this node is not the group's home; nothing was done")]
     NotHome {
-        /// Who is, if known.
+        /// The leader, if known.
         home: Option<NodeId>,
     },
 }

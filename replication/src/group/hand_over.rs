@@ -1,4 +1,4 @@
-//! Handing the home over to another voter.
+//! Leadership transfer to another voter.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use super::state::GroupState;
 use crate::identity::NodeId;
 use crate::machine::Machine;
 
-/// How many entries the next home may lack when it is told: it gets them before it stands for election. While
-/// commands come in, it always lacks a few.
+/// The maximum lag of the transfer target, in entries. Under load it always lags slightly, and it receives
+/// the missing entries before it starts its election.
 const NEAR: u64 = 64;
 
 /// See [`Group::hand_over`](crate::Group::hand_over).
@@ -40,7 +40,7 @@ pub(super) async fn hand_over<M: Machine>(
         }
         let lags = lags(&metrics).ok_or(HandOverError::NotHome { home: metrics.current_leader })?;
         let entries = lags.get(&to).copied().unwrap_or(u64::MAX);
-        // A home that hands over to a silent node stops the group until the next election.
+        // Transferring leadership to an unresponsive node would stall the group until the next election.
         if entries > NEAR || is_silent(&metrics, options, to) {
             return Err(HandOverError::Behind { to, entries });
         }

@@ -1,4 +1,4 @@
-//! Who is home.
+//! Tracks the group's leader.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,32 +12,32 @@ use super::state::{GroupState, Marks};
 use crate::identity::NodeId;
 use crate::machine::Machine;
 
-/// Who leads a group, as far as this node knows.
+/// This node's view of a group's leadership.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HomeView {
-    /// The home. A hint: it may be gone, and nobody knows yet.
+    /// The leader. This is only a hint: it may have failed without being detected yet.
     pub home: Option<NodeId>,
-    /// How many elections there were; a view with a higher term is a later one.
+    /// The Raft term. A view with a higher term is more recent.
     pub term: u64,
-    /// Whether this node is home, its state has everything that earlier homes have answered, and more than half of the
-    /// voters have the same state. It stays so on a node that is cut off, until it hears of another home;
-    /// [`read_barrier`](crate::Group::read_barrier) says whether it still is.
+    /// Whether this node is the leader, has applied everything that earlier leaders acknowledged, and has the
+    /// same state as a majority of the voters. A partitioned node keeps this flag until it learns of a new
+    /// leader; use [`read_barrier`](crate::Group::read_barrier) to confirm leadership.
     pub is_home: bool,
 }
 
-/// Where the group's parts read who is home, without waiting.
+/// The id of the leader if it is another node, readable without blocking.
 #[derive(Debug, Default)]
 pub(super) struct Elsewhere(AtomicU64);
 
 impl Elsewhere {
-    /// Another node that is home.
+    /// Returns the leader if it is another node.
     pub(super) fn home(&self) -> Option<NodeId> {
         let home = self.0.load(Ordering::Acquire);
         (home != 0).then_some(NodeId(home))
     }
 }
 
-/// Follows who is home until consensus has stopped.
+/// Publishes leadership changes until Raft stops.
 pub(super) async fn follow<M: Machine>(
     raft: Raft<Consensus, GroupState<M>>,
     node: NodeId,
@@ -53,7 +53,7 @@ pub(super) async fn follow<M: Machine>(
             let server = server.borrow_and_update();
             (server.current_leader, server.vote.leader_id.term, server.state == ServerState::Leader)
         };
-        // The first entry of a home is empty; when it is applied, so is everything before it.
+        // A leader's first entry is blank. Once it is applied, so are all earlier entries.
         let applied = data.borrow_and_update().last_applied;
         let is_elected = leads && home == Some(node) && applied.is_some_and(|at| at.leader_id.term == term);
         marks.accord.note_elected(if is_elected { term } else { 0 });
@@ -62,7 +62,7 @@ pub(super) async fn follow<M: Machine>(
         }
         found.mark_unchanged();
         let is_home = is_elected && marks.accord.lets_serve(term);
-        // Whoever leads and does not serve is nobody's home.
+        // Do not report this node as the leader while divergence prevents it from serving.
         let home = home.filter(|home| *home != node || marks.accord.agrees());
         let other = home.filter(|home| *home != node);
         elsewhere.0.store(other.map_or(0, |home| home.0), Ordering::Release);
@@ -76,7 +76,7 @@ pub(super) async fn follow<M: Machine>(
             biased;
             changed = server.changed() => changed,
             changed = data.changed(), if leads && !is_elected => changed,
-            // It is kept by the marks, and never closed.
+            // `marks` owns the sender, so the channel never closes.
             _ = found.changed() => Ok(()),
         };
         if changed.is_err() {

@@ -1,11 +1,12 @@
-//! States that were put aside, since they were not the majority's.
+//! Diverged states that were set aside.
 //!
-//! What a replica alone had answered is nowhere else. So when it takes another state, its own tables stay under names of
-//! their own, until somebody has settled what is in them.
+//! Operations that only the diverged replica acknowledged are recorded nowhere else. When the replica
+//! replaces its state, it therefore keeps its old tables under new names until their contents have been
+//! resolved.
 //!
 //! ```text
-//! table   replication.leftovers     (group, number) → sealed MessagePack
-//! tables  NAME.parted-NUMBER        as they were
+//! table   replication.leftovers     (group, number) → checksummed MessagePack
+//! tables  NAME.parted-NUMBER        the old tables, unchanged
 //! ```
 
 use std::collections::BTreeSet;
@@ -26,18 +27,19 @@ use crate::store::state::{GroupProgress, StateJob};
 
 const LEFTOVERS: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("replication.leftovers");
 
-/// A state of this node's that was not the majority's. [`Group::snapshot`](crate::Group::snapshot) has its tables, under
-/// other names.
+/// A former state of this node that diverged from the majority. Its tables are readable through
+/// [`Group::snapshot`](crate::Group::snapshot), under different names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leftover {
-    /// Tells it from the group's others. It is about the last entry that this state had.
+    /// Identifies the state within its group. Approximately its last applied index.
     pub number: u64,
-    /// The first log index at which it differs from the majority's: what stands before is the same in both.
+    /// The first log index at which it differs from the majority's state. Both are identical before that
+    /// index.
     pub since: u64,
-    /// The last log index that it has.
+    /// The last log index applied to it.
     pub applied: u64,
-    /// The last log index whose callers this node may have answered from it. If that is before `since`, nobody was ever told
-    /// what only this state has.
+    /// The last log index for which this node may have responded to callers from this state. If it is less
+    /// than `since`, no caller ever saw a diverged result.
     pub answered: u64,
     tables: BTreeSet<String>,
 }
@@ -50,7 +52,7 @@ struct Row {
     tables: BTreeSet<String>,
 }
 
-/// The row of a leftover is damaged.
+/// The metadata row of a diverged state is corrupt.
 #[derive(Debug, thiserror::Error)]
 #[error("what is known of state {number}, put aside by group {group}, is damaged: {damage}")]
 struct LeftoverDamaged {
@@ -60,7 +62,8 @@ struct LeftoverDamaged {
 }
 
 impl Leftover {
-    /// The name that one of the machine's tables has in this state; none when the state has no such table.
+    /// Returns the name under which one of the state machine's tables was set aside, or `None` if this state
+    /// has no such table.
     #[must_use]
     pub fn table(&self, name: &str) -> Option<String> {
         self.tables.contains(name).then(|| aside(name, self.number))
@@ -71,7 +74,7 @@ fn aside(name: &str, number: u64) -> String {
     format!("{name}.parted-{number}")
 }
 
-/// Puts the group's tables aside.
+/// Sets the group's tables aside by renaming them.
 pub(super) fn put_aside(
     state: &WriteTransaction,
     group: GroupId,
@@ -82,7 +85,7 @@ pub(super) fn put_aside(
     let (applied, answered) = (progress.applied.map_or(0, |at| at.index), progress.answered);
     let mut leftovers = state.open_table(LEFTOVERS)?;
     let last = leftovers.range((group.0, 0)..=(group.0, u64::MAX))?.next_back().transpose()?;
-    // Two may end at the same entry.
+    // Two diverged states may end at the same index.
     let number = applied.max(last.map_or(0, |(key, _)| key.value().1 + 1));
     let mut kept = BTreeSet::new();
     for table in tables.iter() {
@@ -95,7 +98,7 @@ pub(super) fn put_aside(
     Ok(())
 }
 
-/// What the group has put aside, in the order in which it did.
+/// Lists the group's diverged states, oldest first.
 pub(super) fn list(state: &ReadTransaction, group: GroupId) -> Result<Vec<Leftover>, MachineError> {
     let table = match state.open_table(LEFTOVERS) {
         Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),
@@ -118,7 +121,7 @@ fn read(group: GroupId, number: u64, row: &[u8]) -> Result<Leftover, MachineErro
     Ok(Leftover { number, since, applied, answered, tables })
 }
 
-/// Throws a leftover away.
+/// A job that deletes a diverged state.
 pub(super) struct RemoveJob<M> {
     pub(super) group: GroupId,
     pub(super) number: u64,
@@ -132,7 +135,7 @@ impl<M: Machine> StateJob for RemoveJob<M> {
         if let Some(row) = leftovers.remove((self.group.0, self.number))? {
             for name in read(self.group, self.number, row.value())?.tables {
                 let name = aside(&name, self.number);
-                // A table is deleted by its name, whatever its rows are.
+                // Tables are deleted by name, so the key and value types do not matter.
                 state.delete_table(TableDefinition::<(), ()>::new(&name))?;
             }
         }
@@ -141,7 +144,7 @@ impl<M: Machine> StateJob for RemoveJob<M> {
     }
 
     fn committed(self: Box<Self>) {
-        // Who asked may have gone.
+        // The caller may have stopped waiting.
         let _ = self.done.send(());
     }
 }

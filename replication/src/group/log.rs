@@ -1,8 +1,8 @@
-//! The group's log, as consensus wants it, over the store's log thread.
+//! Raft log storage for one group, backed by the store's log thread.
 //!
-//! What is appended stays in memory until it is on the disk and applied: consensus reads it back for
-//! the machine and for the replicas. In a group with replicas, some of it stays for longer, so that
-//! a replica that is a little behind does not cost a read of the file.
+//! Appended entries stay in memory until they are durable and applied, because Raft reads them back for the
+//! state machine and for replication. A group with other replicas caches some entries for longer, so that a
+//! slightly lagging replica causes no file reads.
 
 use std::collections::VecDeque;
 use std::fmt::Debug;
@@ -24,9 +24,9 @@ use crate::store::log::{LogChange, LogFound, LogJob};
 use crate::store::record::{Damage, LogPoint};
 use crate::store::{Store, StoreError};
 
-/// How many bytes of applied entries stay in memory for replicas that are behind.
+/// The maximum size of applied entries cached for lagging replicas, in bytes.
 const APPLIED_BYTES_MAX: usize = 16 << 20;
-/// How many bytes of entries one read for a replica gives, if more than one entry.
+/// The maximum size of one replication read, in bytes. At least one entry is always returned.
 const READ_BYTES_MAX: usize = 4 << 20;
 
 /// A group's log; clones share it.
@@ -35,24 +35,24 @@ pub(super) struct GroupLog {
     store: Store,
     group: GroupId,
     ends: Arc<Mutex<Ends>>,
-    /// The entries below this index are on the disk; closed when the log cannot be written any more.
+    /// Entries below this index are durable. The channel closes when the log can no longer be written.
     flushed: watch::Receiver<u64>,
     flushed_sender: Arc<Mutex<Option<watch::Sender<u64>>>>,
 }
 
-/// What is known of the log without reading the file.
+/// The in-memory view of the log.
 struct Ends {
     vote: Option<ConsensusVote>,
     purged: Option<LogPoint>,
     last: Option<LogPoint>,
-    /// The last entries, without a gap up to `last`; what stands before them is in the file.
+    /// The most recent entries, contiguous up to `last`. Earlier entries are in the file.
     recent: VecDeque<ConsensusEntry>,
-    /// How many of the recent entries, from the first on, are applied, and their bytes.
+    /// The count and total size in bytes of the applied entries at the front of `recent`.
     applied: (usize, usize),
 }
 
 impl Ends {
-    /// Lets go of the applied entries that are more than this many bytes.
+    /// Evicts the oldest applied entries until they total at most `applied_bytes_max` bytes.
     fn shrink(&mut self, applied_bytes_max: usize) {
         while self.applied.1 > applied_bytes_max
             && let Some(entry) = self.recent.pop_front()
@@ -63,7 +63,7 @@ impl Ends {
     }
 }
 
-/// About how much memory an entry takes.
+/// Estimates an entry's memory use, in bytes.
 fn weight(entry: &ConsensusEntry) -> usize {
     const FIXED: usize = 128;
     match &entry.payload {
@@ -87,8 +87,8 @@ impl GroupLog {
         })
     }
 
-    /// Waits until the log is on the disk up to this index. What a quorum has may be committed before this node has it
-    /// on its own disk; were it applied before, the state could outlive the log.
+    /// Waits until the log is durable up to this index. A quorum can commit an entry before this node has
+    /// synced it. Applying it that early could leave the state ahead of the log after a crash.
     pub(super) async fn flushed_upto(&self, index: u64) -> Result<(), StoreError> {
         if *self.flushed.borrow() > index {
             return Ok(());
@@ -98,8 +98,8 @@ impl GroupLog {
         waited.map(|_flushed| ()).map_err(|_closed| self.store.stopped())
     }
 
-    /// The entries up to this one are applied, and on the disk. `has_replicas` says whether somebody may want to read
-    /// them soon.
+    /// Records that entries up to `index` are applied and durable. They stay cached only if `has_replicas` is
+    /// set.
     pub(super) fn applied_upto(&self, index: u64, has_replicas: bool) {
         let mut ends = self.ends.lock();
         while let Some(entry) = ends.recent.get(ends.applied.0)
@@ -125,7 +125,7 @@ impl GroupLog {
         self.send(
             change,
             Box::new(move |result| {
-                // Consensus may have stopped waiting, when it shuts down.
+                // Raft may have stopped waiting if it is shutting down.
                 let _ = done.send(result);
             }),
         )?;
@@ -152,10 +152,10 @@ impl GroupLog {
         }
     }
 
-    /// The entries from `first` to before `end`; fewer when they are more than `bytes_max` bytes, but at least one.
+    /// Reads the entries in `first..end`, up to `bytes_max` bytes but at least one entry.
     fn read(&self, first: u64, end: u64, bytes_max: usize) -> io::Result<Vec<ConsensusEntry>> {
-        // Bounds are taken under the lock, the file is read without it: what stands below
-        // `recent` is in the file and stays there while consensus uses it.
+        // Compute the bounds under the lock, then read the file without it. Entries below `recent` are in the
+        // file and stay there while Raft needs them.
         let (first, in_file_end, in_memory) = {
             let ends = self.ends.lock();
             let first = first.max(ends.purged.map_or(0, |purged| purged.index + 1));
@@ -193,7 +193,7 @@ impl GroupLog {
             })?;
             entries.push(entry);
         }
-        // A limited read ends at the file's end at the latest; the next one goes on in memory.
+        // A size-limited read stops at the end of the file's entries; the next read continues from memory.
         if !is_cut && bytes_max == usize::MAX {
             entries.extend(in_memory);
         }
@@ -281,13 +281,13 @@ impl RaftLogStorage<Consensus> for GroupLog {
         {
             let mut ends = self.ends.lock();
             ends.last = last;
-            // What is applied is committed, and never truncated.
+            // Applied entries are committed, so they are never truncated.
             while ends.recent.back().is_some_and(|entry| entry.log_id.index >= from) {
                 ends.recent.pop_back();
             }
         }
         self.change(LogChange::Truncate { from }).await?;
-        // By now the appends that were sent before have told that they are on the disk.
+        // All earlier appends have reported their flush by now.
         if let Some(sender) = &*self.flushed_sender.lock() {
             sender.send_if_modified(|flushed| {
                 *flushed = (*flushed).min(from);

@@ -1,4 +1,4 @@
-//! Reading the log of a node that is stopped.
+//! Offline reading of a stopped node's log.
 
 use bytes::Bytes;
 
@@ -8,32 +8,33 @@ use crate::identity::{GroupId, Level};
 use crate::machine::Position;
 use crate::store::{LogInspection, StoreError};
 
-/// What a stopped node's log has of a group.
+/// A group's entries in the log of a stopped node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Logged {
-    /// The first entry that it may have: 0 if none was purged.
+    /// The first index that the log may contain: 0 if nothing was purged.
     pub first: u64,
-    /// Those that carry commands, in their order; what consensus wrote for itself leaves gaps. Whether the latest ones count
-    /// is for the other replicas to say.
+    /// The entries that carry commands, in order. Raft's internal entries leave gaps. The last entries may be
+    /// uncommitted, which only the other replicas can determine.
     pub entries: Vec<LoggedEntry>,
 }
 
 /// An entry that carries commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoggedEntry {
-    /// The term of the home that proposed it.
+    /// The term of the leader that proposed it.
     pub term: u64,
-    /// Where it stands. Its time and level are what a machine is told that applies the log from its beginning.
+    /// The entry's position. Its time and feature level are those that a state machine would see when
+    /// replaying the log from the start.
     pub at: Position,
-    /// As they were proposed.
+    /// The commands, exactly as proposed.
     pub commands: Vec<Bytes>,
 }
 
 impl LogInspection {
-    /// What the log has of a group; nothing if it never had a replica.
+    /// Reads a group's log. The result is empty if this node never had a replica of the group.
     ///
     /// # Errors
-    /// When the log cannot be read, or an entry is damaged.
+    /// Fails if the log cannot be read or an entry is corrupt.
     pub fn group(&self, group: GroupId) -> Result<Logged, StoreError> {
         let (first, records) = self.records(group.0)?;
         let (mut now_ms, mut level, mut entries) = (0, Level::FIRST, Vec::new());

@@ -1,4 +1,4 @@
-//! Who is in a group, and how that changes.
+//! Group membership and membership changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,18 +16,19 @@ use crate::machine::{Machine, MachineError};
 use crate::store::progress::Progress;
 use crate::store::{Store, StoreError};
 
-/// A learner may vote when it lacks no more entries than this.
+/// The maximum lag, in entries, at which a learner can be promoted to voter.
 const NEAR: u64 = 64;
 
-/// Who is in a group.
+/// The members of a Raft group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// They elect the home, and a command is answered when more than half of them have it. While voters change, those
-    /// from before and those from after.
+    /// The nodes that elect the leader. A command is acknowledged once a majority of them has it. During a
+    /// change, this includes both old and new voters.
     pub voters: BTreeSet<NodeId>,
-    /// They have the state and never count.
+    /// The nodes that replicate the state but never count toward a quorum.
     pub learners: BTreeSet<NodeId>,
-    /// Whether voters change. Until that is finished, more than half of those from before are needed as well.
+    /// Whether a change of voters is in progress (joint consensus). Until it completes, a majority of the old
+    /// voters is required too.
     pub is_changing: bool,
 }
 
@@ -45,68 +46,69 @@ impl Members {
     }
 }
 
-/// Why the members did not change, or not all the way. What was done stays: learners that joined are learners.
+/// An error changing a group's members. Completed steps are not rolled back: learners that were added remain
+/// learners.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MembersError {
-    /// A group needs a voter.
+    /// A group needs at least one voter.
     #[error("a group needs at least one voter; nothing was done")]
     NoVoters,
-    /// A node is named twice.
+    /// A node is listed as both a voter and a learner.
     #[error("{node} cannot be a voter and a learner; nothing was done")]
     VoterAndLearner {
-        /// Which.
+        /// The node that is listed twice.
         node: NodeId,
     },
-    /// The home would remove itself.
+    /// The change would remove the leader from the voters.
     #[error("this node is home and would not vote any more; hand the home over first; nothing was done")]
     HomeWouldLeave,
-    /// Another change is on its way.
+    /// Another change is in progress.
     #[error("the members are changing already; try again in a moment")]
     Busy,
-    /// This node is not home, or not any more.
+    /// This node is not the leader, or lost leadership.
     #[error("this node is not the group's home; ask the home")]
     NotHome {
-        /// Who is, if known.
+        /// The leader, if known.
         home: Option<NodeId>,
     },
     /// The group has stopped.
     #[error("the group has stopped")]
     Stopped,
-    /// Consensus refused.
+    /// Raft rejected the change.
     #[error("consensus refused the change: {reason}")]
     Refused {
-        /// Why.
+        /// Raft's error message.
         reason: String,
     },
 }
 
-/// Why a home was not handed over.
+/// An error transferring leadership.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HandOverError {
-    /// Only a voter can be home.
+    /// Only a voter can become the leader.
     #[error("{to} is not a voter of this group")]
     NotVoter {
-        /// To whom.
+        /// The transfer target.
         to: NodeId,
     },
-    /// The voter lacks entries, or does not answer.
+    /// The target is lagging or unresponsive.
     #[error("{to} is {entries} entries behind or silent; try again when it has caught up")]
     Behind {
-        /// To whom.
+        /// The transfer target.
         to: NodeId,
-        /// How far.
+        /// Its lag, in entries.
         entries: u64,
     },
-    /// The voter did not take the home in time. Somebody is home, or will be soon.
+    /// The target did not become the leader in time. Some node is the leader, or soon will be.
     #[error("{to} did not take the home in time")]
     NotTaken {
-        /// To whom.
+        /// The transfer target.
         to: NodeId,
     },
-    /// This node is not home, or not any more.
+    /// This node is not the leader, or lost leadership.
     #[error("this node is not the group's home; ask the home")]
     NotHome {
-        /// Who is, if known.
+        /// The leader, if known.
         home: Option<NodeId>,
     },
     /// The group has stopped.
@@ -114,10 +116,10 @@ pub enum HandOverError {
     Stopped,
 }
 
-/// The last entry of a group that is in a state; 0 before the first.
+/// Returns the index of a group's last applied entry, or 0 if there is none.
 ///
 /// # Errors
-/// When the state cannot be read.
+/// Fails if the state cannot be read.
 pub fn applied_index(state: &ReadTransaction, group: GroupId) -> Result<u64, StoreError> {
     let progress = Progress::read_at(state, group.0);
     let progress =
@@ -125,11 +127,12 @@ pub fn applied_index(state: &ReadTransaction, group: GroupId) -> Result<u64, Sto
     Ok(progress.applied.map_or(0, |at| at.index))
 }
 
-/// The groups in which a node votes, as far as its own state says. It has to open these whoever was named for them since: until
-/// the members have changed, its vote may be the one that is missing.
+/// Returns the groups in which a node is a voter according to its own state. The node must open these groups
+/// even if they were since assigned to other nodes: until the membership change completes, a quorum may need
+/// its vote.
 ///
 /// # Errors
-/// When the state cannot be read.
+/// Fails if the state cannot be read.
 pub fn votes_of(store: &Store, node: NodeId) -> Result<BTreeSet<GroupId>, MachineError> {
     let mut groups = BTreeSet::new();
     for (group, progress) in Progress::all_at(&store.snapshot()?)? {
@@ -180,13 +183,13 @@ pub(super) async fn set_members<M: Machine>(
     Ok(())
 }
 
-/// Who is in the group by the last entry of the log that says so.
+/// Returns the members according to the latest membership entry in the log.
 fn effective<M: Machine>(raft: &GroupRaft<M>) -> Members {
     Members::new(&raft.server_metrics().borrow_watched().membership_config)
 }
 
-/// Waits until those who join answer and lack few entries, and more than half of those who are to vote answer. Without these the
-/// change itself could not be confirmed, and would hold up the group, which has enough voters as it is.
+/// Waits until the joining nodes respond and have nearly caught up, and a majority of the new voters
+/// responds. Otherwise the change could not commit, and would stall a group that currently has a quorum.
 async fn wait_ready<M: Machine>(
     raft: &GroupRaft<M>,
     options: &GroupOptions,
@@ -216,13 +219,13 @@ async fn wait_ready<M: Machine>(
     }
 }
 
-/// At home: whether another replica has not answered for as long as a home may be silent.
+/// Returns whether a replica has not responded to this leader within the maximum election timeout.
 pub(super) fn is_silent(metrics: &RaftMetrics<Consensus>, options: &GroupOptions, node: NodeId) -> bool {
     let heard = metrics.heartbeat.as_ref().and_then(|heard| heard.get(&node).copied().flatten());
     heard.is_none_or(|heard| heard.elapsed() > options.timeouts.election_max)
 }
 
-/// How many entries each replica lacks; none when this node is not home.
+/// Returns each replica's lag in entries, or `None` if this node is not the leader.
 pub(super) fn lags(metrics: &RaftMetrics<Consensus>) -> Option<BTreeMap<NodeId, u64>> {
     let end = metrics.last_log_index.map_or(0, |last| last + 1);
     let replication = metrics.replication.as_ref()?;

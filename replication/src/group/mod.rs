@@ -1,4 +1,4 @@
-//! Groups: replicated logs with a machine on top, sharing the node's store.
+//! Raft groups: replicated logs with a state machine on top, sharing the node's store.
 
 mod backup;
 mod barrier;
@@ -66,77 +66,77 @@ use crate::machine::{Machine, MachineError};
 use crate::store::progress::Progress;
 use crate::store::{Store, StoreError};
 
-/// The longest command, in bytes: what any request may carry, and then some.
+/// The maximum size of a command, in bytes: the largest request body plus a margin.
 const COMMAND_BYTES_MAX: usize = 16 << 20;
 
-/// How long a command waits while the clock is compared.
+/// How long a command waits for the clock check to finish.
 const TIMING_MAX: Duration = Duration::from_secs(5);
 
-/// What a group has done since it was opened, and where it stands.
+/// A group's current status, and its counters since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupMetrics {
-    /// The first entry that the log may have; what came before is purged.
+    /// The first index that the log may contain. Earlier entries have been purged.
     pub first_index: u64,
-    /// The last entry of the log.
+    /// The index of the last log entry.
     pub last_index: u64,
-    /// The last entry in the state.
+    /// The index of the last applied entry.
     pub applied_index: u64,
-    /// The last entry in the state that is on the disk.
+    /// The index of the last applied entry that is synced to disk.
     pub durable_index: u64,
-    /// How many commands wait.
+    /// The number of queued commands.
     pub commands_waiting: usize,
-    /// How many commands were applied.
+    /// The number of commands applied.
     pub commands: u64,
-    /// How many entries were proposed.
+    /// The number of entries proposed.
     pub entries: u64,
-    /// How many of them were answered.
+    /// The number of proposed entries that have completed.
     pub entries_answered: u64,
-    /// For how long they were on their way, all together.
+    /// The total time from proposal to response, summed over the completed entries.
     pub answering: Duration,
-    /// How many elections there were.
+    /// The current Raft term.
     pub term: u64,
-    /// Who is home, as far as this node knows.
+    /// The leader, as far as this node knows.
     pub home: Option<NodeId>,
-    /// Whether this node is.
+    /// Whether this node is the leader.
     pub is_home: bool,
-    /// At home: milliseconds since more than half of the voters were last known to follow; none elsewhere.
+    /// Milliseconds since a quorum last acknowledged this leader. `None` on other replicas.
     pub quorum_silent_ms: Option<u64>,
-    /// Whether this replica's state is that of the others.
+    /// Whether this replica's state matches the other replicas.
     pub standing: Standing,
 }
 
-/// A replicated log with the machine on top. Clones are handles on the same one.
+/// A replicated log with a state machine on top. Clones are handles to the same group.
 pub struct Group<M: Machine> {
     inner: Arc<Inner<M>>,
 }
 
 struct Inner<M: Machine> {
     lasting: Lasting<M>,
-    /// What runs just now.
+    /// The running Raft instance.
     engine: ArcSwap<Engine<M>>,
-    /// Held while another engine takes over.
+    /// Held while the engine is being replaced.
     changing: tokio::sync::Mutex<()>,
-    /// Compares the state with that of the other replicas.
+    /// The task that compares this replica's state with the other replicas.
     comparing: Mutex<Option<JoinHandle<()>>>,
 }
 
-/// What stays as long as the group is open.
+/// The parts of a group that outlive engine restarts.
 struct Lasting<M: Machine> {
     store: Store,
     network: Arc<GroupNetwork>,
-    /// Has the machine.
+    /// Owns the state machine.
     receiver: Arc<Receiver<M>>,
     digests: Digests,
     marks: Arc<Marks>,
     counts: Arc<ProposerCounts>,
     durable: watch::Receiver<Progress>,
     home: watch::Receiver<HomeView>,
-    /// For who follows consensus; none when the group is closed.
+    /// The sender used by the task that tracks leadership. `None` once the group is closed.
     home_sender: Mutex<Option<watch::Sender<HomeView>>>,
     elsewhere: Arc<Elsewhere>,
 }
 
-/// Consensus with what works around it.
+/// A Raft instance and its supporting tasks.
 struct Engine<M: Machine> {
     options: GroupOptions,
     raft: Raft<Consensus, GroupState<M>>,
@@ -149,11 +149,11 @@ struct Engine<M: Machine> {
 }
 
 impl<M: Machine> Engine<M> {
-    /// Takes no more commands, answers those that wait, and stops.
+    /// Stops accepting commands, responds to the queued ones, and shuts down.
     async fn close(&self) {
         self.closing.notify_one();
         let mut finished = self.finished.clone();
-        // An error means that the runtime tore the tasks down, which is finished too.
+        // An error means that the runtime dropped the tasks, which also counts as finished.
         let _ = finished.wait_for(|finished| *finished).await;
     }
 }
@@ -171,12 +171,13 @@ impl<M: Machine> fmt::Debug for Group<M> {
 }
 
 impl<M: Machine> Group<M> {
-    /// Opens what the files have, applies what the log has above the state, and takes part. A group that has no members
-    /// yet waits for a home that adds this node. Only a lone voter is home when this resolves; else see
-    /// [`home`](Self::home).
+    /// Opens the group from disk, applies the log entries that are newer than the state, and starts Raft. A
+    /// group that has no members yet waits for a leader to add this node. When this returns, the node is the
+    /// leader only if it is the sole voter; otherwise watch [`home`](Self::home).
     ///
     /// # Errors
-    /// When the files are damaged or not from the same moment, when the machine does not open, or when the store breaks.
+    /// Fails if the files are corrupt or from different points in time, if the state machine cannot be
+    /// opened, or if the store fails.
     pub async fn open(
         store: &Store,
         network: &Arc<GroupNetwork>,
@@ -186,10 +187,10 @@ impl<M: Machine> Group<M> {
         opening::open(store, network, options, machine, opening::When::Empty).await
     }
 
-    /// Opens the group; if the files have none, founds it with this node as its one voter.
+    /// Opens the group, or creates it with this node as its only voter if it does not exist on disk.
     ///
     /// # Errors
-    /// As [`open`](Self::open), and when the files have a group that this node is no member of.
+    /// Same as [`open`](Self::open). Also fails if the group exists and this node is not a member.
     pub async fn found(
         store: &Store,
         network: &Arc<GroupNetwork>,
@@ -199,8 +200,7 @@ impl<M: Machine> Group<M> {
         opening::open(store, network, options, machine, opening::When::Found).await
     }
 
-    /// Proposes a command and waits for its answer. When the caller goes away meanwhile, the
-    /// command is carried out all the same.
+    /// Proposes a command and waits for its response. Dropping the future does not cancel the command.
     ///
     /// # Errors
     /// See [`ProposeError`].
@@ -208,8 +208,9 @@ impl<M: Machine> Group<M> {
         self.enqueue(command, None).await
     }
 
-    /// Proposes a command that raises the group to a level: it is the first to be applied by the rules of that. Every
-    /// replica stops that does not know them, so all are to know them before; see [`Machine::level_max`].
+    /// Proposes a command that raises the group's feature level, and is the first to be applied at that
+    /// level. A replica that does not support the level stops, so all replicas must support it beforehand;
+    /// see [`Machine::level_max`].
     ///
     /// # Errors
     /// See [`ProposeError`].
@@ -217,7 +218,7 @@ impl<M: Machine> Group<M> {
         self.enqueue(command, Some(level)).await
     }
 
-    /// Waits until this node knows what time it is.
+    /// Waits until this node's clock has been verified.
     async fn timed(&self) -> Result<(), ProposeError> {
         let mut timing = self.inner.engine.load().options.timing.clone();
         let told = timing.wait_for(|timing| *timing != Timing::Comparing);
@@ -227,20 +228,20 @@ impl<M: Machine> Group<M> {
         }
     }
 
-    /// The time that an entry would be stamped with now, in milliseconds since 1970.
+    /// Returns the timestamp that an entry would get now, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
         marks.time.now_ms((engine.options.clock)(), marks.now_ms.load(Ordering::Acquire))
     }
 
-    /// The latest time that was stamped, as far as this replica's state has come; 0 before the first.
+    /// Returns the latest timestamp that this replica has applied, or 0 if there is none.
     #[must_use]
     pub fn stamped_ms(&self) -> u64 {
         self.inner.lasting.marks.now_ms.load(Ordering::Acquire)
     }
 
-    /// The level by whose rules the group goes, as far as this replica's state has come.
+    /// Returns the group's feature level, as of the last entry that this replica has applied.
     #[must_use]
     pub fn level(&self) -> Level {
         self.inner.lasting.marks.level()
@@ -262,20 +263,20 @@ impl<M: Machine> Group<M> {
                 mpsc::error::TrySendError::Closed(_) => ProposeError::Stopped,
             },
         )?;
-        // Whoever holds the other end answers, unless the runtime is torn down around it.
+        // The proposer always responds, unless the runtime shuts down first.
         answered.await.unwrap_or(Err(ProposeError::OutcomeUnknown))
     }
 
-    /// Waits until this node is known to have been home after the call, and until its state has everything that was
-    /// answered before it, by whatever home: a [`snapshot`](Self::snapshot) that is taken afterwards is linearizable. A
-    /// lone voter does not wait.
+    /// Confirms that this node was the leader at some point after the call, then waits until its state
+    /// includes everything that any leader acknowledged before the call. A [`snapshot`](Self::snapshot) taken
+    /// afterward is linearizable. A sole voter does not wait.
     ///
     /// # Errors
-    /// [`ProposeError::NotHome`] when another node is home, or too few voters answer; [`ProposeError::Overloaded`] when
-    /// too many wait.
+    /// [`ProposeError::NotHome`] if another node is the leader or too few voters respond;
+    /// [`ProposeError::Overloaded`] if too many readers are waiting.
     pub async fn read_barrier(&self) -> Result<(), ProposeError> {
         self.check_home()?;
-        // Before another node can be home, this one adds it, and knows.
+        // Without other replicas, no node can become leader until this one adds it.
         let Lasting { marks, home, store, .. } = &self.inner.lasting;
         if !marks.has_replicas() && home.borrow().is_home {
             return Ok(());
@@ -292,7 +293,7 @@ impl<M: Machine> Group<M> {
         self.confirmed().await
     }
 
-    /// Refuses when another node is known to be home, or this one must not be.
+    /// Fails if another node is known to be the leader, or if this node must not serve as leader.
     fn check_home(&self) -> Result<(), ProposeError> {
         let Lasting { marks, elsewhere, .. } = &self.inner.lasting;
         let home = elsewhere.home();
@@ -302,8 +303,8 @@ impl<M: Machine> Group<M> {
         Ok(())
     }
 
-    /// Whether this node leads, and no quorum has followed it for long. What it takes now would only wait behind what it cannot
-    /// carry out.
+    /// Returns whether this node is a leader that no quorum has acknowledged for a long time. New commands
+    /// would only queue behind entries that it cannot commit.
     fn is_deserted(&self) -> bool {
         let (marks, engine) = (&self.inner.lasting.marks, self.inner.engine.load());
         if !marks.has_replicas() || marks.is_lone_voter(engine.options.node) {
@@ -313,7 +314,7 @@ impl<M: Machine> Group<M> {
         acked.is_some_and(|acked| acked.elapsed() > engine.options.patience() * 2)
     }
 
-    /// Waits until a node that leads is known to have the state of the majority.
+    /// Waits until this leader's state is confirmed to match the majority.
     async fn confirmed(&self) -> Result<(), ProposeError> {
         let mut home = self.home();
         if home.borrow().is_home {
@@ -328,27 +329,27 @@ impl<M: Machine> Group<M> {
         }
     }
 
-    /// Who is home, and every change of it.
+    /// Returns a watch on the group's leader.
     #[must_use]
     pub fn home(&self) -> watch::Receiver<HomeView> {
         self.inner.lasting.home.clone()
     }
 
-    /// The last entry in this node's state, and every later one.
+    /// Returns a watch on the index of the last entry that this node has applied.
     #[must_use]
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.inner.lasting.marks.applied.subscribe()
     }
 
-    /// Who is in the group, by this node's state.
+    /// Returns the group's members, according to this node's applied state.
     #[must_use]
     pub fn members(&self) -> Members {
         self.inner.lasting.marks.members.lock().as_ref().clone()
     }
 
-    /// Changes who is in the group; at home only. Nodes that join are learners first, and voters when they have caught
-    /// up, which this waits for; it goes on where it was left when it is called again. Whoever is named nowhere leaves.
-    /// To be given up by dropping it.
+    /// Changes the group's members. Must be called on the leader. New nodes join as learners, and this waits
+    /// for them to catch up before promoting them to voters. Nodes in neither set are removed. Drop the
+    /// future to give up; calling again resumes an interrupted change.
     ///
     /// # Errors
     /// See [`MembersError`].
@@ -361,8 +362,8 @@ impl<M: Machine> Group<M> {
         members::set_members(&engine.raft, &engine.options, voters, learners).await
     }
 
-    /// Makes another voter the home; at home only. Commands that come meanwhile wait, and are then refused with the new
-    /// home's name.
+    /// Transfers leadership to another voter. Must be called on the leader. Commands that arrive during the
+    /// transfer wait, and are then rejected with the id of the new leader.
     ///
     /// # Errors
     /// See [`HandOverError`].
@@ -371,18 +372,19 @@ impl<M: Machine> Group<M> {
         hand_over::hand_over(&engine.raft, &engine.options, self.home(), to).await
     }
 
-    /// When a home that is silent is replaced, by this node's reckoning.
+    /// Returns the heartbeat and election timeouts that this replica uses.
     #[must_use]
     pub fn timeouts(&self) -> Timeouts {
         self.inner.engine.load().options.timeouts
     }
 
-    /// Takes other timeouts. Consensus keeps those that it began with, so it stops and begins anew over the same machine,
-    /// which takes some milliseconds. To be done while another node is home, and on one replica after the other; the
-    /// timeouts of a group's replicas may differ.
+    /// Changes the timeouts. Raft cannot change them while running, so this restarts it over the same state
+    /// machine, which takes a few milliseconds. Call it while another node is the leader, on one replica at a
+    /// time. The replicas of a group may use different timeouts.
     ///
     /// # Errors
-    /// [`GroupError::NotFollowing`] when no other node is home, with nothing changed; else the group has stopped.
+    /// [`GroupError::NotFollowing`] if no other node is the leader; nothing is changed. After any other error
+    /// the group has stopped.
     pub async fn set_timeouts(&self, timeouts: Timeouts) -> Result<(), GroupError> {
         let inner = &self.inner;
         let _changing = inner.changing.lock().await;
@@ -400,7 +402,7 @@ impl<M: Machine> Group<M> {
         opening::restart(inner, timeouts, None).await
     }
 
-    /// At home: how many entries each other replica lacks. Elsewhere: nothing.
+    /// Returns how many entries each other replica is behind. Empty unless this node is the leader.
     #[must_use]
     pub fn lags(&self) -> BTreeMap<NodeId, u64> {
         let engine = self.inner.engine.load();
@@ -409,42 +411,46 @@ impl<M: Machine> Group<M> {
         lags
     }
 
-    /// The state as of now: at home, it has every command that was answered here.
+    /// Returns a read transaction on the current state. On the leader, it includes every command that this
+    /// node has acknowledged.
     ///
     /// # Errors
-    /// [`StoreError::Closed`] when the store is closed.
+    /// [`StoreError::Closed`] if the store is closed.
     pub fn snapshot(&self) -> Result<ReadTransaction, StoreError> {
         self.inner.lasting.store.snapshot()
     }
 
-    /// Takes an operator's word for whose state is right, when the replicas differ and none has a majority: this one takes
-    /// that node's state instead of its own, which is put aside, or gives its own to the others if it is the one. To be said
-    /// to every replica. Tells whether there was something to decide; if not, nothing changes.
+    /// Applies an operator's choice of the authoritative node when the replicas have diverged and no state
+    /// has a majority. If this is the chosen node, it sends its state to the others. Otherwise it sets its
+    /// own state aside and takes the chosen node's. Must be called on every replica. Returns `false`, and
+    /// changes nothing, if there is no such conflict.
     #[must_use]
     pub fn reconcile(&self, right: NodeId) -> bool {
         self.inner.lasting.marks.accord.choose(right)
     }
 
-    /// The groups in which this node votes, as its files say, whether they are open or not.
+    /// Returns the groups in which this node is a voter according to its stored state, whether they are open
+    /// or not.
     ///
     /// # Errors
-    /// When the state cannot be read.
+    /// Fails if the state cannot be read.
     pub fn votes(&self) -> Result<BTreeSet<GroupId>, MachineError> {
         votes_of(&self.inner.lasting.store, self.inner.engine.load().options.node)
     }
 
-    /// The states that this node put aside since they were not the majority's: what it alone had answered is only there.
+    /// Returns the diverged states that this node has set aside. They are the only record of operations that
+    /// this replica alone acknowledged.
     ///
     /// # Errors
-    /// When the store is closed or broken.
+    /// Fails if the store is closed or has failed.
     pub fn leftovers(&self) -> Result<Vec<Leftover>, MachineError> {
         leftovers::list(&self.snapshot()?, self.inner.engine.load().options.id)
     }
 
-    /// Throws a leftover away, when somebody has settled what is in it. One that is not there is gone.
+    /// Deletes a diverged state once its contents have been resolved. Succeeds if it does not exist.
     ///
     /// # Errors
-    /// When the store is closed or broken.
+    /// Fails if the store is closed or has failed.
     pub async fn remove_leftover(&self, number: u64) -> Result<(), StoreError> {
         let Lasting { store, receiver, .. } = &self.inner.lasting;
         let (done, removed) = oneshot::channel();
@@ -453,7 +459,7 @@ impl<M: Machine> Group<M> {
         removed.await.map_err(|_dropped| store.stopped())
     }
 
-    /// Where the group stands.
+    /// Returns the group's current metrics.
     #[must_use]
     pub fn metrics(&self) -> GroupMetrics {
         let (lasting, engine) = (&self.inner.lasting, self.inner.engine.load());
@@ -478,17 +484,17 @@ impl<M: Machine> Group<M> {
         }
     }
 
-    /// Takes no more commands, answers those that wait, and stops. The group can be opened again.
+    /// Stops accepting commands, responds to the queued ones, and shuts down. The group can be reopened.
     pub async fn close(self) {
         let _changing = self.inner.changing.lock().await;
         let comparing = self.inner.comparing.lock().take();
         if let Some(comparing) = comparing {
             comparing.abort();
-            // It was told to end, and has let go of the store when it has.
+            // Wait for the aborted task to release the store.
             let _ = comparing.await;
         }
         let lasting = &self.inner.lasting;
-        // Who waits for another home hears when the last follower of consensus has gone.
+        // Leader watchers are notified once the last sender has been dropped.
         let followed = lasting.home_sender.lock().take();
         drop(followed);
         let engine = self.inner.engine.load_full();

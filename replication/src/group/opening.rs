@@ -1,4 +1,4 @@
-//! How a group opens.
+//! Opening and restarting a group.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,15 +28,15 @@ use crate::store::Store;
 use crate::store::log::{LogChange, LogFound, LogJob};
 use crate::store::progress::Progress;
 
-/// How long to wait before consensus is asked again, while a group opens.
+/// The delay between attempts to write the first entry while a group opens.
 const OPENING_PAUSE: Duration = Duration::from_millis(1);
 
-/// What to do with a group that has no members yet.
+/// The action to take if the group has no members yet.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum When {
-    /// Wait for a home that adds this node.
+    /// Wait for a leader to add this node.
     Empty,
-    /// Make this node its one voter.
+    /// Make this node the only voter.
     Found,
 }
 
@@ -109,7 +109,7 @@ pub(super) async fn open<M: Machine>(
     }
 }
 
-/// Starts consensus over what lasts, and what works around it.
+/// Starts Raft and its supporting tasks over the group's long-lived parts.
 async fn start<M: Machine>(
     lasting: &Lasting<M>,
     options: GroupOptions,
@@ -144,7 +144,7 @@ async fn start<M: Machine>(
     if let Some(when) = when
         && let Err(reason) = come_home(&raft, options.node, when).await
     {
-        // It stops anyway; the first reason is the one to tell.
+        // Ignore shutdown errors and report the original failure.
         let _ = raft.shutdown().await;
         return Err(store.failure().map_or_else(
             || stopped(group, reason),
@@ -165,7 +165,7 @@ async fn start<M: Machine>(
     Ok(surround(lasting, options, raft, log, gate))
 }
 
-/// Starts what works around consensus.
+/// Starts the tasks that support Raft.
 fn surround<M: Machine>(
     lasting: &Lasting<M>,
     options: GroupOptions,
@@ -203,7 +203,7 @@ fn surround<M: Machine>(
     tokio::spawn(proposer.run());
     tokio::spawn(answerer.run());
     tokio::spawn(barrier::run(raft.clone(), options.node, reading, readers_closing));
-    // A group that is being closed has nobody to tell.
+    // A group that is closing no longer publishes leadership changes.
     let home_sender = lasting.home_sender.lock().clone();
     if let Some(sender) = home_sender {
         let (elsewhere, marks) = (Arc::clone(elsewhere), Arc::clone(marks));
@@ -213,16 +213,17 @@ fn surround<M: Machine>(
     Engine { options, raft, queue, readers, closing, finished, log, gate }
 }
 
-/// Another state, which arrived beside the group's own.
+/// A replacement state that has been received and staged next to the current one.
 pub(super) struct Renewed {
     pub(super) progress: Progress,
-    /// From which entry on the two differ.
+    /// The first index at which the two states differ.
     pub(super) since: u64,
-    /// The last entry of the group's own.
+    /// The last index applied to the current state.
     pub(super) own: u64,
 }
 
-/// Stops consensus and starts it again with these timeouts, over the same machine, or over another state.
+/// Restarts Raft with the given timeouts over the same state machine, installing the `renewed` state first if
+/// there is one.
 pub(super) async fn restart<M: Machine>(
     inner: &Inner<M>,
     timeouts: Timeouts,
@@ -235,14 +236,14 @@ pub(super) async fn restart<M: Machine>(
     engine.close().await;
     let lasting = &inner.lasting;
     let store_error = |source| GroupError::Store { group, source };
-    // What was appended last may be on its way to the disk; what is found there counts as being there.
+    // Wait for pending appends to be flushed, because Raft treats whatever it finds in the log as durable.
     let last = engine.log.last_index();
     if last > 0 {
         engine.log.flushed_upto(last).await.map_err(store_error)?;
     }
     if let Some(Renewed { progress, since, own }) = renewed {
         let Lasting { store, marks, receiver, .. } = lasting;
-        // Else consensus has put the home's state there meanwhile, and the wrong one aside.
+        // Otherwise Raft has meanwhile installed the leader's snapshot and set the diverged state aside.
         if *marks.applied.borrow() == own {
             let (running, tables) = (&receiver.running, &receiver.tables);
             let place = Place { store, group, node: options.node, running, tables, marks };
@@ -262,8 +263,8 @@ fn stopped(group: GroupId, reason: String) -> GroupError {
     GroupError::Stopped { group, reason }
 }
 
-/// Makes a lone voter the home, or founds the group, and waits until an entry of its own went through log and state. By
-/// then all earlier entries are applied. Does nothing where others have a say.
+/// Elects a sole voter, or founds the group, then waits until an entry of its own has been applied. By then
+/// all earlier entries are applied too. Does nothing if there are other voters.
 async fn come_home<M: Machine>(
     raft: &Raft<Consensus, GroupState<M>>,
     node: NodeId,
@@ -276,7 +277,7 @@ async fn come_home<M: Machine>(
         if !members.voters.iter().eq([&node]) {
             return Ok(());
         }
-        // Nobody else can be home, so there is no timeout to wait for.
+        // No other node can be the leader, so skip the election timeout.
         raft.trigger().elect(false).await.map_err(|error| error.to_string())?;
     } else if when == When::Found {
         let founder = BTreeMap::from([(node, BasicNode::new(""))]);
@@ -295,7 +296,7 @@ async fn come_home<M: Machine>(
     }
 }
 
-/// Tells consensus each time more of the state is on the disk, so that it purges the log behind.
+/// Notifies Raft whenever more of the state is durable, so that it purges the log up to there.
 async fn purge_behind<M: Machine>(
     raft: Raft<Consensus, GroupState<M>>,
     mut durable: watch::Receiver<Progress>,
@@ -307,8 +308,8 @@ async fn purge_behind<M: Machine>(
     }
 }
 
-/// What there is of the log. When the state came whole from another replica and the power went off before the log was
-/// purged, that is done first: what stands there is of no use, and may have a gap before what follows.
+/// Reads the log's vote and extent. If a crash occurred between installing a snapshot and purging the log,
+/// completes the purge first: the old entries are obsolete, and there may be a gap after them.
 async fn find_log(
     store: &Store,
     options: &GroupOptions,
@@ -320,7 +321,7 @@ async fn find_log(
     let Some(upto) = progress.arrived.filter(|arrived| found.purged < Some(*arrived)) else {
         return Ok(found);
     };
-    // Another entry in its place was never committed, and neither was what follows it.
+    // A different entry at the snapshot's index was never committed, and neither were the entries after it.
     let index = upto.index;
     let there = store.read_log(group.0, index, index + 1, usize::MAX);
     if there.is_ok_and(|there| there.iter().any(|record| record.at != upto)) {
@@ -334,7 +335,7 @@ async fn change_log(store: &Store, group: GroupId, change: LogChange) -> Result<
     let store_error = |source| GroupError::Store { group, source };
     let (done, changed) = oneshot::channel();
     let done = Box::new(move |result| {
-        // Who opens may have given up.
+        // The caller may have stopped waiting.
         let _ = done.send(result);
     });
     store.send_log(LogJob { group: group.0, change, done }).map_err(store_error)?;
@@ -342,8 +343,8 @@ async fn change_log(store: &Store, group: GroupId, change: LogChange) -> Result<
     changed.map_err(|error| GroupError::Stopped { group, reason: error.to_string() })
 }
 
-/// The two files have to be from the same moment. Where this node would found the group, they have to be this node's.
-/// Elsewhere it may have been removed, and be added again.
+/// Checks that the log and the state are from the same point in time. When founding, also checks that an
+/// existing group includes this node. Otherwise the node may have been removed and be about to rejoin.
 fn check_files(
     options: &GroupOptions,
     progress: &Progress,

@@ -1,4 +1,4 @@
-//! How a group runs on a node.
+//! Per-node options of a group.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,70 +10,72 @@ use tokio::sync::watch;
 use super::error::GroupError;
 use crate::identity::{GroupId, NodeId};
 
-/// How a group runs on this node.
+/// The options of a group's replica on this node.
 #[derive(Clone)]
 pub struct GroupOptions {
-    /// The group.
+    /// The group's id.
     pub id: GroupId,
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// How many commands may wait; one more is refused with
+    /// The capacity of the command queue. Further commands are rejected with
     /// [`ProposeError::Overloaded`](crate::ProposeError::Overloaded).
     pub commands_waiting_max: usize,
-    /// Milliseconds since 1970. It may stand still or jump back; stamped times do not.
+    /// Returns the wall-clock time in milliseconds since the Unix epoch. It may stall or jump backward; entry
+    /// timestamps do not.
     pub clock: Arc<dyn Fn() -> u64 + Send + Sync>,
-    /// Whether the clock can be relied on.
+    /// Whether the clock can be trusted.
     pub timing: watch::Receiver<Timing>,
-    /// How many commands one entry holds at most.
+    /// The maximum number of commands in one entry.
     pub entry_commands_max: usize,
-    /// How many bytes of commands one entry holds at most; a longer command has its own entry.
+    /// The maximum total size of the commands in one entry, in bytes. A larger command gets an entry of its
+    /// own.
     pub entry_bytes_max: usize,
-    /// How many entries may be proposed and not answered.
+    /// The maximum number of entries that are proposed but not yet completed.
     pub entries_in_flight_max: usize,
-    /// How many entries stay in the log behind what the state has on the disk, for replicas that
-    /// are behind.
+    /// The number of entries that the log retains behind the durable state, for lagging replicas.
     pub log_entries_kept: u64,
-    /// When a home that is silent is replaced; see [`timeouts`].
+    /// The heartbeat and election timeouts; see [`timeouts`].
     pub timeouts: Timeouts,
 }
 
-/// Whether a node knows what time it is.
+/// Whether a node's clock can be trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Timing {
-    /// It does.
+    /// The clock is trusted.
     Sure,
-    /// It will in a moment: commands wait.
+    /// The clock is being checked. Commands wait for the result.
     Comparing,
-    /// Somebody has to say so first: commands are refused with [`ProposeError::Untimed`](crate::ProposeError::Untimed).
+    /// An operator must confirm the time first. Commands are rejected with
+    /// [`ProposeError::Untimed`](crate::ProposeError::Untimed).
     Doubted,
 }
 
-/// When a home that is silent is replaced.
+/// The Raft heartbeat interval and election timeouts.
 ///
-/// Consensus reads them when it begins and keeps them; see [`Group::set_timeouts`](crate::Group::set_timeouts).
+/// Raft reads them once at startup; see [`Group::set_timeouts`](crate::Group::set_timeouts).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// How often the home tells the others that it is there.
+    /// The interval between leader heartbeats.
     pub heartbeat: Duration,
-    /// A replica whose home's lease ran out stands for election after a random time, at least this long...
+    /// The minimum of the random delay between the expiry of the leader's lease and the start of an election.
     pub election_min: Duration,
-    /// ...and at most this long. A home's lease lasts as long.
+    /// The maximum of that delay, and the duration of the leader's lease.
     pub election_max: Duration,
 }
 
-/// The timeouts of a group whose slowest round trip between two members is this long.
+/// Returns the timeouts for a group, given the longest round-trip time between two of its members.
 ///
 /// ```text
-/// heartbeat      50 ms + 1.25 × round trip     a beat and its answer fit between two beats
-/// election_min  125 ms + 2    × round trip     some beats may be lost or late before anybody doubts
-/// election_max  250 ms + 2.5  × round trip     two that doubt at once are apart by more than a message needs
+/// heartbeat      50 ms + 1.25 × round trip     a heartbeat is answered before the next one is sent
+/// election_min  125 ms + 2    × round trip     a few lost or late heartbeats cause no election
+/// election_max  250 ms + 2.5  × round trip     competing candidates start more than a message delay apart
 /// ```
 ///
-/// A home that dies is replaced after its lease (`election_max`), a random time between the two, and two
-/// round trips of voting: about 0.4 s within a region, 1.6 s between continents that are 200 ms apart.
+/// Failover takes the lease (`election_max`), a random delay between the two election timeouts, and two round
+/// trips of voting: about 0.4 s within a region, and 1.6 s between continents that are 200 ms apart.
 #[must_use]
 pub fn timeouts(round_trip_max: Duration) -> Timeouts {
-    // A round trip of a minute is none.
+    // Cap implausible round-trip times.
     let round_trip = round_trip_max.min(Duration::from_secs(60));
     Timeouts {
         heartbeat: Duration::from_millis(50) + round_trip * 5 / 4,
@@ -83,7 +85,7 @@ pub fn timeouts(round_trip_max: Duration) -> Timeouts {
 }
 
 impl GroupOptions {
-    /// The group on this node, with everything else at its default.
+    /// Returns the default options for a group on this node.
     #[must_use]
     pub fn new(id: GroupId, node: NodeId, clock: Arc<dyn Fn() -> u64 + Send + Sync>) -> Self {
         Self {
@@ -91,7 +93,7 @@ impl GroupOptions {
             node,
             commands_waiting_max: 16_384,
             clock,
-            // Nobody changes it any more.
+            // The sender is dropped, so the value never changes.
             timing: watch::channel(Timing::Sure).1,
             entry_commands_max: 4096,
             entry_bytes_max: 1 << 20,
@@ -101,8 +103,8 @@ impl GroupOptions {
         }
     }
 
-    /// How long a command waits while nobody is home, and how long a peer may be silent where it has to answer: an
-    /// election and a lease, twice.
+    /// Returns how long a command waits for a leader to be elected, and how long to wait for a peer's
+    /// response: twice the sum of a lease and an election timeout.
     pub(super) fn patience(&self) -> Duration {
         self.timeouts.election_max * 4
     }
@@ -113,9 +115,9 @@ impl GroupOptions {
             heartbeat_interval: milliseconds(self.timeouts.heartbeat),
             election_timeout_min: milliseconds(self.timeouts.election_min),
             election_timeout_max: milliseconds(self.timeouts.election_max),
-            // The network beats for all groups at one moment.
+            // `GroupNetwork` triggers the heartbeats of all groups together.
             enable_heartbeat: false,
-            // The state on the disk is the snapshot; the group says when there is a later one.
+            // The durable state is the snapshot. The group triggers one after each sync.
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: self.log_entries_kept,
             enable_pre_vote: Some(true),

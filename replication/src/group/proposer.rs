@@ -1,10 +1,9 @@
-//! From commands that wait to entries, and from entries to answers.
+//! Batches queued commands into entries, and delivers the responses.
 //!
-//! The *proposer* takes everything that waits into one entry, as soon as an entry may be in
-//! flight: it takes the permit first and drains the queue then, so that the batch holds all that
-//! came meanwhile. No timer delays a lone command. The *answerer* hands out the answers in the
-//! order of the entries. When the queue is closed and empty, the proposer ends, then the answerer,
-//! which shuts consensus down.
+//! The *proposer* creates an entry as soon as one more may be in flight. It acquires the permit first and
+//! drains the queue afterward, so the batch includes everything that arrived in the meantime. No timer delays
+//! a single command. The *answerer* delivers the responses in entry order. When the queue is closed and
+//! empty, the proposer exits, followed by the answerer, which shuts Raft down.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -29,18 +28,18 @@ use super::state::{Gate, GroupState, Marks};
 use crate::identity::{Level, NodeId};
 use crate::machine::Machine;
 
-/// How long to wait before consensus is asked again, when there is no home for a moment.
+/// The delay before resubmitting a batch while there is no leader.
 const HOMELESS_PAUSE: Duration = Duration::from_millis(2);
 
-/// A command and who waits for its answer.
+/// A queued command with its response channel.
 pub(super) struct Waiting<A> {
     pub(super) command: Bytes,
-    /// The level that the group is raised to by the command, which has an entry of its own then.
+    /// The feature level to which the command raises the group. Such a command gets an entry of its own.
     pub(super) raises_to: Option<Level>,
     pub(super) answer: oneshot::Sender<Result<A, ProposeError>>,
 }
 
-/// An entry that was proposed and is not answered.
+/// An entry that has been proposed and has not completed yet.
 pub(super) struct InFlight<A> {
     batch: Batch,
     callers: Vec<oneshot::Sender<Result<A, ProposeError>>>,
@@ -51,16 +50,16 @@ pub(super) struct InFlight<A> {
 
 type Completion = oneshot::Receiver<ClientWriteResult<Consensus>>;
 
-/// What the proposer has done.
+/// The proposer's counters.
 #[derive(Debug, Default)]
 pub(super) struct ProposerCounts {
     pub(super) entries: AtomicU64,
-    /// Of them, those that were answered, and the time that it took for all.
+    /// The number of completed entries. `answering_us` is their total latency in microseconds.
     pub(super) answered: AtomicU64,
     pub(super) answering_us: AtomicU64,
 }
 
-/// See the module.
+/// The task that batches commands into entries.
 pub(super) struct Proposer<M: Machine> {
     pub(super) raft: Raft<Consensus, GroupState<M>>,
     pub(super) options: GroupOptions,
@@ -74,11 +73,11 @@ pub(super) struct Proposer<M: Machine> {
 impl<M: Machine> Proposer<M> {
     pub(super) async fn run(mut self) {
         let permits = Arc::new(Semaphore::new(self.options.entries_in_flight_max));
-        // What was taken from the queue and does not fit the entry at hand. No more than one
-        // entry's worth.
+        // Commands taken from the queue that did not fit in the current entry. At most `entry_commands_max`
+        // of them.
         let mut taken = VecDeque::new();
         let mut stamped_ms = 0;
-        // The semaphore is never closed, so the permit always comes.
+        // The semaphore is never closed, so acquiring cannot fail.
         while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
             if taken.is_empty() && !self.take_waiting(&mut taken).await {
                 return;
@@ -89,7 +88,7 @@ impl<M: Machine> Proposer<M> {
         }
     }
 
-    /// Waits for commands and takes all that are there. `false` when the queue is closed and empty.
+    /// Waits for commands and takes all that are queued. Returns `false` when the queue is closed and empty.
     async fn take_waiting(&mut self, taken: &mut VecDeque<Waiting<M::Answer>>) -> bool {
         let mut commands = Vec::new();
         let count = tokio::select! {
@@ -104,7 +103,8 @@ impl<M: Machine> Proposer<M> {
         count > 0
     }
 
-    /// The commands of one entry: as many as its bounds allow, at least one, and one alone that raises the group.
+    /// Takes the commands for the next entry: as many as the limits allow, but at least one. A command that
+    /// raises the feature level gets an entry of its own.
     fn next_entry(&self, taken: &mut VecDeque<Waiting<M::Answer>>) -> Vec<Waiting<M::Answer>> {
         let mut bytes = 0;
         let mut count = 0;
@@ -121,7 +121,8 @@ impl<M: Machine> Proposer<M> {
         taken.drain(..count).collect()
     }
 
-    /// The time for the next entry: never lower than one before, in this node or in the state.
+    /// Returns the next entry's timestamp, which is never lower than one that this node has proposed or
+    /// applied.
     fn stamp(&self, stamped_ms: u64) -> u64 {
         let state_ms = self.marks.now_ms.load(Ordering::Acquire);
         self.marks.time.now_ms((self.options.clock)(), state_ms).max(stamped_ms)
@@ -137,7 +138,7 @@ impl<M: Machine> Proposer<M> {
         self.counts.entries.fetch_add(1, Ordering::Relaxed);
         match submit(&self.raft, &self.marks, &batch).await {
             Some(completion) => {
-                // The answerer ends after the proposer.
+                // The answerer outlives the proposer.
                 let _ = self.in_flight.send(InFlight { batch, callers, completion, permit, since });
             }
             None => refuse(callers, ProposeError::Stopped),
@@ -145,8 +146,8 @@ impl<M: Machine> Proposer<M> {
     }
 }
 
-/// Hands a batch to consensus; `None` when consensus has stopped, and has not taken it. A home that may not serve yet is
-/// as good as none.
+/// Submits a batch to Raft. Returns `None` if Raft has stopped and did not accept it. A leader that may not
+/// serve yet behaves as if there were no leader.
 async fn submit<M: Machine>(
     raft: &Raft<Consensus, GroupState<M>>,
     marks: &Marks,
@@ -154,7 +155,7 @@ async fn submit<M: Machine>(
 ) -> Option<Completion> {
     if leads_unconfirmed(raft, marks) {
         let (refusal, completion) = oneshot::channel();
-        // The other end is here.
+        // This cannot fail: the receiver is still in scope.
         let _ = refusal.send(Err(ClientWriteError::ForwardToLeader(ForwardToLeader::empty())));
         return Some(completion);
     }
@@ -163,7 +164,7 @@ async fn submit<M: Machine>(
     Some(completion)
 }
 
-/// Whether this node was elected, and its state was not found to be that of the majority.
+/// Returns whether this node is the leader but its state is not yet confirmed to match the majority.
 fn leads_unconfirmed<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, marks: &Marks) -> bool {
     let server = raft.server_metrics();
     let server = server.borrow_watched();
@@ -174,12 +175,12 @@ fn leads_unconfirmed<M: Machine>(raft: &Raft<Consensus, GroupState<M>>, marks: &
 
 fn refuse<A>(callers: Vec<oneshot::Sender<Result<A, ProposeError>>>, why: ProposeError) {
     for caller in callers {
-        // A caller may have gone.
+        // The caller may have stopped waiting.
         let _ = caller.send(Err(why));
     }
 }
 
-/// See the module.
+/// The task that delivers responses in entry order.
 pub(super) struct Answerer<M: Machine> {
     pub(super) raft: Raft<Consensus, GroupState<M>>,
     pub(super) gate: Arc<Gate>,
@@ -202,7 +203,7 @@ impl<M: Machine> Answerer<M> {
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(group = %self.options.id, %error, "consensus did not stop in order");
         }
-        // Consensus does not wait for what applies its entries.
+        // Raft's shutdown does not wait for its state machine worker.
         self.gate.shut().await;
         self.finished.send_replace(true);
     }
@@ -218,7 +219,7 @@ impl<M: Machine> Answerer<M> {
                 self.counts.answered.fetch_add(1, Ordering::Relaxed);
                 self.counts.answering_us.fetch_add(took_us, Ordering::Relaxed);
                 for (caller, answer) in callers.into_iter().zip(answers) {
-                    // A caller may have gone.
+                    // The caller may have stopped waiting.
                     let _ = caller.send(Ok(answer));
                 }
             }
@@ -226,8 +227,8 @@ impl<M: Machine> Answerer<M> {
         }
     }
 
-    /// Waits for the entry's answers. While nobody is home for a moment, consensus refuses before
-    /// it appends, so the batch is handed in again; not for longer than an election takes.
+    /// Waits for an entry's responses. While there is no leader, Raft rejects the batch without appending it,
+    /// so the batch is resubmitted for as long as an election may take.
     async fn outcome(
         &self,
         batch: &Batch,
@@ -259,14 +260,14 @@ impl<M: Machine> Answerer<M> {
         }
     }
 
-    /// Whether the answers to an entry of this term are those of the majority. One may have slipped in between this node's
-    /// election and the news of it.
+    /// Returns whether the responses to an entry of this term come from a state that matches the majority. An
+    /// entry may have been submitted after this node was elected but before it noticed.
     fn is_answered(&self, term: u64) -> bool {
         self.marks.accord.lets_serve(term) || self.marks.is_lone_voter(self.options.node)
     }
 
-    /// What consensus says of an entry; none when it has been silent for long, and this node is no home that a quorum
-    /// follows. The entry stays in the log then, and may be carried out when this node hears of the others again.
+    /// Waits for Raft's result for an entry. Returns `None` on a timeout if no quorum acknowledges this node
+    /// as leader. The entry then stays in the log, and may be applied once this node reaches its peers again.
     async fn completed(
         &self,
         completion: &mut Completion,
@@ -280,7 +281,7 @@ impl<M: Machine> Answerer<M> {
         }
     }
 
-    /// Whether this node is home, and a quorum said so not long ago.
+    /// Returns whether this node is the leader and a quorum has acknowledged it recently.
     fn is_followed(&self) -> bool {
         if !self.marks.has_replicas() || self.marks.is_lone_voter(self.options.node) {
             return true;

@@ -1,11 +1,12 @@
-//! Renewal: a replica that parted from the majority takes its state anew.
+//! State replacement ("renewal") for a replica that has diverged from the majority.
 //!
-//! It asks a replica of the majority, the home if it can be, for its state, which arrives beside its own while consensus
-//! goes on voting. Then consensus stops, the states change places in one transaction, and consensus begins again over the
-//! new state, the old log and the old vote. Consensus cannot do this itself: it takes no snapshot of what it has committed.
+//! The replica requests a snapshot from a replica in the majority, preferably the leader. The snapshot is
+//! staged next to its own state while Raft keeps voting. Raft then stops, the states are swapped in one
+//! transaction, and Raft restarts with the new state and the existing log and vote. Raft cannot do this
+//! itself, because it ignores snapshots of entries that it has already committed.
 //!
-//! **Architecture invariant**: the state that is replaced is kept, see [`leftovers`](super::leftovers). A crash leaves the
-//! old state or the new one, whole.
+//! **Architecture invariant**: the replaced state is retained; see [`leftovers`](super::leftovers). A crash
+//! leaves either the complete old state or the complete new one.
 
 use std::time::Duration;
 
@@ -20,11 +21,11 @@ use super::{GroupError, Inner, Lasting, leftovers, opening};
 use crate::identity::{GroupId, NodeId};
 use crate::machine::Machine;
 
-/// How many states a group puts aside before it waits for somebody to look at them. A machine that goes wrong each time
-/// would fill the disk.
+/// The maximum number of diverged states that a group retains before it waits for an operator. Without a
+/// limit, a state machine that keeps diverging would fill the disk.
 const LEFTOVERS_MAX: usize = 8;
 
-/// Why a state was not renewed. It is as it was.
+/// An error replacing a diverged state. The state is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RenewalError {
     #[error("{LEFTOVERS_MAX} states were put aside already; settle and remove them first")]
@@ -42,7 +43,7 @@ pub(super) enum RenewalError {
 }
 
 impl<M: Machine> Inner<M> {
-    /// Takes the state of another replica, from which this one's differs at this entry.
+    /// Replaces this replica's state with that of node `from`, from which it differs at `index`.
     pub(super) async fn renew(&self, from: NodeId, index: u64) -> Result<(), RenewalError> {
         let Lasting { store, network, receiver, digests, marks, .. } = &self.lasting;
         let options = self.engine.load().options.clone();
@@ -60,7 +61,7 @@ impl<M: Machine> Inner<M> {
         Ok(())
     }
 
-    /// Lets consensus begin again over the state as it is.
+    /// Restarts Raft over the current state.
     pub(super) async fn resume(&self) -> Result<(), GroupError> {
         self.restart(None).await
     }
@@ -68,7 +69,7 @@ impl<M: Machine> Inner<M> {
     async fn restart(&self, renewed: Option<opening::Renewed>) -> Result<(), GroupError> {
         let _changing = self.changing.lock().await;
         if self.lasting.home_sender.lock().is_none() {
-            // The group is being closed.
+            // The group is closing.
             return Ok(());
         }
         let timeouts = self.engine.load().options.timeouts;
@@ -76,7 +77,8 @@ impl<M: Machine> Inner<M> {
     }
 }
 
-/// Asks a replica for its state, as of this entry or a later one, and waits until it is there, beside this replica's own.
+/// Requests a snapshot at index `own` or later from a replica, and waits until it is staged next to this
+/// replica's state.
 pub(super) async fn take_from<M: Machine>(
     receiver: &Receiver<M>,
     network: &GroupNetwork,
@@ -93,7 +95,7 @@ pub(super) async fn take_from<M: Machine>(
     receiver.expect_nothing();
     let arriving: oneshot::Receiver<Arrived> =
         arriving.ok().and_then(Result::ok).ok_or(RenewalError::Refused(from))?;
-    // However long it takes: it ends when a piece does not come in time.
+    // No overall timeout is needed: the transfer fails if any chunk is late.
     let arrived = arriving.await.map_err(|_given_up| RenewalError::Incomplete(from))?;
     let last = arrived.progress.applied.map_or(0, |at| at.index);
     if last < own {
@@ -102,8 +104,9 @@ pub(super) async fn take_from<M: Machine>(
     Ok(arrived)
 }
 
-/// The first entry at which this replica's state differs from a peer's, which it does at `index`. Once they differ, they
-/// differ for ever, so that a few questions tell; while the peer does not answer, it is the last one known.
+/// Finds the first index at which this replica's state differs from a peer's, given that it differs at
+/// `index`. Diverged states never converge, so a binary search works. If the peer stops responding, returns
+/// the earliest difference found so far.
 async fn first_difference(
     network: &GroupNetwork,
     digests: &Digests,
@@ -125,7 +128,8 @@ async fn first_difference(
     differs
 }
 
-/// Where this replica's state parted from a peer's, if it did: before the peer's takes its place.
+/// Returns the index at which this replica's state diverged from a peer's, if it did. Called before the
+/// peer's snapshot replaces the state.
 pub(super) async fn parted_since(
     network: &GroupNetwork,
     digests: &Digests,

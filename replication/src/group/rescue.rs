@@ -1,9 +1,10 @@
-//! Rescue: a replica that lost its state, and not its log, takes the state of its home.
+//! Recovery ("rescue") of a replica that lost its state but still has its log: it fetches the leader's state.
 //!
-//! `state.redb` may rot, or an older copy of it may have been put back, so that the log begins after its end. What the replica
-//! promised to the others is in its log, which it keeps: it goes on [voting](super::stateless) as before, since the others may
-//! need it to have a home. Until it has a state it serves nobody. The home speaks to its members, and so is known.
-//! While there is none, a candidate is asked: this replica may have the longest log, so that nobody else can be elected.
+//! If `state.redb` was corrupted or replaced by an older copy, the log may start after the state ends.
+//! Everything that the replica promised its peers is in the log, so it keeps [voting](super::stateless),
+//! since the others may need its vote to elect a leader. It serves no requests until it has a state. It
+//! learns who the leader is from the leader's messages. While there is no leader it asks a candidate, because
+//! this replica may have the longest log and so prevent any other from being elected.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,17 +25,18 @@ use crate::machine::Machine;
 use crate::store::log::LogFound;
 use crate::store::progress::Progress;
 
-/// How long to wait for a home that speaks, and gives its state. It may have to be elected first.
+/// How long to wait for a leader to appear and send its state. It may have to be elected first.
 const HOME_PATIENCE: Duration = Duration::from_secs(20);
-/// How long to wait before a home that gave nothing is asked again.
+/// The delay before retrying a failed state request.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Whether entries are missing between a state and the log.
+/// Returns whether there is a gap between the end of the state and the start of the log.
 pub(super) fn is_needed(progress: &Progress, found: &LogFound) -> bool {
     found.purged.is_some_and(|purged| Some(purged) > progress.applied)
 }
 
-/// Takes a state that ends where the log has begun, or later. Tells whether one came.
+/// Fetches and installs a state that reaches at least to the start of the log. Returns whether one was
+/// received.
 pub(super) async fn take_state<M: Machine>(
     receiver: &Arc<Receiver<M>>,
     network: &Arc<GroupNetwork>,
@@ -53,7 +55,7 @@ pub(super) async fn take_state<M: Machine>(
     network.enter(group, Arc::new(waiting), options.timeouts.heartbeat);
     let arrived = from_home(receiver, network, options, found, home).await;
     network.leave(group);
-    // Another consensus begins over the same log: this one has to be through with it.
+    // Another Raft instance will start over the same log, so this one must be finished with it.
     raft.shutdown().await.map_err(|error| stopped(error.to_string()))?;
     log.flushed_upto(log.last_index()).await.map_err(|source| GroupError::Store { group, source })?;
     let Some(Arrived { progress, .. }) = &arrived else { return Ok(false) };
@@ -64,7 +66,7 @@ pub(super) async fn take_state<M: Machine>(
     Ok(true)
 }
 
-/// Lets the replica take part as far as it can without a state. It never stands for election.
+/// Starts a Raft instance that works without a state. It never starts an election.
 async fn vote(
     network: &Arc<GroupNetwork>,
     marks: &Arc<Marks>,

@@ -1,4 +1,4 @@
-//! How a replica's state stands to that of the others, and what follows from it.
+//! A replica's divergence status, and whether it may serve.
 
 use std::fmt;
 
@@ -6,26 +6,26 @@ use tokio::sync::watch;
 
 use crate::identity::NodeId;
 
-/// How a replica's state stands to that of the other replicas, as far as it is known.
+/// Whether a replica's state matches the other replicas, as of the last comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// Up to this entry it is the state of more than half of the voters. 0 when nothing was compared since the group was
-    /// opened, as with a lone voter.
+    /// The state matches a majority of the voters up to this index. The index is 0 if nothing has been
+    /// compared since the group was opened, as with a sole voter.
     Agrees {
-        /// The log index.
+        /// The last log index that was compared.
         upto: u64,
     },
-    /// More than half of the voters agree with each other and not with this replica. It serves nobody, applies nothing, and
-    /// takes its state anew from one of them.
+    /// The replica has diverged: a majority of the voters agree with each other but not with it. It serves no
+    /// requests, applies no entries, and fetches a replacement state from one of them.
     Parted {
-        /// The log index at which it was seen; the first difference may be earlier.
+        /// The log index at which the divergence was detected. The first difference may be earlier.
         since: u64,
     },
-    /// Replicas differ, and none has more than half of the voters on its side. Nobody serves, and nobody gives its state to
-    /// others, until it is known who is right: a replica that was missing tells, or an operator, see
+    /// The replicas have diverged, and no state has a majority of the voters. No replica serves or sends its
+    /// state until the tie is broken, either by a replica that was unreachable or by an operator; see
     /// [`reconcile`](crate::Group::reconcile).
     NoMajority {
-        /// The log index at which it was seen; the first difference may be earlier.
+        /// The log index at which the divergence was detected. The first difference may be earlier.
         since: u64,
     },
 }
@@ -46,26 +46,27 @@ impl fmt::Display for Standing {
     }
 }
 
-/// What comparing has found, where the group's parts read it without waiting.
+/// The shared divergence status, which the group's tasks read without blocking.
 #[derive(Debug, Default)]
 pub(super) struct Accord(watch::Sender<Found>);
 
-/// See [`Accord`].
+/// The value held by [`Accord`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Found {
     pub(super) standing: Standing,
-    /// The term in which this node was elected, when its state has all that earlier homes answered; 0 when another leads.
+    /// The term in which this node leads, once it has applied everything that earlier leaders acknowledged.
+    /// Otherwise 0.
     pub(super) elected: u64,
-    /// The last term of this node's in which its state was found right, so that it may serve.
+    /// The last leadership term in which this node's state was confirmed, which allows it to serve.
     pub(super) confirmed: u64,
-    /// A replica that parted has taken another state, which was not compared yet.
+    /// Whether a diverged replica has a replacement state that has not been compared yet.
     is_renewed: bool,
-    /// Whose state counts as right, by an operator's word, until there is a majority again.
+    /// The node that an operator declared authoritative. Cleared once there is a majority again.
     chosen: Option<NodeId>,
 }
 
 impl Found {
-    /// Whether this node was elected and waits for the others' digests.
+    /// Returns whether this node was elected and is waiting for the other voters' digests.
     pub(super) fn is_unconfirmed(&self) -> bool {
         self.elected > self.confirmed && self.agrees()
     }
@@ -84,7 +85,7 @@ impl Accord {
         self.0.borrow().standing
     }
 
-    /// Whether this replica has the state of the majority, as far as it is known.
+    /// Returns whether this replica has the majority's state, as far as is known.
     pub(super) fn agrees(&self) -> bool {
         self.0.borrow().agrees()
     }
@@ -93,34 +94,36 @@ impl Accord {
         matches!(self.standing(), Standing::Parted { .. })
     }
 
-    /// Whether the state has to stay as it is: it parted from the majority's.
+    /// Returns whether the state has diverged and must not be modified.
     pub(super) fn is_frozen(&self) -> bool {
         let found = self.0.borrow();
         matches!(found.standing, Standing::Parted { .. }) && !found.is_renewed
     }
 
-    /// What was wrong with the state is over; whether it is right is to be seen.
+    /// Records that the divergence was dealt with. The next comparison will verify the state.
     pub(super) fn note_renewed(&self) {
         self.change(|found| found.is_renewed = true);
     }
 
-    /// Whether this node may answer as the home of this term. What it was right about later, it was right about before.
+    /// Returns whether this node may respond as the leader of `term`. A confirmation in a later term covers
+    /// earlier terms too.
     pub(super) fn lets_serve(&self, term: u64) -> bool {
         let found = self.0.borrow();
         found.agrees() && found.confirmed >= term
     }
 
-    /// This node leads in a term, and its state has what earlier homes answered; 0 when it does not lead.
+    /// Records that this node leads in `term` and has applied everything that earlier leaders acknowledged.
+    /// Pass 0 if it does not lead.
     pub(super) fn note_elected(&self, term: u64) {
         self.change(|found| found.elected = term);
     }
 
-    /// Whose state is right, if an operator had to say so.
+    /// Returns the node that an operator declared authoritative, if any.
     pub(super) fn chosen(&self) -> Option<NodeId> {
         self.0.borrow().chosen
     }
 
-    /// Notes an operator's word. Tells whether one was needed.
+    /// Records an operator's choice of the authoritative node. Returns whether a choice was needed.
     pub(super) fn choose(&self, right: NodeId) -> bool {
         let is_open = |found: &Found| matches!(found.standing, Standing::NoMajority { .. });
         self.change(|found| {
@@ -132,29 +135,29 @@ impl Accord {
         is_open(&found) || found.chosen == Some(right)
     }
 
-    /// Whether others may take this node's state.
+    /// Returns whether this node may send its state to other replicas.
     pub(super) fn may_give(&self, node: NodeId) -> bool {
         let found = self.0.borrow();
         found.agrees()
             || (matches!(found.standing, Standing::NoMajority { .. }) && found.chosen == Some(node))
     }
 
-    /// Waits until the state was compared at this entry, or was found to differ.
+    /// Waits until the state has been compared up to `index` or found to differ.
     pub(super) async fn compared(&self, index: u64) {
-        // It is never closed while it is borrowed.
+        // The channel cannot close while `self` is borrowed.
         let _ = self
             .watch()
             .wait_for(|found| !matches!(found.standing, Standing::Agrees { upto } if upto < index))
             .await;
     }
 
-    /// A lone voter is always right.
+    /// Confirms the state without a comparison. Used for a sole voter.
     pub(super) fn confirm(&self, term: u64) {
         self.change(|found| found.confirmed = term);
     }
 
-    /// More than half of the voters have this replica's state at this entry. `elected` is what was noted before the entry
-    /// was looked up.
+    /// Records that a majority of the voters has this replica's state at index `upto`. `elected` is the
+    /// leadership term that was read before that index.
     pub(super) fn agree(&self, upto: u64, elected: u64) {
         self.change(|found| {
             found.standing = Standing::Agrees { upto };
@@ -163,8 +166,8 @@ impl Accord {
         });
     }
 
-    /// Notes that this replica does not serve any more. Tells whether that is news. What has parted stays so until it has
-    /// another state.
+    /// Records that this replica has stopped serving, and returns whether the status changed. A diverged
+    /// replica stays diverged until its state is replaced.
     pub(super) fn stop_serving(&self, standing: Standing) -> bool {
         self.change(|found| {
             let is_news = match (found.standing, standing) {

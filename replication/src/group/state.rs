@@ -1,8 +1,8 @@
-//! The group's state, as consensus wants it, over the store's state thread.
+//! The Raft state machine adapter for one group, backed by the store's state thread.
 //!
-//! There is no snapshot to build: the state that is on the disk is one. Consensus is told of it so
-//! that it purges the log behind it. What a replica gets that is too far behind is the state as of
-//! the moment when it is asked for; see [`snapshot`](super::snapshot).
+//! No snapshot is ever built: the durable state is the snapshot, and is reported to Raft so that Raft purges
+//! the log up to there. A replica that lags too far receives the state as of the moment it is needed; see
+//! [`snapshot`](super::snapshot).
 
 use std::io;
 use std::sync::Arc;
@@ -32,14 +32,14 @@ use crate::store::progress::Progress;
 use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{Sabotage, Store, StoreError};
 
-/// The machine with what is around it. Only the state thread's jobs lock it for long, and one at
-/// a time, so the lock is not waited for.
+/// The state machine and its progress. Only jobs on the state thread hold the lock for long, and they run one
+/// at a time, so it is not contended.
 pub(super) struct Running<M> {
     pub(super) machine: M,
     pub(super) progress: Progress,
 }
 
-/// A group's state; what consensus applies to.
+/// A group's state, to which Raft applies entries.
 pub(super) struct GroupState<M: Machine> {
     pub(super) store: Store,
     pub(super) group: GroupId,
@@ -52,8 +52,8 @@ pub(super) struct GroupState<M: Machine> {
     pub(super) gate: Arc<Gate>,
 }
 
-/// Through which all of one consensus' writes to the state go. When it is shut, none is under way, and none comes any
-/// more: another consensus may begin.
+/// Guards all state writes of one Raft instance. Once the gate is shut, no write is in progress and none can
+/// start, so another Raft instance can take over.
 #[derive(Debug, Default)]
 pub(super) struct Gate {
     is_shut: tokio::sync::RwLock<bool>,
@@ -61,30 +61,30 @@ pub(super) struct Gate {
 }
 
 impl Gate {
-    /// Lets a write through, which is under way as long as the guard is held.
+    /// Admits a write, which counts as in progress while the guard is held.
     async fn pass(&self) -> Result<tokio::sync::RwLockReadGuard<'_, bool>, io::Error> {
         let is_shut = self.is_shut.read().await;
         if *is_shut { Err(io::Error::other("the group is closed")) } else { Ok(is_shut) }
     }
 
-    /// Lets no entry into the state any more. Consensus takes them for applied, so that it goes on voting and taking appends;
-    /// another consensus begins where the state is.
+    /// Stops applying entries to the state. Raft still considers them applied, so it keeps voting and
+    /// accepting appends. The next Raft instance resumes from the end of the state.
     pub(super) fn freeze(&self) {
         self.is_frozen.store(true, Ordering::Release);
     }
 
-    /// Waits until nothing is under way, and lets nothing through from then on.
+    /// Waits for writes in progress, then rejects all further ones.
     pub(super) async fn shut(&self) {
         *self.is_shut.write().await = true;
     }
 }
 
-/// What the rest of the group reads of its state, without a lock.
+/// A summary of the group's state that other tasks read without locking the state machine.
 #[derive(Debug, Default)]
 pub(super) struct Marks {
-    /// The last entry in the state.
+    /// The index of the last applied entry.
     pub(super) applied: watch::Sender<u64>,
-    /// No later entry is stamped with less.
+    /// The latest applied timestamp. Later entries never have a lower one.
     pub(super) now_ms: AtomicU64,
     pub(super) time: GroupTime,
     level: AtomicU16,
@@ -95,28 +95,28 @@ pub(super) struct Marks {
 }
 
 impl Marks {
-    /// Whether the group has members beside this node.
+    /// Returns whether the group has members other than this node.
     pub(super) fn has_replicas(&self) -> bool {
         self.has_replicas.load(Ordering::Acquire)
     }
 
-    /// Whether this node is the one voter.
+    /// Returns whether this node is the only voter.
     pub(super) fn is_lone_voter(&self, node: NodeId) -> bool {
         self.members.lock().voters.iter().eq([&node])
     }
 
-    /// The rules by which the group's next entries are written.
+    /// Returns the feature level for the group's next entries.
     pub(super) fn level(&self) -> Level {
         Level(self.level.load(Ordering::Acquire))
     }
 
-    /// Notes what the state says of the entries to come.
+    /// Records the applied time and feature level, which bound those of future entries.
     pub(super) fn note(&self, progress: &Progress) {
         self.now_ms.store(progress.now_ms, Ordering::Release);
         self.level.store(progress.level.0, Ordering::Release);
     }
 
-    /// Notes who is in the group, as the state says.
+    /// Records the group's members according to the applied state.
     pub(super) fn note_members(&self, members: Members, node: NodeId) {
         let has_replicas = members.voters.iter().chain(&members.learners).any(|member| *member != node);
         self.has_replicas.store(has_replicas, Ordering::Release);
@@ -124,7 +124,7 @@ impl Marks {
     }
 }
 
-/// The machine broke its promise of one answer per command.
+/// The state machine did not return exactly one response per command.
 #[derive(Debug, thiserror::Error)]
 #[error("the machine gave {answers} answers to the {commands} commands of entry {index}")]
 struct AnswerCount {
@@ -133,7 +133,7 @@ struct AnswerCount {
     index: u64,
 }
 
-/// An entry's commands cannot be read.
+/// An entry's commands cannot be decoded.
 #[derive(Debug, thiserror::Error)]
 #[error("entry {index} cannot be read: {reason}")]
 struct EntryDamaged {
@@ -141,7 +141,7 @@ struct EntryDamaged {
     reason: String,
 }
 
-/// The group goes by rules that this version does not know.
+/// The group is at a feature level that this version does not support.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "group {group} goes by the rules of level {level}, and this version of the node knows those up to {known}: install \
@@ -153,13 +153,13 @@ struct TooNew {
     known: Level,
 }
 
-/// Refuses what a machine does not know how to apply.
+/// Fails if the state machine does not support `level`.
 fn check_level<M: Machine>(machine: &M, group: GroupId, level: Level) -> Result<(), MachineError> {
     let known = machine.level_max();
     if level > known { Err(TooNew { group, level, known }.into()) } else { Ok(()) }
 }
 
-/// Opens the machine on the state thread.
+/// Opens the state machine on the state thread.
 pub(super) async fn open_machine<M: Machine>(
     store: &Store,
     group: GroupId,
@@ -170,7 +170,7 @@ pub(super) async fn open_machine<M: Machine>(
     let job = OpenJob { group, running: Arc::clone(&running), tables: None, done };
     store.send_state(Box::new(job))?;
     let (progress, tables) = opened.await.map_err(|_dropped| store.stopped())?;
-    // Only what is on the disk may count as such from here on.
+    // Sync first, because the returned progress is treated as durable.
     store.sync_state().await?;
     Ok((running, progress, tables))
 }
@@ -191,7 +191,7 @@ impl<M: Machine> StateJob for OpenJob<M> {
         running.progress = progress.clone();
         let tables = tables_of(&running.machine)?;
         for table in tables.iter() {
-            // What a crash left of a snapshot that had not arrived whole.
+            // Remove any incomplete snapshot left by a crash.
             table.clear_incoming(state)?;
         }
         self.tables = Some(tables);
@@ -201,7 +201,7 @@ impl<M: Machine> StateJob for OpenJob<M> {
     fn committed(self: Box<Self>) {
         let progress = self.running.lock().progress.clone();
         if let Some(tables) = self.tables {
-            // Who opens may have given up.
+            // The caller may have stopped waiting.
             let _ = self.done.send((progress, tables));
         }
     }
@@ -243,7 +243,7 @@ impl<M: Machine> StateJob for ApplyJob<M> {
             }
         }
         let applied = running.progress.applied.map_or(0, |at| at.index);
-        // An index of three is now and then.
+        // Fault injection: skip the progress write at every third index.
         if !(self.sabotage.progress_unwritten && applied.is_multiple_of(3)) {
             running.progress.write(state, self.group.0)?;
         }
@@ -263,7 +263,7 @@ impl<M: Machine> StateJob for ApplyJob<M> {
         for (responder, answers) in self.answered {
             responder.send(answers);
         }
-        // Consensus may have stopped waiting, when it shuts down.
+        // Raft may have stopped waiting if it is shutting down.
         let _ = self.done.send(());
     }
 }
@@ -290,8 +290,8 @@ impl<M: Machine> Running<M> {
                     .read()
                     .map_err(|damage| EntryDamaged { index: at.index, reason: damage.to_string() })?;
                 check_level(&self.machine, group, stamp.level)?;
-                // A home stamps no lower than its state; this holds on every replica whatever a
-                // home did.
+                // A leader never stamps less than its own state has. Enforce that on every replica anyway,
+                // regardless of what the leader did.
                 self.progress.now_ms = self.progress.now_ms.max(stamp.now_ms);
                 self.progress.level = self.progress.level.max(stamp.level);
                 if stamp.home.is_none_or(|home| home == node) {
@@ -346,12 +346,12 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
         };
         let _passing = self.gate.pass().await?;
         if self.gate.is_frozen.load(Ordering::Acquire) {
-            // Who waits for an answer hears that there is none.
+            // Dropping the responders signals to waiting callers that no response will come.
             drop(waiting);
             self.log.applied_upto(last, self.marks.has_replicas());
             return Ok(());
         }
-        // The state must not outlive the log; see there.
+        // The state must never be ahead of the durable log; see `flushed_upto`.
         self.log.flushed_upto(last).await.map_err(|_closed| self.stopped())?;
         let (done, applied) = oneshot::channel();
         let job = ApplyJob {
@@ -413,7 +413,7 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
     }
 }
 
-/// Tells consensus what is on the disk.
+/// A snapshot builder that only reports the durable state to Raft.
 pub(super) struct DurableTeller(pub(super) watch::Receiver<Progress>);
 
 impl RaftSnapshotBuilder<Consensus> for DurableTeller {

@@ -1,7 +1,7 @@
-//! Consensus without a state, for a replica that waits for one: it votes, and takes what the home appends to its log.
+//! Raft without a state, for a replica that is waiting for one. It votes and accepts the leader's appends.
 //!
-//! Both need what the log has, and nothing else. So a group of three goes on with this replica and one other, which then has
-//! a state to give.
+//! Both only need the log. A group of three can therefore make progress with this replica and one other,
+//! which can then send its state.
 
 use std::io;
 
@@ -19,14 +19,14 @@ use crate::identity::NodeId;
 use crate::store::progress::Progress;
 use crate::store::record::LogPoint;
 
-/// Takes entries for applied, and forgets them.
+/// A state machine that reports entries as applied and discards them.
 pub(super) struct Stateless {
     log: GroupLog,
     applied: Option<LogPoint>,
 }
 
 impl Stateless {
-    /// Begins where the log does, so that consensus finds no gap.
+    /// Starts at the log's purge point, so that Raft finds no gap.
     pub(super) const fn new(log: GroupLog, purged: Option<LogPoint>) -> Self {
         Self { log, applied: purged }
     }

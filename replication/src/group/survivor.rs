@@ -1,10 +1,11 @@
-//! One replica of a group goes on alone, since the others are lost for good.
+//! Disaster recovery: one replica continues as a group's sole voter after the others are permanently lost.
 //!
-//! It is for an operator to say so, who knows that nobody else sells any more. What is written is what a home would have
-//! written last: that this node is the one voter. When the node starts, nobody has to agree, and whatever its log has counts.
+//! An operator must trigger this, after making sure that no other replica is still selling. It appends the
+//! membership entry that a leader would have written to make this node the only voter. When the node starts,
+//! it needs no other vote, and everything in its log is committed.
 //!
-//! **What may be missing**: a command is answered when more than half of the voters have it, so the others may have some
-//! that this replica has not.
+//! **Possible data loss**: a command is acknowledged once a majority of the voters has it, so the lost
+//! replicas may have had commands that this one lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,14 +23,14 @@ use crate::store::progress::Progress;
 use crate::store::record::{Damage, LogPoint};
 use crate::store::{Files, StoreError, StoreOptions};
 
-/// A group that cannot go on without this replica, and not with it alone.
+/// A group in which this node is one of several voters, and so cannot form a quorum alone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Widowed {
-    /// Which group.
+    /// The group's id.
     pub group: GroupId,
-    /// The last entry that this replica has.
+    /// The index of this replica's last entry.
     pub index: u64,
-    /// Who votes as well.
+    /// The other voters.
     pub others: BTreeSet<NodeId>,
 }
 
@@ -43,15 +44,16 @@ impl Survivor {
     /// Opens the files of a stopped node.
     ///
     /// # Errors
-    /// As [`inspect`](crate::inspect).
+    /// Same as [`inspect`](crate::inspect).
     pub fn open(options: &StoreOptions, node: NodeId) -> Result<Self, StoreError> {
         Ok(Self { files: Files::open(options)?, node })
     }
 
-    /// The groups in which this node votes, and others do.
+    /// Returns the groups in which this node is one of several voters.
     ///
     /// # Errors
-    /// When the files cannot be read, or the state of a group is gone: nobody could give it after the others are shut out.
+    /// Fails if the files cannot be read, or if a group's state is missing, since no replica could supply it
+    /// once the others are removed.
     pub fn widowed(&self) -> Result<Vec<Widowed>, StoreError> {
         let state = self.files.read_state()?;
         let all = Progress::all_at(&state)
@@ -80,7 +82,7 @@ impl Survivor {
         Ok(widowed)
     }
 
-    /// Who is in a group by the last entry that says so, in the log or in the state.
+    /// Returns a group's members according to the latest membership entry in the log or the state.
     fn members(&self, group: u64, progress: &Progress) -> Result<Members, StoreError> {
         let damaged = |damage: Damage| self.damaged("the membership of a group", &damage.to_string());
         let mut members = Members::new(&decode_membership(progress).map_err(damaged)?);
@@ -97,17 +99,17 @@ impl Survivor {
         Ok(members)
     }
 
-    /// Makes this node the one voter of a group.
+    /// Makes this node the only voter of a group.
     ///
     /// # Errors
-    /// When the files cannot be read or written.
+    /// Fails if the files cannot be read or written.
     pub fn go_on_alone(&self, of: &Widowed) -> Result<(), StoreError> {
         let group = of.group.0;
         let found = self.files.find_log(group)?;
         let vote = found.vote.as_deref().map(decode_vote).transpose();
         let vote = vote.map_err(|damage| self.damaged("the vote of a group", &damage.to_string()))?;
         let last_term = found.last.map_or(0, |last| last.term);
-        // As if it had been elected once more.
+        // Use a new term, as if this node had won another election.
         let term = vote.map_or(0, |vote| vote.leader_id.term).max(last_term) + 1;
         let nodes = BTreeMap::from([(self.node, BasicNode::new(""))]);
         let members = Membership::new(vec![BTreeSet::from([self.node])], nodes)

@@ -1,22 +1,22 @@
-//! How a group's time goes on.
+//! A group's monotonic time.
 //!
-//! It never runs backwards. While the clock is behind it, it would stand still, and what is to lapse would not: so it goes on by
-//! itself then, a little slower than time does, until the clock has caught up.
+//! Group time never decreases. While the wall clock is behind it, group time would stall and nothing would
+//! expire. It therefore advances on its own, slightly slower than real time, until the clock catches up.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// A clock that is no further behind is waited for.
+/// If the clock is at most this far behind, group time stalls until the clock catches up.
 const BEHIND_MS: u64 = 5_000;
 
-/// Since when the time goes on by itself, and from when on.
+/// The group time and the instant at which it began advancing on its own, if it currently does.
 #[derive(Debug, Default)]
 pub(super) struct GroupTime(Mutex<Option<(u64, Instant)>>);
 
 impl GroupTime {
-    /// The time to stamp, by what the clock says and by the latest time in the state.
+    /// Returns the next timestamp, given the wall clock and the latest timestamp in the state.
     pub(super) fn now_ms(&self, clock_ms: u64, state_ms: u64) -> u64 {
         let mut by_itself = self.0.lock();
         if clock_ms.saturating_add(BEHIND_MS) >= state_ms {

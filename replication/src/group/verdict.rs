@@ -1,33 +1,34 @@
-//! What a replica makes of the others' digests.
+//! Decides from the other voters' digests whether a replica has diverged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::identity::NodeId;
 use crate::machine::Digest;
 
-/// What a peer said when it was asked for its digest at an entry.
+/// A peer's reply to a request for its digest at a log index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reply {
     Digest(Digest),
-    /// It is of a version that does not compare.
+    /// The peer runs a version that does not support digest comparison.
     Mute,
 }
 
-/// How a replica stands to the voters at one entry.
+/// The result of comparing a replica's digest with the voters' digests at one log index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// More than half of the voters have its digest.
+    /// A majority of the voters has this replica's digest.
     Agrees,
-    /// More than half of the voters have another one.
+    /// A majority of the voters has a different digest.
     Alone { majority: Digest },
-    /// There are different digests, and none is that of more than half of the voters.
+    /// The digests differ, and none of them has a majority.
     NoMajority { other: Digest },
-    /// Too few answered; none of them differs.
+    /// Too few voters replied, and none of those that did has a different digest.
     Unknown,
 }
 
 impl Verdict {
-    /// The verdict when an operator said whose state is right: it decides where there is no majority.
+    /// Applies an operator's choice of the authoritative node. The choice only matters if there is no
+    /// majority.
     pub(super) fn with_word_for(
         self,
         chosen: Option<NodeId>,
@@ -43,8 +44,9 @@ impl Verdict {
     }
 }
 
-/// Judges a replica's digest by the answers that came. It counts itself if it is a voter. Those that do not compare count
-/// as agreeing as long as nobody differs, so that a group works while its nodes get another version one by one.
+/// Compares a replica's digest with the replies received so far. The replica counts itself if it is a voter.
+/// Voters that do not support comparison count as agreeing while no digest differs, so that a group stays
+/// available during a rolling upgrade.
 pub(super) fn verdict(
     node: NodeId,
     own: Digest,
@@ -76,8 +78,9 @@ pub(super) fn verdict(
 mod tests {
     use super::*;
 
-    /// The first column is this replica's digest, and `v` or `l` says whether it votes. The second has what the other
-    /// voters say: a digest, `?` who does not compare, `-` who is silent; `.` when there are none.
+    /// The first column is this replica's digest, followed by `v` (voter) or `l` (learner). The second has
+    /// the other voters' replies: a digest, `?` (comparison unsupported) or `-` (no reply). `.` means there
+    /// are no other voters.
     const CASES: &str = "
         a v  .        agrees
         a v  a        agrees

@@ -1,5 +1,5 @@
-//! Comparing lists: what spreads with probes reaches everybody only while it is news, so now and then a node sends another
-//! one its list in short, and gets what that one knows otherwise.
+//! Anti-entropy for member lists. Updates piggybacked on probes spread only for a limited time, so a node
+//! periodically sends a peer a summary of its list, and the peer replies with the members that differ.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use foca::{Codec, Member, PostcardCodec, State};
@@ -10,14 +10,14 @@ use crate::buckets::{Buckets, Fnv, bucket, is_within};
 use crate::identity::NodeId;
 use crate::transport::DATAGRAM_BYTES_MAX;
 
-/// How many datagrams an answer has at most.
+/// The maximum number of datagrams in one reply.
 const ANSWER_MAX: usize = 128;
 
 fn place(node: NodeId) -> usize {
     bucket(Fnv::new().number(node.0).short())
 }
 
-/// The list, in short. Suspicions come and go and are not part of it.
+/// Summarizes the member list. Suspicions are transient, so they are left out.
 pub(super) fn summary<'a>(members: impl Iterator<Item = &'a Member<Identity>>) -> Buckets {
     let mut buckets = Buckets::default();
     for member in members {
@@ -29,13 +29,13 @@ pub(super) fn summary<'a>(members: impl Iterator<Item = &'a Member<Identity>>) -
     buckets
 }
 
-/// The members in some buckets, in datagrams.
+/// Encodes the members in the given buckets as datagrams.
 pub(super) fn answer<'a>(members: impl Iterator<Item = &'a Member<Identity>>, buckets: u64) -> Vec<Bytes> {
     let mut datagrams = Vec::new();
     let mut datagram = BytesMut::new();
     for member in members.filter(|member| is_within(buckets, place(member.id().node))) {
         let mut encoded = BytesMut::new();
-        // Growing buffers take everything.
+        // Encoding into a growable buffer cannot run out of space.
         if PostcardCodec.encode_member(member, &mut encoded).is_err() {
             continue;
         }
@@ -51,7 +51,7 @@ pub(super) fn answer<'a>(members: impl Iterator<Item = &'a Member<Identity>>, bu
     datagrams
 }
 
-/// The members of a datagram; none when it makes no sense.
+/// Decodes the members in a datagram. Returns `None` if it is malformed.
 pub(super) fn members(mut datagram: &[u8]) -> Option<Vec<Member<Identity>>> {
     let mut members = Vec::new();
     while !datagram.is_empty() {

@@ -1,4 +1,4 @@
-//! Who a member is, to foca.
+//! The member identity used by foca.
 
 use std::net::SocketAddr;
 
@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 use super::{Liveness, Member, MembershipOptions};
 use crate::identity::NodeId;
 
-/// The low bits of an incarnation count the returns since the start.
+/// The number of low bits of an incarnation that count rejoins since the process started.
 const RETURNS_BITS: u32 = 20;
 
-/// A node at one of its incarnations.
+/// One incarnation of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) node: NodeId,
     pub(super) address: SocketAddr,
     pub(super) incarnation: u64,
-    /// Whether it is on its way out: when this identity is down, the node has left.
+    /// Whether the node is leaving. If this identity goes down, the node left gracefully.
     pub(super) is_leaving: bool,
 }
 
@@ -30,7 +30,7 @@ impl Identity {
         }
     }
 
-    /// A node that is known by its number and address only.
+    /// Creates the identity of a node of which only the id and socket address are known.
     pub(super) const fn unknown(node: NodeId, address: SocketAddr) -> Self {
         Self { node, address, incarnation: 0, is_leaving: false }
     }
@@ -56,7 +56,7 @@ impl foca::Identity for Identity {
     }
 
     fn win_addr_conflict(&self, adversary: &Self) -> bool {
-        // All nodes have to come to one answer, also for two identities that should not both be.
+        // All nodes must pick the same winner, even between two identities that should never coexist.
         (self.incarnation, self.is_leaving, self.address)
             > (adversary.incarnation, adversary.is_leaving, adversary.address)
     }

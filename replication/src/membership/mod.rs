@@ -1,30 +1,32 @@
-//! Who is there: SWIM by foca, over datagrams.
+//! Cluster membership and failure detection: SWIM over datagrams, implemented by foca.
 //!
-//! Every node probes another one each period, asks others to probe who does not answer, and tells suspicions and deaths
-//! along with its probes. What comes out is a list of [`Member`]s that nodes agree on within seconds. It is a hint, for
-//! routing, alerts and gossip; who is home is for the log alone to say.
+//! In each period, every node probes one peer, and asks other peers to probe it if it does not respond.
+//! Suspicions and failures are piggybacked on the probes. The result is a list of [`Member`]s on which nodes
+//! converge within seconds. The list is only a hint for routing, alerts and gossip; leadership is decided by
+//! the log alone.
 //!
-//! Two presets, by [`MembershipOptions::wan`]:
+//! [`MembershipOptions::wan`] selects one of two presets:
 //!
-//! | | probe | direct answer within | of n peers one finds the dead after | down after more |
+//! | | probe | direct probe timeout | one of n peers suspects a dead node after | declared down after a further |
 //! |---|---|---|---|---|
 //! | region | every 350 ms | 120 ms | 0.9 s on average, n × 350 ms at worst | 2 s × log₁₀ of the members (at least 2 s) |
-//! | WAN | every 1 s | 450 ms; an answer within the period counts | 2.6 s on average, n × 1 s at worst | 3 s × log₁₀ of the members (at least 3 s) |
+//! | WAN | every 1 s | 450 ms; a response within the period counts | 2.6 s on average, n × 1 s at worst | 3 s × log₁₀ of the members (at least 3 s) |
 //!
-//! Beside foca, a node watches up to [`NEIGHBOURS_MAX`] peers that are near by the transport's measured round trips (at
-//! most 60 ms): five pings a second, and foca hears of a suspicion after 800 ms of silence. So a dead neighbour is suspected
-//! within a second, wherever the rest of the cluster is, and slow links keep the patience that they need. A suspicion is
-//! only a question: who is alive refutes it, and is never down for it.
+//! In addition, a node monitors up to [`NEIGHBOURS_MAX`] nearby peers, whose round-trip time as measured by
+//! the transport is at most 60 ms. It pings them five times a second and reports a suspicion to foca after
+//! 800 ms of silence. A dead neighbor is therefore suspected within a second, however widely the cluster is
+//! spread, while slow links keep their longer timeouts. A live node refutes a suspicion and is not declared
+//! down because of it.
 //!
-//! A node that was declared down while it lives (cut off, paused) comes back by itself under a renewed incarnation. The
-//! incarnation handed in has to be higher at every start, from a counter on the disk.
+//! A live node that was declared down, for example while partitioned or paused, rejoins automatically with a
+//! new incarnation. The caller must supply a higher incarnation on every start, from a counter on disk.
 //!
-//! Every few seconds a node compares its list with another one's, in short, and gets what differs: so a newcomer knows
-//! everybody at once, and nothing that was missed stays so. It also knocks at a node that it was told of and never met: two
-//! parts of a cluster that started apart become one when they can reach each other.
+//! Every few seconds a node sends a peer a summary of its list and receives the differences. A new node thus
+//! learns all members at once, and missed updates are recovered. The node also contacts seed nodes that it
+//! has never met, so two parts of a cluster that started separately merge once they can reach each other.
 //!
-//! **Architecture invariant**: one task owns foca; its queue is bounded, and what does not fit is dropped and counted,
-//! as a network would. Randomness comes from the seed alone, time from tokio's clock.
+//! **Architecture invariant**: a single task owns foca. Its queue is bounded, and overflow is dropped and
+//! counted, like packet loss. All randomness comes from the seed, and all time from tokio's clock.
 
 mod compare;
 mod identity;
@@ -51,40 +53,40 @@ use self::task::{Input, Task};
 use crate::identity::NodeId;
 use crate::transport::{Kind, Switch, Transport};
 
-/// How many inputs wait for the task at most.
+/// The capacity of the task's input queue.
 const INPUTS_MAX: usize = 1_024;
 
-/// All members that this node knows of, itself included.
+/// All members known to this node, including itself.
 pub type Members = BTreeMap<NodeId, Member>;
 
-/// A node of the cluster, as this node sees it.
+/// A cluster node, as seen by this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Which.
+    /// The member's node id.
     pub id: NodeId,
-    /// Where it listens.
+    /// The socket address that it listens on.
     pub address: SocketAddr,
-    /// How it does.
+    /// Whether it is considered alive.
     pub state: Liveness,
-    /// Rises with every start and every return of the node.
+    /// Increases whenever the node starts or rejoins.
     pub incarnation: u64,
 }
 
-/// How a member does.
+/// The failure detector's view of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Liveness {
-    /// It answers.
+    /// The member responds to probes.
     Alive,
-    /// It did not answer somebody, and may still refute it. Treat it as alive.
+    /// The member missed a probe and can still refute the suspicion. Treat it as alive.
     Suspect,
-    /// It did not refute the suspicion in time.
+    /// The member did not refute the suspicion in time.
     Down,
-    /// It said goodbye.
+    /// The member left gracefully.
     Left,
 }
 
 impl Liveness {
-    /// Whether the member is worth speaking to.
+    /// Returns whether the member is alive or only suspected, and so worth contacting.
     #[must_use]
     pub const fn is_active(self) -> bool {
         match self {
@@ -94,27 +96,27 @@ impl Liveness {
     }
 }
 
-/// What a node tells of itself when it becomes a member.
+/// Options for joining the membership protocol.
 #[derive(Clone, Copy, Debug)]
 pub struct MembershipOptions {
-    /// Where peers reach it.
+    /// The socket address at which peers reach this node.
     pub address: SocketAddr,
-    /// Higher than at any start before; from a counter on the disk. At most 2⁴⁰.
+    /// Must be higher than on any earlier start, so take it from a counter on disk. At most 2⁴⁰.
     pub incarnation: u64,
-    /// All randomness comes from it.
+    /// The seed for all randomness.
     pub seed: u64,
-    /// Whether the cluster spans regions: more patience.
+    /// Whether the cluster spans regions, which selects longer timeouts.
     pub wan: bool,
 }
 
-/// What the membership has counted.
+/// Counters of the membership protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MembershipMetrics {
-    /// Datagrams that made no sense: of another version, damaged, or in another one's name.
+    /// Datagrams rejected because they had another version, were malformed, or claimed another sender.
     pub refused: u64,
-    /// Datagrams dropped since the queue was full.
+    /// Datagrams dropped because the queue was full.
     pub dropped: u64,
-    /// How many times this node came back after it had been declared down.
+    /// The number of times this node rejoined after being declared down.
     pub rejoined: u64,
 }
 
@@ -125,7 +127,8 @@ pub(crate) struct Counts {
     rejoined: AtomicU64,
 }
 
-/// A running membership. Clones are handles on the same one; it stops, without a goodbye, with the last handle.
+/// A handle to the running membership protocol. Clones share one instance. Dropping the last handle stops it
+/// without notifying peers.
 #[derive(Clone)]
 pub struct Membership {
     node: NodeId,
@@ -142,8 +145,8 @@ impl fmt::Debug for Membership {
 }
 
 impl Membership {
-    /// Registers for [`Kind::Membership`] and starts. A node is alone until it [`announce`](Self::announce)s itself, or
-    /// somebody else does.
+    /// Registers a handler for [`Kind::Membership`] and starts the protocol. The node has no peers until it
+    /// calls [`announce`](Self::announce) or another node announces itself to it.
     #[must_use]
     pub fn start(transport: Arc<dyn Transport>, switch: &Switch, options: MembershipOptions) -> Self {
         let node = transport.node();
@@ -165,8 +168,9 @@ impl Membership {
         Self { node, inputs, members, counts, _task: Arc::new(task) }
     }
 
-    /// Seeks the cluster at these nodes, in place of those named before: again and again until somebody answers, and
-    /// whenever everybody is gone; then now and then at those of them that were never met.
+    /// Joins the cluster through these seed nodes, replacing the previous seeds. Retries until one responds,
+    /// and again whenever all peers are gone. After joining, occasionally contacts the seeds that it has not
+    /// met yet.
     pub fn announce(&self, seeds: &[(NodeId, SocketAddr)]) {
         let seeds = seeds.iter().filter(|(id, _address)| *id != self.node).copied().collect();
         if self.inputs.try_send(Input::Announce { seeds }).is_err() {
@@ -174,22 +178,22 @@ impl Membership {
         }
     }
 
-    /// Who is there, as it changes.
+    /// Returns a watch on the member list.
     #[must_use]
     pub fn members(&self) -> watch::Receiver<Arc<Members>> {
         self.members.clone()
     }
 
-    /// Says goodbye and stops. Peers see the node as [`Liveness::Left`].
+    /// Leaves the cluster gracefully and stops. Peers see the node as [`Liveness::Left`].
     pub async fn leave(&self) {
         let (said, heard) = oneshot::channel();
         if self.inputs.send(Input::Leave { said }).await.is_ok() {
-            // Stopped already otherwise.
+            // An error means that the task has already stopped.
             let _ = heard.await;
         }
     }
 
-    /// What was counted so far.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> MembershipMetrics {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);

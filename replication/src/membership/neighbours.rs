@@ -1,7 +1,8 @@
-//! A closer look at the nodes near by.
+//! Faster failure detection for nearby nodes.
 //!
-//! foca has one patience for all members, and it has to be that of the slowest link. A few peers with a short measured
-//! round trip are therefore pinged apart from it, often; one that stays silent is reported to foca as suspect.
+//! foca uses one timeout for all members, which has to suit the slowest link. A few peers with a short
+//! round-trip time are therefore pinged separately and often. One that stays silent is reported to foca as
+//! suspect.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,22 +11,23 @@ use tokio::time::Instant;
 
 use crate::identity::NodeId;
 
-/// How many peers are watched.
+/// The maximum number of nearby peers that a node monitors.
 pub const NEIGHBOURS_MAX: usize = 3;
-/// Who is as near as this is a neighbour.
+/// The maximum round-trip time of a neighbor.
 const ROUND_TRIP_MAX: Duration = Duration::from_millis(60);
-/// How often neighbours are pinged.
+/// The interval between pings to a neighbor.
 pub(super) const PING_INTERVAL: Duration = Duration::from_millis(200);
-/// How long a neighbour may be silent.
+/// The silence after which a neighbor is suspected.
 const SILENCE_MAX: Duration = Duration::from_millis(800);
 
-/// The peers that are watched, and when each was last heard.
+/// The monitored peers, with the time of the last message from each.
 #[derive(Default)]
 pub(super) struct Neighbours(BTreeMap<NodeId, Instant>);
 
 impl Neighbours {
-    /// Chooses among the active peers: the nearest, to ten milliseconds, and of those that are as near the next ones in
-    /// the ring of numbers. So everybody is somebody's neighbour. Who is watched already stays while it is chosen.
+    /// Selects the nearest active peers, comparing round-trip times in steps of 10 ms. Ties go to the next
+    /// node ids in ring order, so that every node is some node's neighbor. A peer that is selected again
+    /// keeps its last-seen time.
     pub(super) fn choose(
         &mut self,
         now: Instant,
@@ -34,7 +36,8 @@ impl Neighbours {
     ) {
         let mut near: Vec<(u128, u64, NodeId)> = Vec::new();
         for (peer, round_trip) in peers {
-            // A connection that broke has no round trip; the peer is watched on, for it may just have died.
+            // A broken connection has no round-trip time. Keep monitoring the peer, since it may have just
+            // died.
             let round_trip = round_trip.or_else(|| self.0.contains_key(&peer).then_some(Duration::ZERO));
             if let Some(round_trip) = round_trip.filter(|round_trip| *round_trip <= ROUND_TRIP_MAX) {
                 near.push((round_trip.as_millis() / 10, peer.0.wrapping_sub(own.0), peer));
@@ -55,12 +58,13 @@ impl Neighbours {
         }
     }
 
-    /// Who is watched.
+    /// Returns the monitored peers.
     pub(super) fn all(&self) -> impl Iterator<Item = NodeId> {
         self.0.keys().copied()
     }
 
-    /// Who has been silent for too long. Each is told once, and watched anew when it is heard again.
+    /// Removes and returns the peers that have been silent for too long. Each is reported once, and is
+    /// monitored again after it responds.
     pub(super) fn silent(&mut self, now: Instant) -> Vec<NodeId> {
         let silent: Vec<NodeId> = self
             .0

@@ -1,4 +1,4 @@
-//! foca's settings: the presets, and what grows with the cluster.
+//! The foca configuration: presets, and parameters that scale with cluster size.
 
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
@@ -7,10 +7,10 @@ use foca::{Config, PeriodicParams};
 
 use crate::transport::DATAGRAM_BYTES_MAX;
 
-/// What stands in front of foca's packets: the version and what it is.
+/// The size of the header before each foca packet: version and message type.
 pub(super) const HEAD_BYTES: usize = 2;
 
-/// How long down members are remembered.
+/// How long members that are down stay in the list.
 const REMEMBERED: Duration = Duration::from_secs(6 * 3_600);
 
 const fn count(number: usize) -> NonZeroUsize {
@@ -24,14 +24,16 @@ const fn periodic(frequency: Duration, members: usize) -> Option<PeriodicParams>
     Some(PeriodicParams { frequency, num_members: count(members) })
 }
 
-/// How long a member may be suspected before it is down: by the preset, for each digit of the number of members, since it
-/// takes as many rounds until everybody has heard of the suspicion, and of its refutation.
+/// Returns how long a member may be suspected before it is declared down. The preset timeout scales with
+/// log₁₀ of the member count, as does the number of rounds that a suspicion and its refutation need to reach
+/// every node.
 pub(super) fn patience(wan: bool, members: usize) -> Duration {
     let patience = if wan { Duration::from_secs(3) } else { Duration::from_secs(2) };
     patience.mul_f64((members.max(10) as f64).log10())
 }
 
-/// The settings for a cluster of this many members. Only what foca takes while it runs depends on the number.
+/// Returns the configuration for a cluster of the given size. Only parameters that foca can change at runtime
+/// depend on the size.
 pub(super) fn settings(wan: bool, members: usize) -> Config {
     Config {
         probe_period: Duration::from_millis(if wan { 1_000 } else { 350 }),
@@ -48,7 +50,8 @@ pub(super) fn settings(wan: bool, members: usize) -> Config {
     }
 }
 
-/// Four for each digit of the number of members, as memberlist does; never less than for ten members.
+/// Returns how often an update is retransmitted: 4 × log₁₀ of the member count, as in memberlist. Smaller
+/// clusters count as ten members.
 fn transmissions(members: usize) -> NonZeroU8 {
     let digits = (members.max(10) as f64 + 1.0).log10();
     NonZeroU8::new((4.0 * digits).ceil() as u8).unwrap_or(NonZeroU8::MAX)

@@ -22,35 +22,35 @@ use super::{Counts, Liveness, Members, MembershipOptions};
 use crate::identity::NodeId;
 use crate::transport::{Kind, Transport};
 
-/// The version of what travels.
+/// The wire format version.
 const VERSION: u8 = 1;
-/// A packet of foca's follows.
+/// Message type: a foca packet.
 const PACKET: u8 = 0;
-/// Are you there?
+/// Message type: a ping to a neighbor.
 const PING: u8 = 1;
-/// I am.
+/// Message type: the reply to a ping.
 const PONG: u8 = 2;
 
-/// My list, in short.
+/// Message type: a summary of the sender's member list.
 const SUMMARY: u8 = 3;
-/// What is otherwise in mine.
+/// Message type: the members that differ from a summary.
 const MEMBERS: u8 = 4;
 
-/// How long changes of the list are gathered before they are told.
+/// How long member list changes are batched before they are published.
 const TELL_AFTER: Duration = Duration::from_millis(50);
-/// How often the list is compared with what was told, since foca's notifications can be missed; and the settings are
-/// fitted to the size of the cluster.
+/// The interval at which the member list is republished if it changed, since foca's notifications can be
+/// missed. The configuration is adjusted to the cluster size at the same time.
 const COMPARE_INTERVAL: Duration = Duration::from_secs(2);
-/// How often the list is compared with a peer's.
+/// The interval at which the member list is compared with a peer's.
 const ASK_INTERVAL: Duration = Duration::from_secs(5);
-/// How often a node without peers announces itself.
+/// The interval at which a node without peers announces itself.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(500);
-/// After how many pings the neighbours are chosen again.
+/// The number of ping rounds after which neighbors are reselected.
 const CHOOSE_EVERY: u64 = 5;
-/// How many times a goodbye is told to some peers.
+/// The number of gossip rounds that announce that this node is leaving.
 const GOODBYES: usize = 3;
 
-/// What the task is asked.
+/// A message to the membership task.
 pub(super) enum Input {
     Datagram { from: NodeId, payload: Bytes },
     Announce { seeds: Vec<(NodeId, SocketAddr)> },
@@ -59,11 +59,11 @@ pub(super) enum Input {
 
 type Swim = Foca<Identity, PostcardCodec, Xoshiro256PlusPlus, NoCustomBroadcast>;
 
-/// What foca acts on.
+/// The foca runtime: transport, timers and notifications.
 struct Outside {
     transport: Arc<dyn Transport>,
     timers: Timers,
-    /// Where the peers are, by the highest incarnation that this node has met.
+    /// The socket address of each peer's highest known incarnation.
     addresses: BTreeMap<NodeId, (u64, SocketAddr)>,
     counts: Arc<Counts>,
     has_news: bool,
@@ -118,21 +118,21 @@ pub(super) struct Task {
     foca: Swim,
     outside: Outside,
     wan: bool,
-    /// For whom the list is asked.
+    /// Picks the peer to compare member lists with.
     random: Xoshiro256PlusPlus,
     seeds: Vec<(NodeId, SocketAddr)>,
     neighbours: Neighbours,
     members: watch::Sender<Arc<Members>>,
-    /// When changes are told.
+    /// When pending member list changes will be published.
     tell_at: Option<Instant>,
-    /// For how many members foca was set.
+    /// The cluster size that foca is configured for.
     set_for: usize,
-    /// Neighbours that this node suspects, and when they are down unless they refute it. foca has timers only for the
-    /// suspicions that come of its own probes.
+    /// Suspected members, with the deadline at which each is declared down unless it refutes the suspicion.
+    /// foca only sets timers for suspicions that result from its own probes.
     suspicions: Vec<(Instant, foca::Member<Identity>)>,
-    /// How many times neighbours were pinged.
+    /// The number of ping rounds so far.
     pings: u64,
-    /// A sum over those who are suspected.
+    /// A checksum of the set of suspected members.
     suspects: u64,
 }
 
@@ -190,7 +190,7 @@ impl Task {
                     }
                     Some(Input::Leave { said }) => {
                         self.leave();
-                        // Who asked may have gone.
+                        // The caller may have stopped waiting.
                         let _ = said.send(());
                         return;
                     }
@@ -207,7 +207,7 @@ impl Task {
                 self.announce();
             }
             if ask_at <= now {
-                // Soon again while there is nobody to ask.
+                // Retry sooner while there are no peers.
                 ask_at = now + if self.ask() { ASK_INTERVAL } else { ANNOUNCE_INTERVAL };
                 self.seek_unmet();
             }
@@ -232,8 +232,9 @@ impl Task {
 
     fn deliver(&mut self, timer: Timer<Identity>) {
         if let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = &timer {
-            // foca 2.0 tells the member that it is down even when it has refuted the suspicion in time, and the member
-            // then comes back under another identity for nothing. So this one timer is for open suspicions only.
+            // foca 2.0 notifies a member that it is down even if it refuted the suspicion in time, which
+            // makes it rejoin under a new identity needlessly. Deliver this timer only if the suspicion is
+            // still open.
             let is_open = self.foca.iter_members().any(|member| {
                 member.id() == member_id
                     && member.state() == State::Suspect
@@ -247,7 +248,8 @@ impl Task {
         self.note(result);
     }
 
-    /// Whether others are suspected than when this was last asked; foca does not notify of that.
+    /// Returns whether the set of suspected members changed since the last call. foca has no notification for
+    /// this.
     fn suspects_changed(&mut self) -> bool {
         let suspects = self.foca.iter_members().filter(|member| member.state() == State::Suspect);
         let sum =
@@ -285,7 +287,7 @@ impl Task {
         }
     }
 
-    /// Sends the list in short to a peer, if there is one.
+    /// Sends a summary of the member list to a random peer. Returns `false` if there are no peers.
     fn ask(&mut self) -> bool {
         let peers: Vec<NodeId> = self.foca.iter_members().map(|member| member.id().node).collect();
         if peers.is_empty() {
@@ -297,7 +299,7 @@ impl Task {
         true
     }
 
-    /// All members, this node included, whom foca's list leaves out.
+    /// Returns all members, including this node, which foca's list omits.
     fn list(&self) -> Vec<foca::Member<Identity>> {
         let own = foca::Member::alive(self.foca.identity().clone());
         self.foca.iter_membership_state().cloned().chain([own]).collect()
@@ -319,7 +321,7 @@ impl Task {
         let Some(members) = compare::members(members) else {
             return self.refuse(from, "not a list of members");
         };
-        // Not passed on: the others compare for themselves.
+        // Do not rebroadcast: other nodes run their own comparisons.
         let result = self.foca.apply_many(members.into_iter(), false, &mut self.outside);
         self.note(result);
     }
@@ -335,7 +337,7 @@ impl Task {
         }
     }
 
-    /// Knocks at the seeds while there is nobody else.
+    /// Announces this node to the seeds if it has no peers.
     fn announce(&mut self) {
         if self.foca.num_members() > 0 {
             return;
@@ -346,8 +348,9 @@ impl Task {
         }
     }
 
-    /// Knocks at one of the seeds that this node has not met since its start, nor heard of. Nodes that started while they
-    /// were cut off from each other find company on either side, and would never look for the other one.
+    /// Announces this node to one seed that it has neither met nor learned about since it started. Otherwise,
+    /// nodes that started during a network partition would find peers on their own side and never look for
+    /// the other side.
     fn seek_unmet(&mut self) {
         let met: BTreeSet<NodeId> =
             self.foca.iter_membership_state().map(|member| member.id().node).collect();
@@ -408,8 +411,9 @@ impl Task {
         }
     }
 
-    /// Tells those who are suspected that they are, and sees that each suspicion ends, whoever it came from. News of it may never
-    /// have reached them, or its refutation not this node: they would be suspected for ever.
+    /// Notifies suspected members of the suspicion, and sets a deadline for every suspicion, whatever its
+    /// origin. Without this, a member would stay suspected forever if the suspicion never reached it or its
+    /// refutation never reached this node.
     fn confront_suspects(&mut self, now: Instant) {
         let suspects = self.foca.iter_members().filter(|member| member.state() == State::Suspect);
         for suspect in suspects.cloned().collect::<Vec<_>>() {
@@ -434,7 +438,7 @@ impl Task {
         let members = self.foca.num_members() + 1;
         if members.abs_diff(self.set_for) * 5 > self.set_for {
             self.set_for = members;
-            // The periods stay, so that foca does not refuse it.
+            // The periods stay the same, because foca rejects changes to them.
             let result = self.foca.set_config(settings(self.wan, members));
             self.note(result);
         }
@@ -483,7 +487,7 @@ impl Task {
     }
 }
 
-/// A list of one member, as it travels.
+/// Encodes a member list datagram that contains one member.
 #[cfg(test)]
 pub(super) fn members_datagram(member: &foca::Member<Identity>) -> Bytes {
     let list = compare::answer(std::iter::once(member), u64::MAX).remove(0);

@@ -1,4 +1,4 @@
-//! What hearsay does to a member.
+//! Tests of suspicions that a node learns from a third party.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ fn address(node: u64) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 4_430 + u16::try_from(node).unwrap()))
 }
 
-/// Waits until node 2 is so for node 1.
+/// Waits until node 1 sees node 2 in the given state.
 async fn until(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
     let is_so = |members: &Arc<Members>| members.get(&NodeId(2)).is_some_and(|known| known.state == state);
     let waited = tokio::time::timeout(Duration::from_secs(10), members.wait_for(is_so)).await;
@@ -33,7 +33,7 @@ async fn who_is_suspected_by_hearsay_hears_of_it_and_refutes_it() {
     let mut members = first.members();
     until(&mut members, Liveness::Alive).await;
 
-    // A list from node 3 has a suspicion that is not news any more: nobody passes it on.
+    // Node 3 sends a list with a stale suspicion, which no node gossips.
     let options = MembershipOptions { address: address(2), incarnation: 1, seed: 7, wan: false };
     let suspect = foca::Member::new(Identity::first(NodeId(2), &options), 0, State::Suspect);
     let third = network.join(NodeId(3), Switch::new());

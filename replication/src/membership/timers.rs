@@ -1,4 +1,4 @@
-//! The timers that foca asked for: every one of them is delivered.
+//! The queue of timers requested by foca. Every timer is delivered.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::identity::Identity;
 
-/// Timers in the order they are due; those due at once in the order they were asked for.
+/// Timers ordered by deadline, then by insertion order.
 #[derive(Default)]
 pub(super) struct Timers {
     waiting: BTreeMap<(Instant, u64), Timer<Identity>>,
@@ -20,12 +20,12 @@ impl Timers {
         self.waiting.insert((due, self.asked), timer);
     }
 
-    /// When the next one is due.
+    /// Returns the earliest deadline.
     pub(super) fn next(&self) -> Option<Instant> {
         self.waiting.first_key_value().map(|((due, _asked), _timer)| *due)
     }
 
-    /// Takes one that is due.
+    /// Removes and returns the earliest timer if it is due.
     pub(super) fn take(&mut self, now: Instant) -> Option<Timer<Identity>> {
         let first = self.waiting.first_entry()?;
         (first.key().0 <= now).then(|| first.remove())

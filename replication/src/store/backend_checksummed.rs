@@ -1,9 +1,9 @@
-//! Checksums of pages, below the database and its encryption.
+//! Page checksums, as a storage layer below the database and its encryption.
 //!
-//! The database does not verify what it reads. The records' own checksums tell when a value has rotted, but not when a key
-//! has, or a page that leads to others: a booked seat would look free. So every page has a checksum here. One that differs
-//! from it by a single bit is mended, on the disk as well; one that differs by more is computed from its
-//! [parity](super::parity), if the file has that, or is never given out.
+//! The database does not verify what it reads. Record checksums detect a corrupt value, but not a corrupt key
+//! or branch page, which could make a booked seat look available. This layer therefore checksums every page.
+//! A single-bit error is corrected, on disk as well. A page with more damage is reconstructed from its
+//! [parity](super::parity) if the file has any, and is otherwise never returned.
 //!
 //! ```text
 //! file      header page | page 0 in sectors | page 1 in sectors | group | group | ...
@@ -12,12 +12,13 @@
 //! sector    checksum | 504 bytes
 //! ```
 //!
-//! * A page that a durable commit refers to is not written again before a later one is on the disk. So a power cut can
-//!   part a page from its checksum only where nobody reads it.
-//! * The database's first page is the exception, and with encryption it is the second: it is written in place. Both are
-//!   therefore kept by sectors, which a disk writes whole, each with its checksum inside.
-//! * What was never written has the checksum 0 and reads as zeros.
-//! * A file that is older than these checksums begins otherwise, and is read and written as it is.
+//! * A page referenced by a durable commit is not overwritten until a later commit is durable. A power
+//!   failure can therefore leave a page and its checksum mismatched only if the page is unreferenced.
+//! * The exception is the database's first page (the second, with encryption), which is overwritten in place.
+//!   Both pages are therefore stored as sectors, which a disk writes atomically, each with an embedded
+//!   checksum.
+//! * A page that was never written has checksum 0 and reads as zeros.
+//! * A file that predates page checksums has a different header, and is read and written unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -41,75 +42,78 @@ const PAGE_U64: u64 = PAGE as u64;
 const SUM: usize = 8;
 const MAGIC: &[u8; 11] = b"MARQUEE-SUM";
 const VERSION: u8 = 1;
-/// The version is written so many times, so that a bit that rots does not make it another.
+/// The number of copies of the version byte, so that a bit flip cannot change the version.
 const VERSIONS: usize = 3;
 
-/// Pages that are written in place, and how many pages of the file each of them takes.
+/// The number of pages that are overwritten in place. Each occupies `IN_PLACE_SPAN` file pages.
 const IN_PLACE: u64 = 2;
 const IN_PLACE_SPAN: u64 = 2;
 const SECTOR: usize = 512;
 const SECTOR_CONTENT: usize = SECTOR - SUM;
 const SECTORS: usize = PAGE.div_ceil(SECTOR_CONTENT);
 
-/// Pages of a group, without the one of their checksums.
+/// The number of data pages in a page group, excluding its checksum page.
 const GROUP: u64 = (PAGE / SUM) as u64;
-/// Where the first group stands, in pages.
+/// The offset of the first page group, in pages.
 const GROUPS_BEGIN: u64 = 1 + IN_PLACE * IN_PLACE_SPAN;
 
-/// How many groups' checksums are kept in memory, beside those that are not written yet: 16 MiB for 8 GiB of pages.
+/// The number of page groups whose checksums are cached, in addition to unwritten ones: 16 MiB for 8 GiB of
+/// pages.
 const GROUPS_KEPT: usize = 4096;
 
-/// Of so many damaged pages in a group, each is searched for a single wrong bit, which takes a while. A crash leaves more.
+/// The maximum number of damaged pages in a group for which the slow search for a single-bit error is run. A
+/// crash leaves more than this.
 const SEARCHED_MAX: usize = 8;
-/// What the system says of a sector that the disk cannot read (`EIO`).
+/// The OS error for an unreadable sector (`EIO`).
 const UNREADABLE: i32 = 5;
 
 type Sums = Box<[u64; PAGE / SUM]>;
 
-/// Whether a file that begins like this was written by [`ChecksummedBackend`]; a bit of it may have rotted.
+/// Returns whether this is the header of a file written by [`ChecksummedBackend`], tolerating one flipped
+/// bit.
 pub(crate) fn is_checksummed(beginning: &[u8]) -> bool {
     let apart = beginning.iter().zip(MAGIC).map(|(found, known)| (found ^ known).count_ones());
     beginning.len() >= MAGIC.len() && apart.sum::<u32>() <= 1
 }
 
-/// A storage backend that keeps a checksum of each page of another one.
+/// A storage backend that wraps another and checksums each of its pages.
 pub(crate) struct ChecksummedBackend<B> {
     inner: B,
-    /// Whether the file has checksums; known at the first use, by when the database holds the file's lock.
+    /// Whether the file has checksums. Determined on first use, when the database holds the file lock.
     has_sums: OnceLock<bool>,
-    /// The length without checksums.
+    /// The logical length in bytes, excluding checksums.
     length: AtomicU64,
     table: Mutex<Table>,
-    /// Held while a page is read, changed in part and written back.
+    /// Held during the read-modify-write of a partial page.
     part_of_page: Mutex<()>,
     parity: Option<Parity>,
     rot: RotFound,
 }
 
-/// The checksums of the groups that were used last.
+/// The cached checksums of recently used page groups.
 #[derive(Default)]
 struct Table {
     groups: BTreeMap<u64, Sums>,
-    /// Those that are not written yet.
+    /// The groups whose checksums have not been written yet.
     unwritten: BTreeSet<u64>,
 }
 
-/// A group that was read whole.
+/// The result of reading and repairing a whole page group.
 struct Scrubbed {
     pages: Vec<u8>,
-    /// How many were damaged, and are mended.
+    /// The number of damaged pages that were repaired.
     mended: usize,
-    /// The numbers of those that are not. A crash leaves such pages where nobody reads them.
+    /// The pages that could not be repaired. A crash leaves such pages in unreferenced parts of the file.
     damaged: Vec<usize>,
 }
 
-/// What became of bytes that were compared with their checksum.
+/// The result of verifying bytes against their checksum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Compared {
     Sound,
-    /// A bit was wrong, and is right again.
+    /// A single-bit error was corrected.
     Mended,
-    /// The bytes are right, a bit of their checksum is not.
+    /// The bytes are correct, but one bit of their checksum is flipped.
     SumRotted,
     Damaged,
 }
@@ -133,12 +137,12 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         }
     }
 
-    /// Mends damaged pages by this parity, and keeps that up to date.
+    /// Uses this parity to repair damaged pages, and keeps it up to date.
     pub(super) fn with_parity(self, parity: Option<Parity>) -> Self {
         Self { parity, ..self }
     }
 
-    /// Notes there when a page is refused.
+    /// Sets the flag to raise when a read fails because of a corrupt page.
     pub(super) fn telling(self, rot: RotFound) -> Self {
         Self { rot, ..self }
     }
@@ -168,7 +172,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             }
             return Err(FileRefusal::LaterVersion(versions[0]).into());
         }
-        // The creation of a file may have been cut off before its header was there.
+        // An all-zero header in a short file means that the file is new, or its creation was interrupted.
         if length > PAGE_U64 || header != [0; MAGIC.len() + VERSIONS] {
             return Ok(false);
         }
@@ -188,7 +192,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(())
     }
 
-    /// Reads whole pages that follow each other.
+    /// Reads consecutive whole pages.
     fn read_pages(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
         let mut rest = out;
         for run in runs(first, rest.len()) {
@@ -231,7 +235,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(())
     }
 
-    /// A damaged page, made of its parity.
+    /// Reconstructs a damaged page from parity.
     fn computed(&self, group: u64, number: u64, sum: u64) -> io::Result<Option<Vec<u8>>> {
         let Some(parity) = &self.parity else { return Ok(None) };
         let covered = parity.covered.lock();
@@ -245,7 +249,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(page.map(<[u8]>::to_vec))
     }
 
-    /// The pages of a group, of which the damaged ones are mended as far as they can be.
+    /// Reads a page group and repairs as many of its damaged pages as possible.
     fn mend_group(&self, parity: &Parity, group: u64) -> io::Result<Scrubbed> {
         let end = self.length.load(Ordering::Acquire) / PAGE_U64;
         let count = end.saturating_sub(logical(group, 0)).min(GROUP) as usize;
@@ -284,14 +288,14 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
                 return true;
             }
             pages[number * PAGE..][..PAGE].copy_from_slice(&computed);
-            // If that fails, it is computed again at the next reading.
+            // If the write fails, the page is reconstructed again on the next read.
             let _ = self.inner.write(place(group, *number as u64), &computed);
             false
         });
         Ok(Scrubbed { pages, mended: found - damaged.len(), damaged })
     }
 
-    /// Reads the next groups, mends what has rotted in them, and brings their parity up to date.
+    /// Scrubs the next page groups: reads them, repairs corruption, and updates their parity.
     fn cover(&self) {
         let Some(parity) = &self.parity else { return };
         let pages = (self.length.load(Ordering::Acquire) / PAGE_U64).saturating_sub(IN_PLACE);
@@ -322,7 +326,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         }
         let (known, mut sum) = (parity.read(group)?, parity::of(&pages));
         if is_covered {
-            // The disk may give one of two damaged pages again; the other is computed then.
+            // Keep the old parity of damaged lanes. If one of two damaged pages becomes readable again, the
+            // other can then be reconstructed.
             for lane in damaged.into_iter().map(parity::lane_of) {
                 sum[lane.clone()].copy_from_slice(&known[lane]);
             }
@@ -341,7 +346,8 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         )
     }
 
-    /// Reads what has no parity, and without which a page cannot be given out.
+    /// Reads data that `page` depends on and that has no parity. An unreadable sector counts as corruption of
+    /// that page.
     fn read_for(&self, page: u64, begin: u64, out: &mut [u8]) -> io::Result<()> {
         match self.inner.read(begin, out) {
             Err(error) if error.raw_os_error() == Some(UNREADABLE) => Err(self.refuse(page)),
@@ -372,7 +378,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(())
     }
 
-    /// Writes what was mended. If that fails, the same bit is mended at the next reading.
+    /// Writes a corrected page back. If that fails, the bit is corrected again on the next read.
     fn rewrite(&self, begin: u64, bytes: &[u8], page: u64) {
         tracing::trace!(target: "probe", bit_flip_repaired = true);
         match self.inner.write(begin, bytes) {
@@ -428,7 +434,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(())
     }
 
-    /// The checksums of a group, which are read at its first use.
+    /// Returns a page group's checksums, loading them on first use.
     fn group<'t>(&self, table: &'t mut Table, group: u64) -> io::Result<&'t mut Sums> {
         let Table { groups, unwritten } = table;
         if !groups.contains_key(&group) {
@@ -459,7 +465,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         Ok(())
     }
 
-    /// Forgets the checksums of what stands behind a new, smaller end.
+    /// Discards the checksums of pages beyond the new end when the file shrinks.
     fn forget_behind(&self, pages: u64) -> io::Result<()> {
         let grouped = pages.saturating_sub(IN_PLACE);
         let (last, left) = (grouped / GROUP, grouped % GROUP);
@@ -501,7 +507,7 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "a database consists of whole pages"));
         }
         let pages = length / PAGE_U64;
-        // Nobody mends pages while they are cut off.
+        // Prevent page repairs while the file is being truncated.
         let mut covered = self.parity.as_ref().map(|parity| parity.covered.lock());
         if length < self.length.load(Ordering::Acquire) {
             if let Some(covered) = &mut covered {
@@ -546,10 +552,10 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
     delegate_locks!();
 }
 
-/// Pages that stand together in the file.
+/// A run of pages that is contiguous in the file.
 enum Run {
     InPlace(u64),
-    /// Numbers within the group.
+    /// Page numbers relative to the group.
     Grouped {
         group: u64,
         pages: Range<u64>,
@@ -565,7 +571,7 @@ impl Run {
     }
 }
 
-/// Divides pages that follow each other into those that stand together in the file.
+/// Splits consecutive logical pages into runs that are contiguous in the file.
 fn runs(first: u64, bytes: usize) -> impl Iterator<Item = Run> {
     let end = first + (bytes / PAGE) as u64;
     let mut next = first;
@@ -588,7 +594,7 @@ fn within(pages: &Range<u64>) -> Range<usize> {
     pages.start as usize..pages.end as usize
 }
 
-/// The number of a group's page among all.
+/// Converts a page number within a group to a logical page number.
 fn logical(group: u64, page: u64) -> u64 {
     IN_PLACE + group * GROUP + page
 }
@@ -605,7 +611,7 @@ fn place(group: u64, page: u64) -> u64 {
     place_of_sums(group) + (1 + page) * PAGE_U64
 }
 
-/// The length of a file in pages, for that many pages of a database.
+/// Returns the file length, in pages, for a database of `pages` pages.
 fn pages_with_sums(pages: u64) -> u64 {
     match pages.checked_sub(IN_PLACE) {
         None => 1 + pages * IN_PLACE_SPAN,
@@ -626,7 +632,7 @@ fn is_whole(offset: u64, length: usize) -> bool {
     offset.is_multiple_of(PAGE_U64) && length.is_multiple_of(PAGE)
 }
 
-/// Room for the whole pages around these bytes, and where the bytes begin in it.
+/// Returns the offset of a byte range within its first page, and a buffer for the whole pages that it spans.
 fn around(offset: u64, length: usize) -> (usize, Vec<u8>) {
     let begin = (offset % PAGE_U64) as usize;
     (begin, vec![0; (begin + length).next_multiple_of(PAGE)])
@@ -646,7 +652,7 @@ fn read_sum(bytes: &[u8]) -> u64 {
     bytes.first_chunk().map_or(0, |sum| u64::from_le_bytes(*sum))
 }
 
-/// The number of the page is part of its checksum, so that a page in another's place is damage too.
+/// Computes a page's checksum. The page number is the seed, so a misdirected write is detected too.
 fn sum_of(bytes: &[u8], page: u64) -> u64 {
     XxHash3_64::oneshot_with_seed(page, bytes)
 }
@@ -655,7 +661,7 @@ fn fits(bytes: &[u8], page: u64, sum: u64) -> bool {
     sum == 0 && [0; PAGE].starts_with(bytes) || sum_of(bytes, page) == sum
 }
 
-/// Compares bytes with their checksum, and turns a single bit back that has rotted.
+/// Verifies bytes against their checksum, correcting a single-bit error.
 fn compare(bytes: &mut [u8], page: u64, sum: u64) -> Compared {
     let found = sum_of(bytes, page);
     let is_unwritten = bytes.iter().all(|byte| *byte == 0);

@@ -1,9 +1,9 @@
-//! A file whose creation was cut off.
+//! Recovery from an interrupted file creation.
 //!
-//! The database writes its magic number last when it makes a file. A power cut, or a kill, before
-//! that leaves a file that is neither empty nor a database, and that it refuses to open. Such a
-//! file holds nothing: nobody can have been answered from it. It is recognised by its beginning,
-//! which has no magic number yet, and by its body of zeros, and is made anew.
+//! When the database creates a file, it writes the magic number last. A power failure or kill before that
+//! leaves a file that is neither empty nor a database, and that the database refuses to open. Such a file
+//! holds no acknowledged data. It is recognized by its missing magic number and all-zero body, and is
+//! recreated.
 
 use std::fmt;
 use std::io;
@@ -15,17 +15,17 @@ use super::backend_encrypted::is_encrypted;
 use super::locks::delegate_locks;
 use super::refusal::FileRefusal;
 
-/// A page, and the unit that the database's header fits in.
+/// The page size. The database header fits in one page.
 const PAGE: usize = 4096;
-/// The magic number's bytes.
+/// The length of the magic number, in bytes.
 const MAGIC_LENGTH: usize = 9;
-/// A file is made with a few megabytes; a longer one holds something.
+/// A new file is a few megabytes long. A file longer than this must hold data.
 const LENGTH_CREATED_MAX: u64 = 64 << 20;
 
-/// A storage backend that empties a file whose creation was cut off, before the database reads it.
+/// A storage backend that truncates a partially created file before the database reads it.
 pub(crate) struct CreatedBackend<B> {
     inner: B,
-    /// Set at the first look at the length, by when the database holds the file's lock.
+    /// Set on the first call to `len`, when the database holds the file lock.
     looked: OnceLock<()>,
 }
 
@@ -45,7 +45,7 @@ impl<B: StorageBackend> CreatedBackend<B> {
         if length == 0 {
             return Ok(());
         }
-        // Longer than both magic numbers; a shorter file cannot be a database.
+        // Longer than both magic numbers. A shorter file cannot be a database.
         let mut beginning = [0; 16];
         if length >= beginning.len() as u64 {
             self.inner.read(0, &mut beginning)?;

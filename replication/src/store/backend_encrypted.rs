@@ -1,24 +1,24 @@
-//! Encryption at rest: AES-256-XTS by sector, below the database.
+//! Encryption at rest: AES-256-XTS per sector, as a storage layer below the database.
 //!
 //! ```text
 //! file      header sector | sector 0 | sector 1 | ... | last sector | L mod 4096 zeros
 //! header    "MARQUEE-XTS" | version | check block (16 bytes) | zeros
 //! ```
 //!
-//! * Sector `n` of the plain view stands at byte `4096 × (n + 1)`; its tweak is `n` and the volume,
-//!   so that equal sectors of the two files differ.
-//! * The check block is a fixed text under a tweak that no sector has: it tells a wrong key, and a
-//!   file under another's name.
-//! * The plain length `L` needs no record of its own: when it ends inside a sector, the file is
-//!   longer than whole sectors by `L mod 4096` zeros. So a change of length that ends at a sector, as
-//!   all of the database's do, is one operation, which a power cut cannot tear.
-//! * A block of 16 zeros in the file reads as 16 zeros: a file grows by zeros, and nobody has to
-//!   write them. (A block that encrypts to zeros by chance has odds of 2⁻¹²⁸.)
-//! * XTS blocks of 16 bytes stand alone, so a torn sector holds old and new plain text at the same
-//!   places as a torn plain sector would, and the database's checksums deal with it.
+//! * Plaintext sector `n` is stored at byte `4096 × (n + 1)`. Its tweak combines `n` and the volume, so
+//!   identical sectors in different files encrypt differently.
+//! * The check block is a fixed text encrypted with a tweak that no sector uses. It detects a wrong key, or a
+//!   file renamed to another volume's name.
+//! * The plaintext length `L` is not stored. If it ends inside a sector, the file has `L mod 4096` zeros
+//!   after its last whole sector. Resizing to a sector boundary, as the database always does, is therefore a
+//!   single operation that a power failure cannot tear.
+//! * A block of 16 zeros in the file reads as 16 zeros, so growing the file requires no writes. (The chance
+//!   that a block encrypts to zeros is 2⁻¹²⁸.)
+//! * The 16-byte XTS blocks are independent, so a torn sector has old and new plaintext at the same offsets
+//!   as a torn unencrypted sector would. The database's checksums handle that case.
 //!
-//! XTS hides, it does not authenticate: who can write the file can damage it (and the records'
-//! checksums tell), and who sees it at several times learns which sectors changed.
+//! XTS provides confidentiality, not authentication. An attacker who can write the file can corrupt it, which
+//! the record checksums detect. One who observes it repeatedly learns which sectors changed.
 
 use std::fmt;
 use std::io;
@@ -40,25 +40,25 @@ const MAGIC: &[u8; 11] = b"MARQUEE-XTS";
 const VERSION: u8 = 1;
 const CHECK_TEXT: &[u8; BLOCK] = b"marquee at rest.";
 const CHECK_SECTOR: u64 = u64::MAX;
-/// How every plain redb file begins.
+/// The magic number of an unencrypted redb file.
 const REDB_MAGIC: &[u8; 4] = b"redb";
 
-/// Whether a file that begins like this was written by [`EncryptedBackend`].
+/// Returns whether this is the header of a file written by [`EncryptedBackend`].
 pub(crate) fn is_encrypted(beginning: &[u8]) -> bool {
     beginning.starts_with(MAGIC)
 }
 
-/// A storage backend that keeps another one's bytes encrypted.
+/// A storage backend that wraps another and encrypts its contents.
 pub(crate) struct EncryptedBackend<B> {
     inner: B,
     cipher: Xts,
     volume: Volume,
-    /// Set when the header was checked or written, which happens at the first use: by then the
-    /// database holds the file's lock.
+    /// Set once the header has been checked or written. That happens on first use, when the database holds
+    /// the file lock.
     ready: OnceLock<()>,
-    /// The length of the plain view, as the file has it.
+    /// The plaintext length, in bytes.
     length: AtomicU64,
-    /// Held while a sector is read, changed in part and written back.
+    /// Held during the read-modify-write of a partial sector.
     part_of_sector: Mutex<()>,
 }
 
@@ -90,7 +90,7 @@ impl<B: StorageBackend> EncryptedBackend<B> {
     }
 
     fn check_or_write_header(&self) -> io::Result<()> {
-        // A file without a sector holds nothing yet: its creation may have been cut off anywhere.
+        // A file without data sectors is empty, and its creation may have been interrupted at any point.
         if self.inner.len()? <= SECTOR_U64 {
             self.refuse_plain_beginning()?;
             self.inner.set_len(SECTOR_U64)?;
@@ -168,14 +168,14 @@ impl<B: StorageBackend> EncryptedBackend<B> {
         }
     }
 
-    /// Reads whole sectors, decrypted.
+    /// Reads and decrypts whole sectors.
     fn read_sectors(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
         self.inner.read(place(first), out)?;
         self.decrypt(first, out);
         Ok(())
     }
 
-    /// Encrypts whole sectors and writes them.
+    /// Encrypts and writes whole sectors.
     fn write_sectors(&self, first: u64, mut sectors: Vec<u8>) -> io::Result<()> {
         self.encrypt(first, &mut sectors);
         self.inner.write(place(first), &sectors)
@@ -188,7 +188,8 @@ impl<B: StorageBackend> EncryptedBackend<B> {
         Ok(())
     }
 
-    /// Fills what stands behind a new, smaller end with zeros, so that growing again finds zeros.
+    /// Zeroes the rest of the last sector when the file shrinks, so that it reads as zeros after growing
+    /// again.
     fn clear_behind(&self, end: u64) -> io::Result<()> {
         let within = (end % SECTOR_U64) as usize;
         if within == 0 {
@@ -227,7 +228,7 @@ impl<B: StorageBackend> StorageBackend for EncryptedBackend<B> {
         let _guard = self.part_of_sector.lock();
         if length < self.length.load(Ordering::Acquire) {
             self.clear_behind(length)?;
-            // First whole sectors only: what then stands behind them has to be zeros.
+            // Truncate to whole sectors first, so that the trailing bytes added next are zeros.
             self.inner.set_len(place(length.div_ceil(SECTOR_U64)))?;
         }
         self.inner.set_len(file_length(length))?;
@@ -261,7 +262,7 @@ impl<B: StorageBackend> StorageBackend for EncryptedBackend<B> {
     delegate_locks!();
 }
 
-/// Which blocks of the sector are all zeros.
+/// Returns the indexes of the sector's all-zero blocks.
 fn zero_blocks(sector: &[u8]) -> Vec<usize> {
     sector
         .chunks_exact(BLOCK)
@@ -271,7 +272,7 @@ fn zero_blocks(sector: &[u8]) -> Vec<usize> {
         .collect()
 }
 
-/// Where a sector stands in the file.
+/// Returns the file offset of a sector.
 fn place(sector: u64) -> u64 {
     (sector + 1) * SECTOR_U64
 }
@@ -280,7 +281,7 @@ fn is_whole(offset: u64, length: usize) -> bool {
     offset.is_multiple_of(SECTOR_U64) && length.is_multiple_of(SECTOR)
 }
 
-/// The length of the whole sectors that these bytes lie in.
+/// Returns the total size of the sectors that a byte range spans.
 fn span(offset: u64, length: usize) -> usize {
     ((offset % SECTOR_U64) as usize + length).next_multiple_of(SECTOR)
 }

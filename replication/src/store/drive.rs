@@ -1,10 +1,9 @@
-//! What drives the commit pipeline: a thread for each file, or tasks for simulation.
+//! The executor of the commit pipeline: one thread per file, or tokio tasks in simulation.
 //!
-//! The work on a file is one async loop. On a thread of its own it never waits in a way that a
-//! runtime would see: its receiver blocks, and there is no [`Pace`], so the loop is through at its
-//! first poll. As a task, on one thread with everything else, the receiver yields, and the pace may
-//! hold the loop up at each [`Step`], for as long as a disk would take, or for ever, as a crash
-//! does.
+//! The work on each file is one async loop. On a dedicated thread the loop never yields: its receiver blocks
+//! and there is no [`Pace`], so it runs to completion in its first poll. As a task, it shares one thread with
+//! everything else and its receiver yields. The pace can then delay the loop at each [`Step`], either to
+//! simulate disk latency or indefinitely to simulate a crash.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,24 +18,24 @@ use tokio::time::Instant;
 use super::Volume;
 use super::failure::FailureFlag;
 
-/// A point of the commit pipeline at which a simulation may hold it up.
+/// A point in the commit pipeline at which a simulation can pause it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Step {
-    /// Jobs for `log.redb` were taken; nothing is written.
+    /// Jobs for `log.redb` were dequeued, but nothing is written yet.
     LogTaken,
-    /// They are on the disk; nobody was told.
+    /// The log jobs are durable, but no sender has been notified yet.
     LogWritten,
-    /// One of their senders was told.
+    /// The sender of one log job has been notified.
     LogTold,
-    /// Jobs for `state.redb` were taken; nothing is applied.
+    /// Jobs for `state.redb` were dequeued, but nothing is applied yet.
     StateTaken,
-    /// They are committed and not synced; nobody was told.
+    /// The state jobs are committed but not synced, and no sender has been notified yet.
     StateCommitted,
-    /// One of their senders was told.
+    /// The sender of one state job has been notified.
     StateTold,
-    /// The state is to be brought to the disk.
+    /// The state is about to be synced to disk.
     StateSyncing,
-    /// It is on the disk; no group was told.
+    /// The state is durable, but no group has been notified yet.
     StateSynced,
 }
 
@@ -54,48 +53,48 @@ impl Step {
     ];
 }
 
-/// How fast a simulated pipeline goes, and whether it goes on.
+/// Controls the speed of a simulated pipeline, and can halt it.
 pub trait Pace: Send + Sync + 'static {
-    /// The pipeline is at this step and goes on when the future is through.
+    /// Called when the pipeline reaches `step`. The pipeline continues when the future resolves.
     fn reached(&self, step: Step) -> BoxFuture<'static, ()>;
 }
 
-/// Mistakes that a simulation makes on purpose, to prove that its checks would see them. A store
-/// on threads never makes any.
+/// Bugs that a simulation injects to prove that its checks detect them. A store that runs on threads never
+/// enables any.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sabotage {
-    /// `log.redb` is committed without being synced.
+    /// Commits `log.redb` without syncing.
     pub log_unsynced: bool,
-    /// The groups' progress is left out of the state's transactions now and then, so that a
-    /// restart applies entries again.
+    /// Occasionally omits a group's progress from a state transaction, so that a restart reapplies entries.
     pub progress_unwritten: bool,
-    /// An entry's commands are applied two times.
+    /// Applies each entry's commands twice.
     pub applied_twice: bool,
-    /// A vote is granted whatever the term.
+    /// Grants votes regardless of the term.
     pub term_ignored: bool,
-    /// A node answers as the home without asking whether it still is.
+    /// Responds as the leader without confirming leadership.
     pub epoch_unchecked: bool,
-    /// At this entry of any group the machine's time jumps ahead by a quarter of an hour. Its state is another one than
-    /// that of nodes without this mistake from the next command on.
+    /// Advances the state machine's time by 15 minutes at this index, in every group. From the next command
+    /// on, its state differs from that of unaffected nodes.
     pub time_jumps_at: Option<u64>,
-    /// At this entry of any group of three or more voters, a replica that is not home leaves out the last command.
+    /// Makes a follower skip the last command of the entry at this index, in every group with three or more
+    /// voters.
     pub leaves_out_at: Option<u64>,
-    /// Replicas do not compare their states.
+    /// Disables state comparison between replicas.
     pub uncompared: bool,
-    /// A node goes by its own clock, whatever its peers' say.
+    /// Trusts the local clock without comparing it with the peers' clocks.
     pub clock_uncompared: bool,
-    /// A node says in which start it is to nobody, and asks nobody.
+    /// Disables the exchange of start counters with peers.
     pub starts_uncompared: bool,
-    /// The pages of `state.redb` have no checksums.
+    /// Disables page checksums for `state.redb`.
     pub pages_unchecked: bool,
 }
 
-/// A simulated drive: tasks of the current runtime.
+/// Settings for running the pipeline as tasks on the current runtime, for simulation.
 #[derive(Clone)]
 pub struct Tasks {
-    /// How fast it goes.
+    /// Controls the pipeline's speed.
     pub pace: Arc<dyn Pace>,
-    /// What it does wrong.
+    /// The bugs to inject.
     pub sabotage: Sabotage,
 }
 
@@ -105,7 +104,7 @@ impl fmt::Debug for Tasks {
     }
 }
 
-/// What the two loops run on.
+/// The executor of the log and state loops.
 #[derive(Clone)]
 pub(super) enum Drive {
     Threads,
@@ -120,7 +119,7 @@ impl Drive {
         }
     }
 
-    /// A way for jobs to reach the loop.
+    /// Creates the job channel of a loop.
     pub(super) fn channel<T>(&self) -> (JobSender<T>, Jobs<T>) {
         match self {
             Self::Threads => {
@@ -134,7 +133,7 @@ impl Drive {
         }
     }
 
-    /// Starts a loop. A panic in it, or its ending without being through, is raised as a failure.
+    /// Starts a loop. A panic in it is raised as a store failure.
     pub(super) fn start(
         &self,
         name: &str,
@@ -148,7 +147,7 @@ impl Drive {
                 let work = move || {
                     let _guard = failure.guard(volume);
                     let through = work.now_or_never();
-                    // See the module: nothing that the loop awaits on a thread yields.
+                    // Nothing that the loop awaits on a thread ever yields; see the module documentation.
                     debug_assert!(through.is_some(), "a loop on a thread of its own yielded");
                 };
                 thread::Builder::new().name(name.to_owned()).spawn(work).map(Worker::Thread)
@@ -167,20 +166,20 @@ impl Drive {
     }
 }
 
-/// A loop that was started.
+/// The join handle of a running loop.
 pub(super) enum Worker {
     Thread(JoinHandle<()>),
     Task(tokio::task::JoinHandle<()>),
 }
 
 impl Worker {
-    /// Waits until the loops are through.
+    /// Waits for the loops to finish.
     pub(super) async fn join_all(workers: Vec<Self>) {
         let mut threads = Vec::new();
         for worker in workers {
             match worker {
                 Self::Thread(thread) => threads.push(thread),
-                // A panic of the task was raised as the store's failure.
+                // A panic in the task has already been raised as a store failure.
                 Self::Task(task) => _ = task.await,
             }
         }
@@ -189,24 +188,24 @@ impl Worker {
         }
         let joined = tokio::task::spawn_blocking(move || {
             for thread in threads {
-                // A panic of the thread was raised as the store's failure.
+                // A panic in the thread has already been raised as a store failure.
                 let _ = thread.join();
             }
         });
-        // The closure does not panic, and a runtime that shuts down has no one waiting here.
+        // The closure does not panic, and if the runtime is shutting down the result no longer matters.
         let _ = joined.await;
     }
 }
 
-/// Sends jobs to a loop. Unbounded, since what is sent is bounded elsewhere: a group has a few
-/// entries in flight and waits for one application at a time.
+/// The sending half of a job channel. It is unbounded because producers are limited elsewhere: a group has
+/// only a few entries in flight and one pending apply job.
 pub(super) enum JobSender<T> {
     Thread(mpsc::Sender<T>),
     Task(tasks::UnboundedSender<T>),
 }
 
 impl<T> JobSender<T> {
-    /// Whether the loop is there to take it.
+    /// Sends a job. Returns `false` if the loop has exited.
     pub(super) fn send(&self, job: T) -> bool {
         match self {
             Self::Thread(sender) => sender.send(job).is_ok(),
@@ -215,22 +214,22 @@ impl<T> JobSender<T> {
     }
 }
 
-/// The jobs that a loop takes.
+/// The receiving half of a job channel.
 pub(super) enum Jobs<T> {
     Thread(mpsc::Receiver<T>),
     Task(tasks::UnboundedReceiver<T>),
 }
 
-/// What came of waiting for a job until an instant.
+/// The result of waiting for a job with a deadline.
 pub(super) enum Next<T> {
     Job(T),
     Due,
-    /// Every sender is gone.
+    /// All senders have been dropped.
     End,
 }
 
 impl<T> Jobs<T> {
-    /// The next job; none when every sender is gone.
+    /// Waits for the next job. Returns `None` once all senders have been dropped.
     pub(super) async fn next(&mut self) -> Option<T> {
         match self {
             Self::Thread(receiver) => receiver.recv().ok(),
@@ -238,7 +237,7 @@ impl<T> Jobs<T> {
         }
     }
 
-    /// The next job, if one comes before the instant.
+    /// Waits for the next job until `due`.
     pub(super) async fn next_until(&mut self, due: Instant) -> Next<T> {
         match self {
             Self::Thread(receiver) => {
@@ -256,7 +255,7 @@ impl<T> Jobs<T> {
         }
     }
 
-    /// A job that waits.
+    /// Returns a queued job, if any, without waiting.
     pub(super) fn waiting(&mut self) -> Option<T> {
         match self {
             Self::Thread(receiver) => receiver.try_recv().ok(),

@@ -1,4 +1,4 @@
-//! What can go wrong with the files.
+//! Storage errors.
 
 use std::path::PathBuf;
 
@@ -6,57 +6,57 @@ use super::Volume;
 use super::log::REMEDY;
 use super::refusal::FileRefusal;
 
-/// Why a store, or one of its files, cannot be opened, read or closed.
+/// An error opening, reading or closing a store or one of its files.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Another process, or another store of this one, has the file open.
+    /// Another process, or another store in this process, has the file open.
     #[error("{file} is in use by a running node; stop that node first")]
     InUse {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
     },
-    /// There is no such file.
+    /// The file does not exist.
     #[error("{file} does not exist; is this the data folder of a node?")]
     Missing {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
     },
-    /// The file is not one of this store's, or the key is wrong.
+    /// The file does not belong to this store, or the key is wrong.
     #[error("{file}: {refusal}")]
     Refused {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
-        /// What is wrong with it.
+        /// The reason it was rejected.
         refusal: FileRefusal,
     },
-    /// A record is damaged.
+    /// A record is corrupt.
     #[error("{file}: {damage}")]
     Damaged {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
-        /// Which record, and how.
+        /// A description of the record and its corruption.
         damage: String,
     },
     /// The store was closed.
     #[error("the store is closed")]
     Closed,
-    /// The store broke earlier.
+    /// The store failed earlier.
     #[error(transparent)]
     Broken(#[from] StoreFailure),
-    /// The system failed.
+    /// An I/O operation failed.
     #[error("{file}: {source}")]
     Io {
-        /// The file or folder.
+        /// The path of the file or folder.
         file: PathBuf,
-        /// What the system says.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// The database failed.
+    /// A database operation failed.
     #[error("{file}: {source}")]
     Database {
-        /// The file.
+        /// The path of the file.
         file: PathBuf,
-        /// What the database says.
+        /// The underlying database error.
         source: Box<redb::Error>,
     },
 }
@@ -81,27 +81,27 @@ impl StoreError {
     }
 }
 
-/// Why a store broke while it ran. The node has to stop; what was acknowledged is in the log.
+/// A fatal failure of a running store. The node must stop. All acknowledged commands are in the log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreFailure {
-    /// A file cannot be written or read any more.
+    /// A file can no longer be read or written.
     #[error("storage failed at {volume}: {reason}")]
     Storage {
-        /// Which file.
+        /// The affected file.
         volume: Volume,
-        /// What the database or the system says.
+        /// The database or I/O error message.
         reason: String,
     },
-    /// The machine of a group cannot go on.
+    /// A group's state machine failed.
     #[error("the state of a group cannot go on: {reason}")]
     Machine {
-        /// What the machine says, with causes.
+        /// The state machine's error message, including its causes.
         reason: String,
     },
-    /// A thread of the store panicked.
+    /// One of the store's threads panicked.
     #[error("the thread of {volume} panicked")]
     Panicked {
-        /// Which file's thread.
+        /// The file that the thread serves.
         volume: Volume,
     },
 }

@@ -1,4 +1,4 @@
-//! The word that the store broke, told once to everyone who waits for it.
+//! Broadcasts a store failure to all waiting tasks.
 
 use std::sync::Arc;
 use std::thread;
@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use super::Volume;
 use super::error::StoreFailure;
 
-/// Whether, and why, the store broke. The first reason stays.
+/// The store's failure, if any. Only the first one is retained.
 #[derive(Clone, Debug)]
 pub(super) struct FailureFlag(Arc<watch::Sender<Option<StoreFailure>>>);
 
@@ -36,14 +36,14 @@ impl FailureFlag {
 
     pub(super) async fn raised(&self) -> StoreFailure {
         let mut flag = self.0.subscribe();
-        // The sender lives as long as `self`, so the wait ends with a failure only.
+        // The sender lives as long as `self`, so the wait only ends with a failure.
         match flag.wait_for(Option::is_some).await.map(|failure| failure.clone()) {
             Ok(Some(failure)) => failure,
             Ok(None) | Err(_) => std::future::pending().await,
         }
     }
 
-    /// Raises a failure when the thread that holds the guard panics.
+    /// Returns a guard that raises a failure if the thread holding it panics.
     pub(super) fn guard(&self, volume: Volume) -> PanicGuard {
         PanicGuard { flag: self.clone(), volume }
     }

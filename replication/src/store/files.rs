@@ -1,4 +1,4 @@
-//! The files of a node that does not run, to be written by somebody else than its store.
+//! Direct write access to the files of a stopped node, without a running store.
 
 use redb::{Database, ReadTransaction, ReadableDatabase, WriteTransaction};
 
@@ -16,7 +16,7 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// Makes both files.
+    /// Creates both files. Fails if either exists.
     pub(crate) fn create(options: &StoreOptions) -> Result<Self, StoreError> {
         for volume in [Volume::Log, Volume::State] {
             let file = options.file(volume);
@@ -42,7 +42,7 @@ impl Files {
     }
 
     fn open_or_make(options: &StoreOptions) -> Result<Self, StoreError> {
-        // Who has the log has the folder.
+        // Open the log first: its file lock guards the whole data folder.
         let log = open_volume(options, Volume::Log)?;
         upgrade::add_checksums(options, Volume::State)?;
         let state = open_volume(options, Volume::State)?;
@@ -77,7 +77,7 @@ impl Files {
         log::read(&self.log, group, first, end, usize::MAX).map_err(|error| self.log_error(error))
     }
 
-    /// Writes to logs, on the disk when this returns.
+    /// Writes log changes, which are durable when this returns.
     pub(crate) fn change_log(&self, changes: &[(u64, LogChange)]) -> Result<(), StoreError> {
         let changed = || {
             let transaction = self.log.begin_write()?;
@@ -92,7 +92,7 @@ impl Files {
         self.error(Volume::State, error)
     }
 
-    /// Something in them is not as it was written.
+    /// Returns an error that reports corruption in the data folder.
     pub(crate) fn damaged(&self, damage: &str) -> StoreError {
         StoreError::Damaged { file: self.options.data_dir.clone(), damage: damage.to_owned() }
     }

@@ -1,4 +1,4 @@
-//! Reading the files of a node that is stopped.
+//! Read access to the files of a stopped node.
 
 use std::fmt;
 
@@ -23,10 +23,10 @@ impl fmt::Debug for Inspection {
 }
 
 impl Inspection {
-    /// The state of all groups, for reading.
+    /// Begins a read transaction on the state of all groups.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns the database's error.
     pub fn begin_read(&self) -> Result<ReadTransaction, StoreError> {
         self.state.begin_read().map_err(|error| StoreError::database(self.options.file(Volume::State), error))
     }
@@ -34,12 +34,12 @@ impl Inspection {
 
 /// Opens the state of a stopped node for reading.
 ///
-/// After a crash the state is as of the last time it was brought to the disk, whole up to there:
-/// what came later is in the log, and in the state as soon as the node has started once.
+/// After a crash, the state is consistent as of its last sync. Later entries are only in the log until the
+/// node has been started again.
 ///
 /// # Errors
-/// [`StoreError::InUse`] when the node runs, [`StoreError::Missing`] when there is no such file,
-/// [`StoreError::Refused`] when the key does not fit.
+/// [`StoreError::InUse`] if the node is running, [`StoreError::Missing`] if the file does not exist,
+/// [`StoreError::Refused`] if the key is wrong.
 pub fn inspect(options: &StoreOptions) -> Result<Inspection, StoreError> {
     Ok(Inspection { state: open(options, Volume::State)?, options: options.clone() })
 }
@@ -57,7 +57,7 @@ impl fmt::Debug for LogInspection {
 }
 
 impl LogInspection {
-    /// The first entry that a group's log may have, and all that it has.
+    /// Returns the first index that a group's log may contain, and all of its entries.
     pub(crate) fn records(&self, group: u64) -> Result<(u64, Vec<LogRecord<Bytes>>), StoreError> {
         let failed = |error: LogReadError| error.told(self.options.file(Volume::Log));
         let found = log::find(&self.log, group).map_err(failed)?;
@@ -74,7 +74,7 @@ impl LogInspection {
 /// Opens the log of a stopped node for reading.
 ///
 /// # Errors
-/// As [`inspect`].
+/// Same as [`inspect`].
 pub fn inspect_log(options: &StoreOptions) -> Result<LogInspection, StoreError> {
     Ok(LogInspection { log: open(options, Volume::Log)?, options: options.clone() })
 }

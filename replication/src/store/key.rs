@@ -1,10 +1,10 @@
-//! The key that the files are encrypted with.
+//! The key for encryption at rest.
 
 use std::fmt;
 
 use zeroize::Zeroizing;
 
-/// 64 bytes: the two AES-256 keys of XTS. Wiped from memory when dropped, never printed.
+/// The two AES-256 keys of XTS, 64 bytes in total. Zeroized on drop and never printed.
 #[derive(Clone)]
 pub struct StorageKey(Zeroizing<[u8; Self::LENGTH]>);
 
@@ -12,10 +12,10 @@ impl StorageKey {
     /// The length of a key, in bytes.
     pub const LENGTH: usize = 64;
 
-    /// A key of these bytes. Its halves must differ, as XTS asks for.
+    /// Creates a key from these bytes. XTS requires the two halves to differ.
     ///
     /// # Errors
-    /// [`WeakKey`] when the halves are equal.
+    /// [`WeakKey`] if the halves are equal.
     pub fn new(bytes: [u8; Self::LENGTH]) -> Result<Self, WeakKey> {
         let bytes = Zeroizing::new(bytes);
         if bytes[..32] == bytes[32..] {
@@ -24,7 +24,8 @@ impl StorageKey {
         Ok(Self(bytes))
     }
 
-    /// A key for files beside the store, which tells nothing of this one or of those for other purposes.
+    /// Derives a key for files outside the store. It reveals nothing about this key or about keys derived for
+    /// other purposes.
     #[must_use]
     pub fn derive(&self, purpose: &str) -> Zeroizing<[u8; 32]> {
         Zeroizing::new(blake3::derive_key(purpose, &*self.0))
@@ -41,7 +42,7 @@ impl fmt::Debug for StorageKey {
     }
 }
 
-/// A key whose halves are equal, which takes XTS its strength.
+/// The two halves of a key are equal, which weakens XTS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the two halves of the storage key are equal; make a key of 64 random bytes")]
 pub struct WeakKey;

@@ -1,6 +1,7 @@
-//! The part of a storage backend that every layer over another one hands down as it is.
+//! File lock methods that every storage layer forwards unchanged.
 
-/// The lock functions of a [`StorageBackend`](redb::StorageBackend), by those of its field `inner`.
+/// Implements the lock methods of a [`StorageBackend`](redb::StorageBackend) by delegating to its `inner`
+/// field.
 macro_rules! delegate_locks {
     () => {
         $crate::store::locks::delegate_locks! {

@@ -1,20 +1,19 @@
-//! `log.redb`: the entries and votes of all groups, by one thread.
+//! `log.redb`: the entries and votes of all groups, written by one thread.
 //!
 //! ```text
 //! table  log.entries   (group, index) → entry record      see `record`
-//! table  log.votes     group → sealed vote                encoded by the group
-//! table  log.purged    group → sealed point               the last entry that was purged
-//! table  log.files     0 → sealed number                  tells these files from any others
-//! table  log.heads     group → sealed head                what the other tables must have of the group
-//!                      2⁶⁴ − 1 → sealed number            commits so far, see `witness`
+//! table  log.votes     group → checksummed vote           encoded by the group
+//! table  log.purged    group → checksummed point          the last purged entry
+//! table  log.files     0 → checksummed number             the unique id of these files
+//! table  log.heads     group → checksummed head           what the other tables must contain for the group
+//!                      2⁶⁴ − 1 → checksummed number       the commit count, see `witness`
 //! ```
 //!
-//! Rows are found by their keys, and a bit of a key may rot: then the last entries, or a vote, are not found, as if they had never
-//! been. So each group has a head, which is written with whatever changes them.
+//! Rows are looked up by key, so a flipped bit in a key could silently hide a vote or the last entries. To
+//! detect that, each group has a head record, which is written together with every change to them.
 //!
-//! The thread takes every job that waits, whatever its group, into one write transaction with one
-//! fsync, and then tells the senders in the order of their jobs. So votes and appends stay in
-//! order, and the disk is asked once for many.
+//! The thread writes all queued jobs, of any group, in one transaction with one fsync (group commit), then
+//! notifies the senders in job order. Votes and appends therefore stay ordered.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -42,16 +41,16 @@ const PURGED: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.purged
 const FILES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.files");
 
 const HEADS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log.heads");
-/// The row of [`HEADS`] that counts commits: each of them writes that page anyway.
+/// The key of the commit counter in [`HEADS`]. Every commit writes that page anyway.
 const COMMITS: u64 = u64::MAX;
 
-/// How many jobs go into one transaction at most, to bound its memory and its answers' delay.
+/// The maximum number of jobs per transaction, which bounds memory use and latency.
 const JOBS_MAX: usize = 1024;
 
-/// Called on the log thread when the job is on disk, or failed.
+/// Called on the log thread when the job is durable or has failed.
 pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// Something to write to a group's log.
+/// A pending write to a group's log.
 pub(crate) struct LogJob {
     pub(crate) group: u64,
     pub(crate) change: LogChange,
@@ -61,17 +60,17 @@ pub(crate) struct LogJob {
 pub(crate) enum LogChange {
     Append(Vec<LogRecord<Bytes>>),
     Vote(Vec<u8>),
-    /// Removes the entries from this index on.
+    /// Removes the entries at and after this index.
     Truncate {
         from: u64,
     },
-    /// Removes the entries up to this one.
+    /// Removes the entries up to and including this one.
     Purge {
         upto: LogPoint,
     },
 }
 
-/// What a group's log looked like when it was opened.
+/// A group's vote and log extent, as read from the file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogFound {
     pub(crate) vote: Option<Vec<u8>>,
@@ -79,10 +78,10 @@ pub(crate) struct LogFound {
     pub(crate) last: Option<LogPoint>,
 }
 
-/// What to do about a file that is damaged.
+/// The advice appended to errors about a corrupt file.
 pub(super) const REMEDY: &str = "let this node join its cluster anew, or restore a backup if it stands alone";
 
-/// Why entries cannot be read.
+/// An error reading the log.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LogReadError {
     #[error("entry {index} of the log of group g{group} is damaged: {damage}; {REMEDY}")]
@@ -100,7 +99,7 @@ pub(crate) enum LogReadError {
 }
 
 impl LogReadError {
-    /// As who uses the store is told.
+    /// Converts this to the store's public error type.
     pub(super) fn told(self, file: PathBuf) -> StoreError {
         match self {
             Self::Database(error) => StoreError::database(file, error),
@@ -113,12 +112,12 @@ impl LogReadError {
     }
 }
 
-/// What a group's log has, at least.
+/// A summary of what a group's log must contain, used to detect lost rows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Head {
-    /// The entries are all below this index.
+    /// The index after the last entry.
     end: u64,
-    /// Whether there is a vote.
+    /// Whether a vote is stored.
     has_vote: bool,
 }
 
@@ -135,30 +134,30 @@ impl Head {
     }
 }
 
-/// Counts of the log's work.
+/// The log thread's counters.
 #[derive(Debug, Default)]
 pub(super) struct LogCounts {
     pub(super) commits: AtomicU64,
 }
 
-/// The work on `log.redb`.
+/// The worker that writes `log.redb`.
 pub(super) struct LogWork {
     pub(super) database: Arc<Database>,
     pub(super) failure: FailureFlag,
     pub(super) counts: Arc<LogCounts>,
     pub(super) drive: Drive,
-    /// None where the store is not over files.
+    /// `None` if the store is not backed by files.
     pub(super) witness: Option<Witness>,
 }
 
 impl LogWork {
-    /// Works until every sender is gone, or a write fails.
+    /// Runs until all senders are dropped or a write fails.
     pub(super) async fn run(self, mut jobs: Jobs<LogJob>) {
         while let Some(first) = jobs.next().await {
             let batch = take_waiting(first, &mut jobs);
             let (changes, answers): (Vec<_>, Vec<_>) =
                 batch.into_iter().map(|job| ((job.group, job.change), job.done)).unzip();
-            // Should writing panic, the reason is there before anybody hears of it.
+            // If the write panics, record the failure before the waiting senders are dropped.
             let _guard = self.failure.guard(Volume::Log);
             self.drive.reached(Step::LogTaken).await;
             match self.write(&changes) {
@@ -194,13 +193,13 @@ impl LogWork {
         heads.insert(COMMITS, witness::record(commits).as_slice())?;
         drop(heads);
         transaction.commit()?;
-        // A witness that is behind does no harm.
+        // A stale witness is harmless.
         let _ = witness.note(commits);
         Ok(())
     }
 }
 
-/// How many commits the log's thread has made in this file.
+/// Returns the number of commits that the log thread has made to this file.
 pub(super) fn commits(database: &Database) -> Result<u64, redb::Error> {
     commits_in(&database.begin_read()?.open_table(HEADS)?)
 }
@@ -209,7 +208,7 @@ fn commits_in(heads: &impl ReadableTable<u64, &'static [u8]>) -> Result<u64, red
     Ok(heads.get(COMMITS)?.and_then(|row| witness::commits_in(row.value())).unwrap_or(0))
 }
 
-/// The groups that have a log.
+/// Returns the groups that have a log.
 pub(super) fn groups(database: &Database) -> Result<Vec<u64>, redb::Error> {
     let heads = database.begin_read()?.open_table(HEADS)?;
     heads.range(..COMMITS)?.map(|row| Ok(row?.0.value())).collect()
@@ -265,7 +264,8 @@ pub(super) fn write_changes(
     Ok(())
 }
 
-/// The head of a group that is to be changed. One that rotted is found when the group is opened.
+/// Reads a group's head before a change. A corrupt head is ignored here, and detected when the group is
+/// opened.
 fn head_of(heads: &impl ReadableTable<u64, &'static [u8]>, group: u64) -> Result<Head, redb::Error> {
     let head = heads.get(group)?;
     let head = head.and_then(|row| unseal(group, 0, row.value()).and_then(Head::decode).ok());
@@ -284,7 +284,7 @@ fn append(
     Ok(())
 }
 
-/// Makes the tables, so that readers find them.
+/// Creates the tables, so that readers can open them.
 pub(super) fn create_tables(database: &Database) -> Result<(), redb::Error> {
     let transaction = database.begin_write()?;
     transaction.open_table(ENTRIES)?;
@@ -297,7 +297,7 @@ pub(super) fn create_tables(database: &Database) -> Result<(), redb::Error> {
     Ok(())
 }
 
-/// Gives the groups of an older file their heads.
+/// Adds head records to a file written by an older version.
 fn add_heads(transaction: &WriteTransaction) -> Result<(), redb::Error> {
     let mut heads = BTreeMap::<u64, Head>::new();
     for row in transaction.open_table(VOTES)?.iter()? {
@@ -319,7 +319,7 @@ fn add_heads(transaction: &WriteTransaction) -> Result<(), redb::Error> {
     Ok(())
 }
 
-/// The number of these files; the one given, from here on, if they have none.
+/// Returns the unique id of these files. If they have none yet, stores and returns `fresh`.
 pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadError> {
     let transaction = database.begin_write().map_err(redb::Error::from)?;
     let known = {
@@ -337,7 +337,7 @@ pub(super) fn files_id(database: &Database, fresh: u64) -> Result<u64, LogReadEr
     Ok(known.unwrap_or(fresh))
 }
 
-/// Reads what there is of a group's log.
+/// Reads a group's vote and log extent, and checks them against its head.
 pub(super) fn find(database: &Database, group: u64) -> Result<LogFound, LogReadError> {
     let transaction = database.begin_read().map_err(redb::Error::from)?;
     let votes = transaction.open_table(VOTES).map_err(redb::Error::from)?;
@@ -362,7 +362,7 @@ pub(super) fn find(database: &Database, group: u64) -> Result<LogFound, LogReadE
         None => purged,
     };
     let heads = match transaction.open_table(HEADS) {
-        // A file of an earlier version, that is only looked into.
+        // The file is from an older version and is only being inspected.
         Err(TableError::TableDoesNotExist(_)) => return Ok(LogFound { vote, purged, last }),
         heads => heads.map_err(redb::Error::from)?,
     };
@@ -378,8 +378,7 @@ pub(super) fn find(database: &Database, group: u64) -> Result<LogFound, LogReadE
     }
 }
 
-/// Reads the entries from `first` to before `end`: all of them, or fewer when they have more than
-/// `bytes_max` bytes, but at least one.
+/// Reads the entries in `first..end`, up to `bytes_max` bytes but at least one entry.
 pub(super) fn read(
     database: &Database,
     group: u64,

@@ -1,8 +1,8 @@
-//! The commit pipeline of a node: two files, a thread each, shared by all groups.
+//! A node's commit pipeline: two files with one thread each, shared by all groups.
 //!
-//! `log.redb` takes what consensus has to remember, one fsync for whatever waits. `state.redb`
-//! takes what the machines make of it, unsynced, and is brought to the disk every sync interval.
-//! See [`log`] and [`state`] for how.
+//! `log.redb` stores Raft's entries and votes, with one fsync for all queued writes. `state.redb` stores the
+//! state machines' tables; its commits are unsynced, and it is synced to disk once per sync interval. See
+//! [`log`] and [`state`] for details.
 
 mod backend_checksummed;
 mod backend_created;
@@ -59,30 +59,31 @@ pub use self::rotten::{PutAside, RotFound, put_rotten_state_aside};
 use self::state::{DurableWatches, StateCounts, StateJob, StateMessage, StateWork};
 use self::witness::Witness;
 
-/// The share of the cache that the log gets: it is read back only at a restart, or by replicas
-/// that are behind.
+/// The log gets one part in this many of the cache. It is only read after a restart and for lagging replicas.
 const LOG_CACHE_SHARE: usize = 8;
 
-/// Where a store lives, and how.
+/// The location and settings of a store.
 #[derive(Clone, Debug)]
 pub struct StoreOptions {
-    /// The folder of `log.redb` and `state.redb`; made when missing.
+    /// The folder that contains `log.redb` and `state.redb`. Created if missing.
     pub data_dir: PathBuf,
-    /// Memory for both files' pages, in bytes.
+    /// The page cache size for both files together, in bytes.
     pub cache_bytes: usize,
-    /// The key that the files are encrypted with; `None` leaves them plain.
+    /// The key for encryption at rest. With `None`, the files are not encrypted.
     pub key: Option<StorageKey>,
-    /// How long the state may stay off the disk. The log has it; a crash replays this much.
+    /// How long state changes may stay unsynced. They are safe in the log, and a crash replays at most this
+    /// much.
     pub sync_interval: Duration,
-    /// Whether what makes damaged pages whole is kept beside the state. It costs commands up to a tenth of their speed, and is for who has
-    /// no peers to take the state from.
+    /// Whether to maintain a parity file for repairing damaged state pages. It reduces command throughput by
+    /// up to 10%, and is meant for nodes that have no peers to fetch the state from.
     pub has_parity: bool,
-    /// Whether the state was found to be damaged; clones of the options share it.
+    /// Set when corruption is found in the state. Shared between clones of the options.
     pub rot: RotFound,
 }
 
 impl StoreOptions {
-    /// A plain store in this folder: 256 MiB of cache, the state on the disk every second, with parity.
+    /// Returns the default options for this folder: no encryption, a 256 MiB cache, a state sync every
+    /// second, and parity.
     #[must_use]
     pub fn new(data_dir: impl Into<PathBuf>) -> Self {
         Self {
@@ -109,14 +110,14 @@ impl StoreOptions {
     }
 }
 
-/// One of the files.
+/// One of a node's database files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Volume {
     /// `log.redb`.
     Log,
     /// `state.redb`.
     State,
-    /// `feed.redb`, which is not a store's: the copy of what the cluster published.
+    /// `feed.redb`, the local copy of the cluster's published data. It is not part of the store.
     Feed,
 }
 
@@ -129,7 +130,7 @@ impl Volume {
         }
     }
 
-    /// Part of every tweak of the encryption; never changes.
+    /// Returns the volume's part of the encryption tweak. These values must never change.
     fn number(self) -> u64 {
         match self {
             Self::Log => 1,
@@ -145,18 +146,18 @@ impl fmt::Display for Volume {
     }
 }
 
-/// How much work a store has done since it was opened.
+/// A store's counters since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StoreMetrics {
-    /// Transactions of `log.redb`, with an fsync each.
+    /// Transactions committed to `log.redb`, each with one fsync.
     pub log_commits: u64,
-    /// Transactions of `state.redb`.
+    /// Transactions committed to `state.redb`.
     pub state_commits: u64,
-    /// How many times the state was brought to the disk.
+    /// The number of times the state was synced to disk.
     pub state_syncs: u64,
 }
 
-/// An open store. Clones are handles on the same one.
+/// An open store. Clones are handles to the same store.
 #[derive(Clone)]
 pub struct Store {
     inner: Arc<Inner>,
@@ -188,13 +189,13 @@ impl fmt::Debug for Store {
 }
 
 impl Store {
-    /// Opens the two files of a data folder, or makes them.
+    /// Opens the two files in a data folder, creating them if needed.
     ///
     /// # Errors
-    /// [`StoreError::InUse`] when a node has them open, [`StoreError::Refused`] when the key does
-    /// not fit; else what the system or the database says.
+    /// [`StoreError::InUse`] if a node has them open, [`StoreError::Refused`] if the key is wrong, or an I/O
+    /// or database error.
     pub fn open(options: StoreOptions) -> Result<Self, StoreError> {
-        // Who has the log has the folder.
+        // Open the log first: its file lock guards the whole data folder.
         let log = open_volume(&options, Volume::Log)?;
         upgrade::add_checksums(&options, Volume::State)?;
         let state = open_volume(&options, Volume::State)?;
@@ -205,11 +206,11 @@ impl Store {
         Self::start(log, state, Some(witness), options, Drive::Threads)
     }
 
-    /// Opens a store over these backends instead of files, to inject faults or to simulate. The
-    /// data folder of the options serves as a name only.
+    /// Opens a store on these backends instead of files, for fault injection or simulation. The data folder
+    /// in the options is only used as a name.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// Same as [`open`](Self::open).
     pub fn open_with(
         log: impl StorageBackend,
         state: impl StorageBackend,
@@ -218,11 +219,11 @@ impl Store {
         Self::start_over(log, state, options, Drive::Threads)
     }
 
-    /// Opens a store over these backends whose pipeline is tasks of the current runtime, for a
-    /// simulation on one thread. The runtime's clock is the store's.
+    /// Opens a store on these backends and runs its pipeline as tasks on the current runtime, for
+    /// single-threaded simulation. The store uses the runtime's clock.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// Same as [`open`](Self::open).
     pub fn simulate(
         log: impl StorageBackend,
         state: impl StorageBackend,
@@ -272,7 +273,7 @@ impl Store {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// The state as of now, of all groups: it has every commit that was answered.
+    /// Returns a read transaction on the current state of all groups. It includes every acknowledged commit.
     ///
     /// # Errors
     /// [`StoreError::Closed`] after [`close`](Self::close).
@@ -281,24 +282,24 @@ impl Store {
         state.begin_read().map_err(|error| self.database_error(Volume::State, error))
     }
 
-    /// The number that tells these files from any others; the one given, durably, if they have none. A member of a group
-    /// that lost its files must not come back under its old number, since it has forgotten what it voted for: whoever
-    /// keeps this number elsewhere finds out.
+    /// Returns the unique id of these files. If they have none yet, durably stores and returns `fresh`. A
+    /// group member that lost its files has forgotten its votes and must not rejoin under its old node id.
+    /// Recording this id elsewhere makes it possible to detect that.
     ///
     /// # Errors
-    /// When the log cannot be read or written, or is closed.
+    /// Fails if the log is closed or cannot be read or written.
     pub fn files_id(&self, fresh: u64) -> Result<u64, StoreError> {
         let log = self.with_open(|open| Arc::clone(&open.log))?;
         log::files_id(&log, fresh).map_err(|error| self.log_error(error))
     }
 
-    /// Resolves when storage or a machine broke. The node has to stop then; what was acknowledged
-    /// is in the log and is replayed at the next start.
+    /// Resolves when storage or a state machine fails. The node must then stop. Acknowledged commands are in
+    /// the log and are replayed on the next start.
     pub async fn failed(&self) -> StoreFailure {
         self.inner.failure.raised().await
     }
 
-    /// What the store has done so far.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> StoreMetrics {
         let inner = &self.inner;
@@ -309,11 +310,11 @@ impl Store {
         }
     }
 
-    /// Finishes what was sent, brings the state to the disk and gives the files free. Close the
-    /// groups first. Files stay locked while a [`snapshot`](Self::snapshot) is alive.
+    /// Finishes the queued jobs, syncs the state to disk and releases the files. Close the groups first. The
+    /// files stay locked while a [`snapshot`](Self::snapshot) is alive.
     ///
     /// # Errors
-    /// When the store broke before or while it closed.
+    /// Fails if the store failed before or while closing.
     pub async fn close(self) -> Result<(), StoreError> {
         drop(self.inner.open.write().take());
         let workers = std::mem::take(&mut *self.inner.workers.lock());
@@ -348,26 +349,26 @@ impl Store {
         self.sent(|open| open.state_messages.send(StateMessage::Job(job)))
     }
 
-    /// Brings the state to the disk at once.
+    /// Syncs the state to disk immediately.
     pub(crate) async fn sync_state(&self) -> Result<(), StoreError> {
         let (done, synced) = oneshot::channel();
         self.sent(|open| open.state_messages.send(StateMessage::Sync(done)))?;
         synced.await.map_err(|_dropped| self.stopped())
     }
 
-    /// Tells, from here on, what of the group's state is on the disk.
+    /// Returns a watch on the group's durable progress, starting at `from`.
     pub(crate) fn watch_durable(&self, group: u64, from: Progress) -> watch::Receiver<Progress> {
         let (sender, receiver) = watch::channel(from);
         self.inner.durable.lock().insert(group, sender);
         receiver
     }
 
-    /// Ends what [`watch_durable`](Self::watch_durable) began.
+    /// Removes the watch created by [`watch_durable`](Self::watch_durable).
     pub(crate) fn forget_durable(&self, group: u64) {
         self.inner.durable.lock().remove(&group);
     }
 
-    /// The mistakes that this store's groups make on purpose.
+    /// Returns the bugs that are injected into this store's groups.
     pub(crate) fn sabotage(&self) -> Sabotage {
         self.inner.drive.sabotage()
     }
@@ -376,7 +377,7 @@ impl Store {
         self.inner.failure.reason()
     }
 
-    /// Why something that was sent will not be done.
+    /// Returns the error for a job that will not be processed: the store has failed or is closed.
     pub(crate) fn stopped(&self) -> StoreError {
         self.failure().map_or(StoreError::Closed, StoreError::Broken)
     }
@@ -406,7 +407,7 @@ impl Inner {
         witness: Option<Witness>,
     ) -> Result<(), StoreError> {
         let open = self.open.read();
-        // Just opened, and not shared with anyone yet.
+        // The store was just opened and is not shared yet, so it cannot be closed.
         let Some(open) = open.as_ref() else {
             return Err(StoreError::Closed);
         };
@@ -461,27 +462,28 @@ fn open_path(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Takes a file that an earlier version made from everybody who is neither its owner nor of its group: people's data is in it.
+/// Removes the permissions for other users from a file created by an older version, because it contains
+/// personal data.
 fn close_to_others(file: &File) -> io::Result<()> {
     let mode = file.metadata()?.permissions().mode();
     if mode & 0o007 == 0 {
         return Ok(());
     }
     match file.set_permissions(Permissions::from_mode(mode & 0o770)) {
-        // Whoever may write it without having it reads on.
+        // A process that can write the file but does not own it may continue to use it.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
         done => done,
     }
 }
 
-/// A new file's name is on the disk only when its folder is.
+/// Syncs a folder, which makes the names of new files durable.
 fn sync_folder(folder: &Path) -> Result<(), StoreError> {
     File::open(folder)
         .and_then(|folder| folder.sync_all())
         .map_err(|source| StoreError::Io { file: folder.to_owned(), source })
 }
 
-/// Opens one of the files, or makes it.
+/// Opens one of the files, creating it if needed.
 fn open_volume(options: &StoreOptions, volume: Volume) -> Result<Database, StoreError> {
     let backend = open_file(options, volume)?;
     if volume == Volume::State {
@@ -490,12 +492,13 @@ fn open_volume(options: &StoreOptions, volume: Volume) -> Result<Database, Store
     open_database(backend, options, volume)
 }
 
-/// The file of the state below the database and its encryption. Without parity it is as good, until it rots.
+/// Wraps the state file in page checksums, below the database and its encryption. If the parity file cannot
+/// be opened, the state still works, but damaged pages cannot be reconstructed.
 fn checksummed_state(backend: FileBackend, options: &StoreOptions) -> ChecksummedBackend<FileBackend> {
     let file = options.data_dir.join("state.parity");
     let checksummed = ChecksummedBackend::new(backend).telling(options.rot.clone());
     if !options.has_parity {
-        // That of earlier times fits no more. There may be none.
+        // Remove any existing parity file, since it would become stale.
         let _ = fs::remove_file(file);
         return checksummed.with_parity(Some(Parity::unkept()));
     }
@@ -510,8 +513,9 @@ pub(crate) fn open_database(
     volume: Volume,
 ) -> Result<Database, StoreError> {
     match volume {
-        // Its records have checksums that cover their keys. Its commits are one write each, of which a power cut may leave a
-        // part: the database then compares its own checksums, and must be able to read what does not fit.
+        // The log needs no page checksums, because its record checksums cover their keys. Also, each commit
+        // is a single write that a power failure can tear. The database then verifies its own checksums, and
+        // must be able to read the torn pages.
         Volume::Log => open_above(backend, options, volume),
         Volume::State => {
             open_above(ChecksummedBackend::new(backend).telling(options.rot.clone()), options, volume)

@@ -1,19 +1,19 @@
-//! A second way to the pages of a file, for when they have rotted.
+//! XOR parity for reconstructing corrupt pages.
 //!
-//! A checksum turns one wrong bit back. A page that lost more, or that the disk does not give at all, is computed from the
-//! pages that it was added up with, by exclusive or. The sums stand in a file of their own:
+//! A checksum can correct one flipped bit. A page with more damage, or one that the disk cannot read, is
+//! reconstructed by XOR from the other pages in its parity lane. The parity is stored in a separate file:
 //!
 //! ```text
 //! file     8 pages for each group of 512
 //! page n   page n of the group ⊕ page n + 8 ⊕ page n + 16 ⊕ ...
 //! ```
 //!
-//! So of each group, eight pages beside each other may be lost at once.
+//! Each page group can therefore lose eight adjacent pages at once.
 //!
-//! * What is computed counts only if it has the page's checksum. Parity that is out of date, or another file's, mends
-//!   nothing and spoils nothing: it is not synced, and may be deleted.
-//! * A start does not rely on it. The groups are read one after the other while the file is in use, and are
-//!   [covered](Covered) from then on: who writes a page changes its parity as well.
+//! * A reconstructed page is used only if it matches the page's checksum. Parity that is stale or belongs to
+//!   another file is useless but harmless, so the file is not synced and can be deleted.
+//! * Parity is not trusted after a restart. The groups are scrubbed one by one while the file is in use, and
+//!   are [covered](Covered) from then on: every page write also updates the parity.
 
 use std::fs::File;
 use std::io;
@@ -27,32 +27,33 @@ use parking_lot::Mutex;
 use super::backend_checksummed::PAGE;
 use super::open_path;
 
-/// How many pages of parity a group has.
+/// The number of parity pages per group.
 const LANES: usize = 8;
 const GROUP_BYTES: u64 = (LANES * PAGE) as u64;
 
-/// How many groups are read at each sync until all are covered.
+/// The number of groups scrubbed on each sync until all are covered.
 const COVERED_AT_SYNC: u64 = 4;
-/// From then on, when only rot is looked for, one is read after such a while.
+/// The interval between scrubs of one group, once all groups are covered.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The parity of a file's pages.
 pub(super) struct Parity {
-    /// None where peers have the state: groups are read in turn all the same, and single bits mended.
+    /// `None` if peers have copies of the state. Groups are still scrubbed in turn, and single-bit errors are
+    /// repaired.
     file: Option<File>,
-    /// Held while pages are changed or mended, so that pages, checksums and parity go together.
+    /// Held while pages are written or repaired, to keep pages, checksums and parity consistent.
     pub(super) covered: Mutex<Covered>,
 }
 
-/// The groups whose parity is that of their pages.
+/// Tracks the page groups whose parity is up to date.
 #[derive(Debug, Default)]
 pub(super) struct Covered {
-    /// Those below this one.
+    /// All groups below this one are covered.
     upto: u64,
-    /// The next to be checked, when all are covered.
+    /// The next group to scrub once all are covered.
     next: u64,
     checked_at: Option<Instant>,
-    /// The parity cannot be written; the next start tries again.
+    /// Set if the parity cannot be written. It is retried after the next restart.
     is_given_up: bool,
 }
 
@@ -61,12 +62,12 @@ impl Covered {
         group < self.upto
     }
 
-    /// The groups from this one on have to be covered anew.
+    /// Marks this group and all later ones as no longer covered.
     pub(super) fn end_before(&mut self, group: u64) {
         self.upto = self.upto.min(group);
     }
 
-    /// Which groups of so many are to be read at a sync.
+    /// Returns the groups to scrub at this sync, out of `groups` in total.
     pub(super) fn due(&mut self, groups: u64, now: Instant) -> Range<u64> {
         if self.is_given_up || groups == 0 {
             return 0..0;
@@ -83,7 +84,7 @@ impl Covered {
         group..self.next
     }
 
-    /// The group was read, and its parity is right.
+    /// Marks a group as scrubbed, with up-to-date parity.
     pub(super) fn add(&mut self, group: u64) {
         self.upto = self.upto.max(group + 1);
     }
@@ -99,7 +100,7 @@ impl Parity {
         Ok(Self { file: Some(open_path(path)?), covered: Mutex::default() })
     }
 
-    /// No parity, and nothing to be covered.
+    /// Returns an instance that only scrubs and stores no parity.
     pub(super) fn unkept() -> Self {
         Self { file: None, covered: Mutex::new(Covered { upto: u64::MAX, ..Covered::default() }) }
     }
@@ -112,7 +113,7 @@ impl Parity {
         self.file.as_ref().ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
-    /// The parity of a group; zeros where there is none.
+    /// Reads a group's parity. Parity that was never written reads as zeros.
     pub(super) fn read(&self, group: u64) -> io::Result<Vec<u8>> {
         let mut parity = vec![0; LANES * PAGE];
         self.read_at(&mut parity, group * GROUP_BYTES)?;
@@ -123,7 +124,8 @@ impl Parity {
         self.file()?.write_all_at(parity, group * GROUP_BYTES)
     }
 
-    /// Pages of a covered group, from this one on, had other bytes before.
+    /// Updates the parity after the pages of a covered group, starting at `first`, changed from `before` to
+    /// `after`.
     pub(super) fn change(&self, group: u64, first: u64, before: &[u8], after: &[u8]) -> io::Result<()> {
         let mut parity = [0; PAGE];
         for (number, (before, after)) in
@@ -157,7 +159,7 @@ impl Parity {
     }
 }
 
-/// The parity of a group's pages.
+/// Computes the parity of a group's pages.
 pub(super) fn of(pages: &[u8]) -> Vec<u8> {
     let mut parity = vec![0; LANES * PAGE];
     for pages in pages.chunks(LANES * PAGE) {
@@ -166,12 +168,12 @@ pub(super) fn of(pages: &[u8]) -> Vec<u8> {
     parity
 }
 
-/// Where the sum stands, in a group's parity, that has this page.
+/// Returns the byte range of this page's lane within the group's parity.
 pub(super) const fn lane_of(number: usize) -> Range<usize> {
     number % LANES * PAGE..(number % LANES + 1) * PAGE
 }
 
-/// What a page of a group was, if the parity is right and so are the others that were added up with it.
+/// Reconstructs a page. The result is correct if the parity and the other pages in its lane are.
 pub(super) fn computed(pages: &[u8], number: usize, parity: &[u8]) -> Vec<u8> {
     let lane = number % LANES;
     let mut page = parity[lane_of(number)].to_vec();

@@ -1,16 +1,16 @@
-//! How far each group's state has come: one row a group in `state.redb`, written in the same
-//! transaction as the state it speaks of.
+//! The apply progress of each group: one row per group in `state.redb`, written in the same transaction as
+//! the state that it describes.
 //!
 //! ```text
-//! table   replication.progress      group (u64) → sealed record
+//! table   replication.progress      group (u64) → checksummed record
 //! record  1 (1)                            | now_ms (8) | points (1) | applied point (17, if any) | arrived point (17, if any) | membership
 //!         2 (1) | level (2) | answered (8) | now_ms (8) | …
 //! ```
 //!
-//! A group of the first level has the first form. A version that knows no other level cannot read the second form, and
-//! does not open the group.
+//! A group at the first feature level uses format 1. A version that only supports that level cannot read
+//! format 2, and does not open the group.
 //!
-//! The first bit of `points` says that there is an applied point, the second that there is an arrived one.
+//! Bit 0 of `points` indicates an applied point, and bit 1 an arrived point.
 
 use bytes::Bytes;
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, WriteTransaction};
@@ -25,25 +25,25 @@ const FIRST_LEVEL: u8 = 1;
 const LEVELLED: u8 = 2;
 const POINT_LENGTH: usize = 17;
 
-/// How far the state of a group has come.
+/// The apply progress of a group's state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Progress {
-    /// The last entry in the state.
+    /// The last applied entry.
     pub(crate) applied: Option<LogPoint>,
-    /// The last stamped time; later stamps are never lower.
+    /// The last applied timestamp. Later timestamps are never lower.
     pub(crate) now_ms: u64,
-    /// The highest level that was stamped: the rules that the state was made by.
+    /// The highest feature level of any applied entry.
     pub(crate) level: Level,
-    /// The last membership in the state, encoded by the group.
+    /// The last applied membership, encoded by the group.
     pub(crate) membership: Bytes,
-    /// Up to where the state came whole from another replica: the log has nothing to say up to there.
+    /// The position of the last installed snapshot. Log entries up to there are obsolete.
     pub(crate) arrived: Option<LogPoint>,
-    /// The last entry in the state whose callers this node may have answered from it. Entries of the first level do not say
-    /// who did, so that the last of them counts.
+    /// The last applied index for which this node may have responded to callers from this state. Entries at
+    /// the first feature level do not record their leader, so all of them count.
     pub(crate) answered: u64,
 }
 
-/// The group's row is damaged.
+/// A group's progress row is corrupt.
 #[derive(Debug, thiserror::Error)]
 #[error("the progress of group g{group} is damaged: {damage}; {REMEDY}")]
 pub(crate) struct ProgressDamaged {
@@ -52,12 +52,12 @@ pub(crate) struct ProgressDamaged {
 }
 
 impl Progress {
-    /// Reads the group's row; a group that has none is at its beginning.
+    /// Reads a group's progress. Returns the initial progress if it has no row.
     pub(crate) fn read(state: &WriteTransaction, group: u64) -> Result<Self, MachineError> {
         Self::read_in(&state.open_table(PROGRESS)?, group)
     }
 
-    /// As [`read`](Self::read), as of a moment.
+    /// Like [`read`](Self::read), but from a read transaction.
     pub(crate) fn read_at(state: &ReadTransaction, group: u64) -> Result<Self, MachineError> {
         match state.open_table(PROGRESS) {
             Err(TableError::TableDoesNotExist(_)) => Ok(Self::default()),
@@ -65,7 +65,7 @@ impl Progress {
         }
     }
 
-    /// The rows of all groups, as of a moment.
+    /// Reads the progress of all groups.
     pub(crate) fn all_at(state: &ReadTransaction) -> Result<Vec<(u64, Self)>, MachineError> {
         let table = match state.open_table(PROGRESS) {
             Err(TableError::TableDoesNotExist(_)) => return Ok(Vec::new()),

@@ -1,29 +1,29 @@
-//! Records of `log.redb` and `state.redb`, each with a CRC32C of its own: the database does not
-//! verify what it reads, so a flipped bit has to be seen here.
+//! The records in `log.redb` and `state.redb`. Each has its own CRC32C, because the database does not verify
+//! what it reads.
 //!
 //! ```text
-//! sealed    crc32c (4, little endian) | bytes             the sum covers the key and the bytes
+//! record    crc32c (4, little endian) | bytes             the checksum covers the key and the bytes
 //! entry     format (1) | kind (1) | term (8) | body
 //! point     format (1) | term (8) | index (8)
 //! ```
 
-/// Where an entry stands in its group's log, by consensus.
+/// An entry's Raft log id: its term and index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct LogPoint {
     pub(crate) term: u64,
     pub(crate) index: u64,
 }
 
-/// One entry of a log, as it is stored.
+/// The stored form of a log entry.
 #[derive(Clone, Debug)]
 pub(crate) struct LogRecord<B> {
     pub(crate) at: LogPoint,
-    /// What the body is; the log does not look at it.
+    /// The type of the body. Opaque to the log.
     pub(crate) kind: u8,
     pub(crate) body: B,
 }
 
-/// What is wrong with a record.
+/// The way in which a record is corrupt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Damage {
     #[error("its checksum does not match")]
@@ -45,7 +45,7 @@ impl<B: AsRef<[u8]>> LogRecord<B> {
         SUM + ENTRY_HEAD + self.body.as_ref().len()
     }
 
-    /// Writes the record into `out`, which has [`encoded_length`](Self::encoded_length) bytes.
+    /// Writes the record into `out`, which must be [`encoded_length`](Self::encoded_length) bytes long.
     pub(crate) fn encode(&self, group: u64, out: &mut [u8]) {
         let (sum, bytes) = out.split_at_mut(SUM);
         bytes[0] = FORMAT;
@@ -85,7 +85,7 @@ impl LogPoint {
     }
 }
 
-/// The bytes with their checksum in front.
+/// Prefixes the bytes with their checksum.
 pub(crate) fn seal(group: u64, place: u64, bytes: &[u8]) -> Vec<u8> {
     let mut sealed = Vec::with_capacity(SUM + bytes.len());
     sealed.extend_from_slice(&checksum(group, place, bytes).to_le_bytes());
@@ -93,7 +93,7 @@ pub(crate) fn seal(group: u64, place: u64, bytes: &[u8]) -> Vec<u8> {
     sealed
 }
 
-/// The bytes of a sealed record, when its checksum matches.
+/// Verifies a record's checksum and returns the bytes after it.
 pub(crate) fn unseal(group: u64, place: u64, stored: &[u8]) -> Result<&[u8], Damage> {
     let (sum, bytes) = stored.split_at_checked(SUM).ok_or(Damage::Length)?;
     if sum != checksum(group, place, bytes).to_le_bytes() {
@@ -102,25 +102,25 @@ pub(crate) fn unseal(group: u64, place: u64, stored: &[u8]) -> Result<&[u8], Dam
     Ok(bytes)
 }
 
-/// The little-endian number at the beginning of the bytes.
+/// Reads a little-endian `u64` from the start of the bytes.
 pub(crate) fn read_u64(bytes: &[u8]) -> Result<u64, Damage> {
     let (number, _) = bytes.split_first_chunk::<8>().ok_or(Damage::Length)?;
     Ok(u64::from_le_bytes(*number))
 }
 
-/// The little-endian number at the beginning of the bytes.
+/// Reads a little-endian `u16` from the start of the bytes.
 pub(crate) fn read_u16(bytes: &[u8]) -> Result<u16, Damage> {
     let (number, _) = bytes.split_first_chunk::<2>().ok_or(Damage::Length)?;
     Ok(u16::from_le_bytes(*number))
 }
 
-/// The little-endian number at the beginning of the bytes.
+/// Reads a little-endian `u32` from the start of the bytes.
 pub(crate) fn read_u32(bytes: &[u8]) -> Result<u32, Damage> {
     let (number, _) = bytes.split_first_chunk::<4>().ok_or(Damage::Length)?;
     Ok(u32::from_le_bytes(*number))
 }
 
-/// The key is part of the sum, so that a record under another key is damage too.
+/// Computes a record's checksum. It covers the key, so a record under the wrong key is detected too.
 fn checksum(group: u64, place: u64, bytes: &[u8]) -> u32 {
     let sum = crc32c::crc32c(&group.to_le_bytes());
     let sum = crc32c::crc32c_append(sum, &place.to_le_bytes());

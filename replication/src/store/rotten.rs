@@ -1,4 +1,4 @@
-//! A state that has rotted makes way for one that peers still have.
+//! Moves a corrupt state file aside, so that the state can be fetched from peers.
 
 use std::fs;
 use std::io;
@@ -12,8 +12,9 @@ use super::backend_checksummed::PAGE;
 use super::error::StoreError;
 use super::{StoreOptions, Volume, checksummed_state, open_file, open_volume, sync_folder};
 
-/// Whether the database was refused a page of `state.redb` that it needed, since that is damaged. After a power cut, pages that
-/// it no longer refers to may differ from their checksums: the state is sound then, and this is not noted.
+/// A flag that is set when the database fails to read a page of `state.redb` because it is corrupt. After a
+/// power failure, unreferenced pages may not match their checksums; the state is still intact then, and the
+/// flag stays clear.
 #[derive(Clone, Debug, Default)]
 pub struct RotFound(Arc<AtomicBool>);
 
@@ -22,33 +23,33 @@ impl RotFound {
         self.0.store(true, Ordering::Release);
     }
 
-    /// Whether it was.
+    /// Returns whether corruption was found.
     #[must_use]
     pub fn is_noted(&self) -> bool {
         self.0.load(Ordering::Acquire)
     }
 }
 
-/// A file that was put aside.
+/// A corrupt file that was moved aside.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PutAside {
-    /// Where it is now.
+    /// The file's new path.
     pub file: PathBuf,
-    /// How many of its pages are damaged.
+    /// The number of damaged pages in it.
     pub pages: u64,
 }
 
-/// Gives the `state.redb` of a node that has stopped another name if damage was [found](StoreOptions::rot) there. The next start
-/// begins with no state, and each group takes its home's. An earlier file of that name is replaced.
+/// Renames the `state.redb` of a stopped node if corruption was [found](StoreOptions::rot) in it, replacing
+/// any file moved aside earlier. The node then starts without a state, and each group fetches its leader's.
 ///
 /// # Errors
-/// When the file cannot be read or renamed.
+/// Fails if the file cannot be read or renamed.
 pub fn put_rotten_state_aside(options: &StoreOptions) -> Result<Option<PutAside>, StoreError> {
     let file = options.file(Volume::State);
     if !options.rot.is_noted() || !file.exists() || !options.file(Volume::Log).exists() {
         return Ok(None);
     }
-    // Who has the log has the folder.
+    // The log's file lock guards the whole data folder.
     let _log = match open_volume(options, Volume::Log) {
         Err(StoreError::InUse { .. }) => return Ok(None),
         log => log?,
@@ -73,7 +74,7 @@ fn damaged_pages(options: &StoreOptions) -> io::Result<u64> {
             read => read?,
         }
     }
-    // What could be mended is.
+    // Persist the repairs made while reading.
     backend.sync_data()?;
     backend.close()?;
     Ok(damaged)
@@ -88,7 +89,7 @@ mod tests {
     const TABLE: TableDefinition<'_, u64, &str> = TableDefinition::new("table");
     const GONE: TableDefinition<'_, u64, &str> = TableDefinition::new("gone");
 
-    /// A state with a name, and with pages of a table that is gone, which nothing refers to.
+    /// Writes a state that contains one name, and unreferenced pages from a deleted table.
     fn write(options: &StoreOptions) {
         drop(open_volume(options, Volume::Log).unwrap());
         let state = open_volume(options, Volume::State).unwrap();
@@ -103,7 +104,7 @@ mod tests {
         write.commit().unwrap();
     }
 
-    /// Turns two bits of a name, wherever it stands, and takes the parity away.
+    /// Flips two bits in every occurrence of `name`, and deletes the parity file.
     fn rot(options: &StoreOptions, name: &str) {
         let mut bytes = fs::read(options.file(Volume::State)).unwrap();
         let places: Vec<usize> = (0..bytes.len() - name.len())

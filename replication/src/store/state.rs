@@ -1,11 +1,10 @@
-//! `state.redb`: the state of all groups, by one thread.
+//! `state.redb`: the state of all groups, written by one thread.
 //!
-//! The thread takes every job that waits, whatever its group, into one write transaction that is
-//! not synced (`Durability::None`): the log has the entries, so a crash replays them. Every sync
-//! interval an empty transaction with `Durability::Immediate` and quick repair brings all of it to
-//! the disk; the groups hear what is durable and may purge their logs up to there. Each
-//! transaction holds the groups' progress beside their state, so that whatever survives a crash
-//! knows which entries it has.
+//! The thread applies all queued jobs, of any group, in one unsynced write transaction (`Durability::None`).
+//! That is safe because the entries are in the log and are replayed after a crash. Once per sync interval, an
+//! empty transaction with `Durability::Immediate` and quick repair makes everything durable. The groups are
+//! then notified and may purge their logs up to that point. Every transaction stores the groups' progress
+//! with their state, so the state that survives a crash records which entries it includes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,16 +23,17 @@ use super::failure::FailureFlag;
 use super::progress::Progress;
 use crate::machine::MachineError;
 
-/// How many jobs go into one transaction at most, to bound its answers' delay.
+/// The maximum number of jobs per transaction, which bounds latency.
 const JOBS_MAX: usize = 1024;
 
-/// Work on a group's state. A job that is dropped without [`committed`](Self::committed) has
-/// failed: whoever waits for it sees its channel close, and [`Store::stopped`](super::Store::stopped) says why.
+/// A write to a group's state. A job that is dropped without a call to [`committed`](Self::committed) has
+/// failed: its waiter sees the channel close, and [`Store::stopped`](super::Store::stopped) returns the
+/// reason.
 pub(crate) trait StateJob: Send {
-    /// Writes into the transaction, the group's progress included, and says how far it has come.
+    /// Writes to the transaction, including the group's progress, and returns that progress.
     fn apply(&mut self, state: &WriteTransaction) -> Result<GroupProgress, MachineError>;
 
-    /// The transaction is committed and visible to readers.
+    /// Called once the transaction is committed and visible to readers.
     fn committed(self: Box<Self>);
 }
 
@@ -43,24 +43,24 @@ pub(crate) struct GroupProgress {
     pub(crate) progress: Progress,
 }
 
-/// Where the groups hear what is durable.
+/// The watch channels that publish each group's durable progress.
 pub(super) type DurableWatches = Arc<Mutex<BTreeMap<u64, watch::Sender<Progress>>>>;
 
-/// Counts of the state's work.
+/// The state thread's counters.
 #[derive(Debug, Default)]
 pub(super) struct StateCounts {
     pub(super) commits: AtomicU64,
     pub(super) syncs: AtomicU64,
 }
 
-/// What is sent to the thread.
+/// A message to the state thread.
 pub(crate) enum StateMessage {
     Job(Box<dyn StateJob>),
-    /// Bring everything to the disk at once; the sender hears when it is there.
+    /// Syncs to disk immediately, then notifies the sender.
     Sync(oneshot::Sender<()>),
 }
 
-/// The work on `state.redb`.
+/// The worker that writes `state.redb`.
 pub(super) struct StateWork {
     pub(super) database: Arc<Database>,
     pub(super) failure: FailureFlag,
@@ -70,29 +70,28 @@ pub(super) struct StateWork {
     pub(super) drive: Drive,
 }
 
-/// What the thread has taken and not answered yet.
+/// Messages that have been dequeued but not completed.
 #[derive(Default)]
 struct Taken {
     jobs: Vec<Box<dyn StateJob>>,
-    /// Who waits until everything is on the disk.
+    /// The callers waiting for a sync.
     syncs: Vec<oneshot::Sender<()>>,
 }
 
-/// What is committed but not on the disk yet.
+/// Progress that is committed but not yet synced.
 #[derive(Default)]
 struct Unsynced {
     progress: BTreeMap<u64, Progress>,
-    /// When it has to be on the disk.
+    /// The deadline for the next sync.
     due: Option<Instant>,
 }
 
 impl StateWork {
-    /// Works until every sender is gone, or a transaction fails; brings everything to the disk at
-    /// the end.
+    /// Runs until all senders are dropped, then syncs to disk. Stops early if a transaction fails.
     pub(super) async fn run(self, mut messages: Jobs<StateMessage>) {
         let mut unsynced = Unsynced::default();
-        // Whoever waits for a job asks why it failed as soon as it is dropped. So it is dropped after the reason is there,
-        // also when the thread panics.
+        // A waiter looks up the failure as soon as its job is dropped. Declare `taken` before the guard, so
+        // that jobs are dropped after the failure is recorded, even on a panic.
         let mut taken = Taken::default();
         let _guard = self.failure.guard(Volume::State);
         if let Err(failure) = self.work(&mut messages, &mut taken, &mut unsynced).await {
@@ -150,7 +149,7 @@ impl StateWork {
         if !syncs.is_empty() {
             self.sync(unsynced).await?;
             for done in syncs.drain(..) {
-                // Who does not wait any more does not need to know.
+                // The caller may have stopped waiting.
                 let _ = done.send(());
             }
         }
@@ -175,7 +174,7 @@ impl StateWork {
         Ok(())
     }
 
-    /// Brings what is committed to the disk, and tells the groups.
+    /// Syncs the committed state to disk and notifies the groups.
     async fn sync(&self, unsynced: &mut Unsynced) -> Result<(), StoreFailure> {
         if unsynced.due.take().is_none() {
             return Ok(());
@@ -206,7 +205,7 @@ mod tests {
     use super::*;
     use crate::store::{Store, StoreError, StoreOptions};
 
-    /// Work that goes wrong, and looks for the reason when it is dropped.
+    /// A job that fails, and looks up the store's failure when it is dropped.
     struct Failing {
         panics: bool,
         store: Store,

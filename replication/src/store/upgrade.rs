@@ -1,7 +1,8 @@
-//! Gives an older file the checksums of pages that newer ones have from their beginning.
+//! Adds page checksums to a file created by an older version.
 //!
-//! The database verifies the whole file by its own checksums first, so that nothing is sealed that has rotted already. The
-//! copy takes the old file's name when it is on the disk. Whatever prevents all that, the old file stays and is used as it is.
+//! The database first verifies the whole file with its own checksums, so that existing corruption does not
+//! get valid page checksums. The checksummed copy replaces the old file once it is durable. If verifying or
+//! copying fails, the old file is used unchanged.
 
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -13,10 +14,10 @@ use super::backend_checksummed::{ChecksummedBackend, PAGE, is_checksummed};
 use super::error::StoreError;
 use super::{StoreOptions, Volume, open_above, open_file, open_path, sync_folder};
 
-/// How much is copied at once.
+/// The size of each copied chunk, in bytes.
 const PIECE: usize = 256 * PAGE;
 
-/// Adds the checksums if the file has none. Nobody else may open it meanwhile.
+/// Adds page checksums if the file has none. The caller must have exclusive access to the file.
 pub(super) fn add_checksums(options: &StoreOptions, volume: Volume) -> Result<(), StoreError> {
     let file = options.file(volume);
     if !is_older(&file).map_err(|source| StoreError::Io { file: file.clone(), source })? {
@@ -34,14 +35,14 @@ pub(super) fn add_checksums(options: &StoreOptions, volume: Volume) -> Result<()
     let copied = copy_with_checksums(&file, &copy).and_then(|()| fs::rename(&copy, &file));
     if let Err(error) = copied {
         tracing::warn!(%volume, %error, "the file got no checksums of its pages; the next start tries again");
-        // It may not even be there.
+        // The copy may not exist.
         let _ = fs::remove_file(&copy);
         return Ok(());
     }
     sync_folder(&options.data_dir)
 }
 
-/// Whether there is a database without checksums.
+/// Returns whether the file is a database without page checksums.
 fn is_older(file: &Path) -> io::Result<bool> {
     let mut beginning = Vec::new();
     match File::open(file) {
@@ -54,7 +55,7 @@ fn is_older(file: &Path) -> io::Result<bool> {
 fn copy_with_checksums(file: &Path, copy: &Path) -> io::Result<()> {
     let mut old = File::open(file)?;
     let new = open_path(copy)?;
-    // A copy that was cut off is begun anew.
+    // Discard any partial copy from an interrupted attempt.
     new.set_len(0)?;
     new.set_permissions(old.metadata()?.permissions())?;
     let new = ChecksummedBackend::new(redb::backends::FileBackend::new(new).map_err(io::Error::other)?);
@@ -65,7 +66,7 @@ fn copy_with_checksums(file: &Path, copy: &Path) -> io::Result<()> {
     while offset < length {
         let bytes = piece.len().min(usize::try_from(length - offset).unwrap_or(PIECE));
         old.read_exact(&mut piece[..bytes])?;
-        // What was never written stays a hole in the file.
+        // Skip all-zero pages to keep the file sparse.
         for (page, place) in piece[..bytes].chunks(PAGE).zip((offset..).step_by(PAGE)) {
             if page.iter().any(|byte| *byte != 0) {
                 new.write(place, page)?;
@@ -106,7 +107,7 @@ mod tests {
             drop(old);
             assert!(is_older(&file).unwrap());
             fs::set_permissions(&file, Permissions::from_mode(0o640)).unwrap();
-            // What an earlier try left.
+            // A partial copy from an earlier attempt.
             fs::write(file.with_extension("redb.new"), [1; 100]).unwrap();
 
             for _start in 0..2 {

@@ -1,11 +1,13 @@
-//! `log.witness`: how many commits of `log.redb` are known to have reached the disk.
+//! `log.witness`: the number of `log.redb` commits that are known to be durable.
 //!
-//! After a crash the database undoes a last commit whose checksums do not fit, taking it for one that the power cut in two. It
-//! cannot tell that from a whole commit of which a bit rotted later, and whose buyers were answered. The witness can: it is written
-//! after each commit's fsync, so a log that counts fewer commits has lost one that was whole.
+//! After a crash, the database rolls back a last commit whose checksums do not match, assuming that the write
+//! was torn. It cannot distinguish that from a complete, acknowledged commit that was corrupted later. The
+//! witness can: it is written after each commit's fsync, so a log with a lower commit count has lost a
+//! complete commit.
 //!
-//! It is not synced, which would double what a sale costs the disk. After a power cut it may be some seconds behind, and proves
-//! nothing about those. One that is missing or damaged proves nothing at all.
+//! The witness is not synced, since that would double the disk cost of a sale. After a power failure it may
+//! be a few seconds behind, and proves nothing about those seconds. A missing or corrupt witness proves
+//! nothing at all.
 
 use std::fs::File;
 use std::io;
@@ -18,10 +20,11 @@ use super::{StoreOptions, Volume, open_path};
 pub(super) struct Witness(File);
 
 impl Witness {
-    /// Opens the witness of a log that counts so many commits. A log that counts none is new, or older than witnesses.
+    /// Opens the witness and checks it against the log's commit count. A log with a count of 0 is new or
+    /// predates witnesses.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] when the log had more.
+    /// [`StoreError::Damaged`] if the witness has seen more commits.
     pub(super) fn open(options: &StoreOptions, commits: u64) -> Result<Self, StoreError> {
         let file = options.data_dir.join("log.witness");
         let failed = |source| StoreError::Io { file: file.clone(), source };
@@ -34,12 +37,12 @@ impl Witness {
             );
             return Err(StoreError::Damaged { file: options.file(Volume::Log), damage });
         }
-        // What it saw of another log must not come back after a power cut.
+        // Sync now, so that a count from a different log cannot reappear after a power failure.
         witness.note(commits).and_then(|()| witness.0.sync_data()).map_err(failed)?;
         Ok(witness)
     }
 
-    /// So many commits are on the disk.
+    /// Records that `commits` commits are durable.
     pub(super) fn note(&self, commits: u64) -> io::Result<()> {
         self.0.write_all_at(&record(commits), 0)
     }
@@ -51,12 +54,12 @@ impl Witness {
     }
 }
 
-/// A number of commits, as the witness and the log keep it.
+/// Encodes a commit count, as stored in both the witness and the log.
 pub(super) fn record(commits: u64) -> Vec<u8> {
     seal(0, 0, &commits.to_le_bytes())
 }
 
-/// None if it is damaged.
+/// Decodes a commit count. Returns `None` if the record is corrupt.
 pub(super) fn commits_in(record: &[u8]) -> Option<u64> {
     unseal(0, 0, record).and_then(read_u64).ok()
 }

@@ -1,8 +1,7 @@
-//! XTS (IEEE 1619) over AES-256, for whole blocks.
+//! XTS mode (IEEE 1619) over AES-256, for whole blocks only.
 //!
-//! The blocks of a sector go through the cipher together, so that the processor works on several
-//! at once; a block at a time is three times slower. The tests hold it against the `xts-mode`
-//! crate.
+//! All blocks of a sector are passed to the cipher at once, so that the CPU can process several in parallel.
+//! One block at a time is three times slower. The tests compare the output with the `xts-mode` crate.
 
 use aes::Aes256;
 use aes::cipher::{Array, Block, BlockCipherDecrypt, BlockCipherEncrypt, KeyInit};
@@ -12,7 +11,7 @@ use super::key::StorageKey;
 /// The length of a cipher block, in bytes.
 pub(super) const BLOCK: usize = 16;
 
-/// The two ciphers of XTS.
+/// The data cipher and the tweak cipher of XTS.
 pub(super) struct Xts {
     data: Aes256,
     tweak: Aes256,
@@ -22,13 +21,13 @@ impl Xts {
     pub(super) fn new(key: &StorageKey) -> Self {
         let (data, tweak) = key.halves();
         let cipher = |half: &[u8]| {
-            // A half has 32 bytes, which is the length of an AES-256 key.
+            // Each half is 32 bytes, the length of an AES-256 key.
             Aes256::new_from_slice(half).expect("half a storage key is an AES-256 key")
         };
         Self { data: cipher(data), tweak: cipher(tweak) }
     }
 
-    /// Encrypts a sector in place. Its length is a multiple of [`BLOCK`].
+    /// Encrypts a sector in place. Its length must be a multiple of [`BLOCK`].
     pub(super) fn encrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK]) {
         let first = self.first_mask(tweak);
         let blocks = whole_blocks(sector);
@@ -37,7 +36,7 @@ impl Xts {
         mask(blocks, first);
     }
 
-    /// Decrypts a sector in place. Its length is a multiple of [`BLOCK`].
+    /// Decrypts a sector in place. Its length must be a multiple of [`BLOCK`].
     pub(super) fn decrypt(&self, sector: &mut [u8], tweak: [u8; BLOCK]) {
         let first = self.first_mask(tweak);
         let blocks = whole_blocks(sector);
@@ -59,7 +58,7 @@ fn whole_blocks(sector: &mut [u8]) -> &mut [Block<Aes256>] {
     blocks
 }
 
-/// Masks each block by its tweak: the first one's times α, α², and so on, in GF(2¹²⁸).
+/// XORs each block with its tweak: `first` multiplied by successive powers of α in GF(2¹²⁸).
 fn mask(blocks: &mut [Block<Aes256>], first: u128) {
     let mut tweak = first;
     for block in blocks {

@@ -1,49 +1,49 @@
-//! Chance, by a seed.
+//! Seeded pseudorandom numbers.
 
-/// Small, fast and repeatable (xorshift64*).
+/// A small, fast, deterministic random number generator (xorshift64*).
 #[derive(Clone, Debug)]
 pub struct Dice(u64);
 
 impl Dice {
-    /// Dice whose rolls the seed decides.
+    /// Creates a generator from a seed.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         let mut dice = Self(seed.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
-        // Seeds that are near each other begin alike.
+        // Discard the first outputs, which are similar for similar seeds.
         for _ in 0..8 {
             dice.next();
         }
         dice
     }
 
-    /// Dice of their own, so that what one part rolls does not change what another does.
+    /// Derives an independent generator, so that one component's draws do not affect another's.
     #[must_use]
     pub fn fork(&mut self, label: u64) -> Self {
         Self::new(self.next() ^ label.rotate_left(32))
     }
 
-    /// A number below `sides`, which is not 0.
+    /// Returns a number below `sides`, which must not be 0.
     pub fn roll(&mut self, sides: u64) -> u64 {
         (self.next() >> 16) % sides
     }
 
-    /// A number from `low` to `high`.
+    /// Returns a number from `low` to `high`, inclusive.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.roll(high.saturating_sub(low) + 1)
     }
 
-    /// Whether something happens that happens so many times in a thousand.
+    /// Returns `true` with a probability of `per_mille` in 1,000.
     pub fn chance(&mut self, per_mille: u64) -> bool {
         self.roll(1_000) < per_mille
     }
 
-    /// One of several; none of none.
+    /// Picks a random element, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
         let count = of.len() as u64;
         (count > 0).then(|| &of[self.roll(count) as usize])
     }
 
-    /// A number that is used once.
+    /// Returns a random 128-bit number, for use as a nonce.
     pub fn number(&mut self) -> u128 {
         u128::from(self.next()) << 64 | u128::from(self.next())
     }

@@ -1,7 +1,7 @@
-//! A disk that loses power and rots.
+//! A simulated disk with power failures and corruption.
 //!
-//! What was written and not synced is lost, kept or torn, sector by sector, when the power goes off. Rot turns bits of
-//! what is safe, while nobody looks.
+//! On a power failure, each unsynced sector is either persisted or lost, so writes can be torn. Corruption
+//! silently flips bits in synced data.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -12,12 +12,12 @@ use redb::StorageBackend;
 
 use super::dice::Dice;
 
-/// What a disk writes as one, in bytes.
+/// The unit of atomic writes, in bytes.
 const SECTOR: usize = 512;
-/// What rots together, in bytes: a page of the database.
+/// The unit of corruption, in bytes: one database page.
 const PAGE: usize = 4_096;
 
-/// The power that the disks of a node hang on.
+/// The power supply shared by a node's disks.
 #[derive(Clone, Debug, Default)]
 pub struct Power(Arc<Mutex<Supply>>);
 
@@ -29,7 +29,7 @@ struct Supply {
 }
 
 impl Power {
-    /// Goes off in the middle of this write, sync or change of length, counted from 0.
+    /// Creates a supply that fails during the given write, sync or resize operation, counted from 0.
     #[must_use]
     pub fn cut_at(operation: u64) -> Self {
         let power = Self::default();
@@ -37,24 +37,25 @@ impl Power {
         power
     }
 
-    /// How many writes, syncs and changes of length there were.
+    /// Returns the number of write, sync and resize operations so far.
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.0.lock().operations
     }
 
-    /// Goes off: whatever the node asks of its disks from then on fails.
+    /// Turns the power off. All further disk operations fail.
     pub fn cut(&self) {
         self.0.lock().is_off = true;
     }
 
-    /// Goes off in the middle of one of the next writes, syncs or changes of length.
+    /// Schedules a power failure during a later write, sync or resize, after `operations` more have
+    /// succeeded.
     pub fn cut_after(&self, operations: u64) {
         let mut supply = self.0.lock();
         supply.cut_at = Some(supply.operations + operations);
     }
 
-    /// Whether it is off.
+    /// Returns whether the power is off.
     #[must_use]
     pub fn is_off(&self) -> bool {
         self.0.lock().is_off
@@ -64,7 +65,7 @@ impl Power {
         if self.0.lock().is_off { Err(dead()) } else { Ok(()) }
     }
 
-    /// Counts an operation; `false` when the power goes off at it, an error when it was off before.
+    /// Counts an operation. Returns `false` if the power fails during it, or an error if it was already off.
     fn spend(&self) -> io::Result<bool> {
         let mut supply = self.0.lock();
         if supply.is_off {
@@ -87,7 +88,7 @@ enum Unsynced {
 }
 
 impl Unsynced {
-    /// The pages that are written.
+    /// Returns the pages that this operation writes.
     fn pages(&self) -> std::ops::Range<usize> {
         match self {
             Self::Write { offset, data } => offset / PAGE..(offset + data.len()).div_ceil(PAGE),
@@ -98,16 +99,16 @@ impl Unsynced {
 
 #[derive(Debug, Default)]
 struct Platter {
-    /// What is safe.
+    /// The durable contents.
     synced: Vec<u8>,
-    /// What a reader sees.
+    /// The contents that a reader sees.
     seen: Vec<u8>,
     unsynced: Vec<Unsynced>,
-    /// The pages that were brought to safety last.
+    /// The pages written by the most recent sync.
     latest: BTreeSet<usize>,
 }
 
-/// A disk; clones are the same one.
+/// A simulated disk. Clones are handles to the same disk.
 #[derive(Clone, Debug)]
 pub struct Disk {
     platter: Arc<Mutex<Platter>>,
@@ -115,26 +116,27 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// A disk with this content, on this power.
+    /// Creates a disk with this content and power supply.
     #[must_use]
     pub fn new(content: Vec<u8>, power: &Power) -> Self {
         let platter = Platter { seen: content.clone(), synced: content, ..Platter::default() };
         Self { platter: Arc::new(Mutex::new(platter)), power: power.clone() }
     }
 
-    /// All that was written, synced or not.
+    /// Returns the current contents, including unsynced writes.
     #[must_use]
     pub fn content(&self) -> Vec<u8> {
         self.platter.lock().seen.clone()
     }
 
-    /// The pages that were brought to safety last, without the file's first one.
+    /// Returns the pages written by the most recent sync, excluding the file's first page.
     #[must_use]
     pub fn latest(&self) -> BTreeSet<usize> {
         self.platter.lock().latest.clone()
     }
 
-    /// What a power cut leaves: of the unsynced operations nothing, everything, or any mix of sectors.
+    /// Returns the contents after a power failure, in which none, all, or a random subset of the unsynced
+    /// sectors survive.
     #[must_use]
     pub fn survivors(&self, dice: &mut Dice) -> Vec<u8> {
         let platter = self.platter.lock();
@@ -171,9 +173,10 @@ fn keep_some(content: &mut [u8], offset: usize, data: &[u8], keep_of_4: u64, dic
     }
 }
 
-/// Turns some bits in some pages of what stands on a disk, but in none of those that are spared; gives how many pages.
+/// Flips bits in up to `pages` random pages, skipping the `spared` ones. Returns the number of pages
+/// corrupted.
 pub fn rot(content: &mut [u8], pages: u64, spared: &BTreeSet<usize>, dice: &mut Dice) -> u64 {
-    // The first page says what the file is; a disk that loses it is seen by anybody.
+    // Skip the first page: it is the file header, and its corruption would be obvious.
     let count = (content.len() / PAGE) as u64;
     if count < 2 {
         return 0;
@@ -224,7 +227,7 @@ impl StorageBackend for Disk {
         let Platter { synced, unsynced, latest, .. } = &mut *platter;
         let pages = unsynced.iter().flat_map(Unsynced::pages).filter(|page| *page > 0);
         let pages: BTreeSet<usize> = pages.collect();
-        // A first page alone says that the file is open, or closed.
+        // Ignore syncs of only the first page, which just mark the file as open or closed.
         if !pages.is_empty() {
             *latest = pages;
         }

@@ -1,4 +1,5 @@
-//! For tests, benchmarks and simulations: a disk that loses power and rots, chance by a seed, and the smallest machine.
+//! Support for tests, benchmarks and simulations: a disk with power failures and corruption, a seeded random
+//! number generator, and a minimal state machine.
 
 mod dice;
 mod disk;

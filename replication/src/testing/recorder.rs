@@ -1,4 +1,4 @@
-//! A machine that does as little as a machine can: each command becomes a row.
+//! A minimal state machine that stores each command as a row.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::{Digest, DigestAt, Machine, MachineError, Position, TableVisitor};
 
 const RECORDS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("g1.records");
 
-/// Writes each command under the next number, which is the answer.
+/// A state machine that stores each command under the next sequence number and returns that number.
 #[derive(Debug, Default)]
 pub struct Recorder {
     next: u64,

@@ -1,4 +1,4 @@
-//! One question, one answer, on a stream of its own.
+//! Request-response calls, each on its own stream.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use super::error::TransportError;
 use super::kind::Kind;
 use crate::identity::NodeId;
 
-/// Asks a peer and waits for its answer, for no longer than the deadline in all.
+/// Sends a request to a peer and waits for the response. `deadline` limits the whole call.
 ///
 /// # Errors
-/// [`TransportError::may_have_arrived`] says whether the peer may have acted.
+/// Use [`TransportError::may_have_arrived`] to check whether the peer may have acted on the request.
 pub async fn call(
     transport: &dyn Transport,
     to: NodeId,
@@ -22,7 +22,7 @@ pub async fn call(
     deadline: Duration,
 ) -> Result<Bytes, TransportError> {
     let ends_at = tokio::time::Instant::now() + deadline;
-    // Has the deadline itself; while it lasts, nothing was sent.
+    // `open` enforces the deadline itself, and its timeout error means that nothing was sent.
     let mut stream = transport.open(to, kind, deadline).await?;
     let exchange = async {
         stream.sender.send(question).await?;
@@ -36,10 +36,10 @@ pub async fn call(
     tokio::time::timeout_at(ends_at, exchange).await.unwrap_or(Err(TransportError::Late { peer: to }))
 }
 
-/// The other side of [`call`]: reads the question and sends what `answer` makes of it.
+/// Serves a [`call`]: reads the request, passes it to `answer`, and sends the result.
 ///
 /// # Errors
-/// When the stream breaks or ends without a question.
+/// Fails if the stream breaks or ends without a request.
 pub async fn answer_call<F>(
     mut stream: Duplex,
     from: NodeId,

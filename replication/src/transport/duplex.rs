@@ -1,4 +1,4 @@
-//! The two ends of a stream.
+//! The sending and receiving halves of a stream.
 
 use std::fmt;
 
@@ -7,26 +7,28 @@ use futures_util::future::BoxFuture;
 
 use super::error::TransportError;
 
-/// A two-way stream of frames. Dropping a half without finishing it resets it: the peer sees the stream break.
+/// A bidirectional stream of frames. Dropping an unfinished half resets it, which the peer sees as a broken
+/// stream.
 pub struct Duplex {
-    /// To the peer.
+    /// Sends frames to the peer.
     pub sender: Box<dyn FrameSender>,
-    /// From the peer.
+    /// Receives frames from the peer.
     pub receiver: Box<dyn FrameReceiver>,
 }
 
 /// Sends frames in order.
 pub trait FrameSender: Send {
-    /// Sends a frame; waits while the peer is behind.
+    /// Sends a frame, waiting while the peer applies backpressure.
     fn send(&mut self, frame: Bytes) -> BoxFuture<'_, Result<(), TransportError>>;
 
-    /// Says that no more frames follow. The receiver sees the end after the last frame.
+    /// Ends the stream. The receiver sees the end after the last frame.
     fn finish(&mut self) -> Result<(), TransportError>;
 }
 
 /// Receives frames in order.
 pub trait FrameReceiver: Send {
-    /// The next frame; none after the peer has finished. An error is an end too, but not an orderly one.
+    /// Returns the next frame, or `None` once the peer has finished. An error also ends the stream, but
+    /// abnormally.
     fn receive(&mut self) -> BoxFuture<'_, Result<Option<Bytes>, TransportError>>;
 }
 

@@ -1,38 +1,38 @@
-//! What can go wrong between nodes.
+//! Transport errors.
 
 use crate::identity::NodeId;
 
-/// Why something did not reach a peer, or its answer did not come back.
+/// An error sending to a peer or receiving its response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TransportError {
-    /// There is no way to the peer. Nothing was sent.
+    /// The peer is unreachable. Nothing was sent.
     #[error("{peer} cannot be reached: {reason}")]
     Unreachable {
-        /// Who.
+        /// The unreachable peer.
         peer: NodeId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// The stream ended before it was finished. What was sent may have arrived.
+    /// The stream ended prematurely. The data sent may have arrived.
     #[error("the stream with {peer} broke: {reason}")]
     Broken {
-        /// With whom.
+        /// The peer at the other end.
         peer: NodeId,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// It took too long. What was sent may have arrived.
+    /// The operation timed out. The data sent may have arrived.
     #[error("{peer} did not answer in time")]
     Late {
-        /// Who.
+        /// The peer that did not respond.
         peer: NodeId,
     },
-    /// The frame is longer than frames may be. Nothing was sent.
+    /// The frame exceeds the size limit. Nothing was sent.
     #[error("a frame of {bytes} bytes is longer than {bytes_max}")]
     TooLarge {
-        /// How long it is.
+        /// The frame's size, in bytes.
         bytes: usize,
-        /// How long it may be.
+        /// The size limit, in bytes.
         bytes_max: usize,
     },
     /// The transport was closed. Nothing was sent.
@@ -41,7 +41,7 @@ pub enum TransportError {
 }
 
 impl TransportError {
-    /// Whether the peer may have got, and acted on, what was sent.
+    /// Returns whether the peer may have received and acted on the data sent.
     #[must_use]
     pub const fn may_have_arrived(&self) -> bool {
         match self {

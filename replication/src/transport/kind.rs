@@ -1,30 +1,31 @@
-//! What travels.
+//! The kinds of traffic between nodes.
 
-/// The kind of a datagram, a message or a stream. Numbers stay for ever: nodes of several versions speak with each other.
+/// The kind of a datagram, message or stream. The numbers must never change, because nodes of different
+/// versions communicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Kind {
-    /// Votes, appends and hand-overs of groups.
+    /// Raft votes, appends and leadership transfers.
     Consensus = 1,
-    /// A group's state on its way to a replica that is too far behind.
+    /// Snapshots of a group's state, sent to lagging replicas.
     Snapshot = 2,
-    /// Who is alive.
+    /// Membership and failure detection.
     Membership = 3,
-    /// What nodes tell of themselves.
+    /// Gossip of per-node values.
     Gossip = 4,
-    /// Changes of the feed as they happen.
+    /// Feed changes, pushed as they happen.
     FeedBroadcast = 5,
-    /// Ranges and snapshots of the feed, asked for.
+    /// Requests for feed ranges and snapshots.
     FeedPull = 6,
-    /// Requests on their way to the node that can answer them.
+    /// Requests forwarded to the node that can serve them.
     Forward = 7,
     /// Live seat maps.
     Seats = 8,
-    /// A node that wants to become one of the cluster. The only kind that a peer without a certificate may open.
+    /// Requests to join the cluster. The only kind that a peer without a certificate may open.
     Join = 9,
-    /// What operators ask one node about another.
+    /// Operator requests that one node relays to another.
     Admin = 10,
-    /// Files of pictures.
+    /// Image files.
     Pictures = 11,
 }
 
@@ -44,19 +45,19 @@ impl Kind {
         Self::Pictures,
     ];
 
-    /// The kind with this number, if this version knows one.
+    /// Returns the kind with this number, if this version knows it.
     #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
-    /// The kind's number on the wire.
+    /// Returns the kind's number on the wire.
     #[must_use]
     pub const fn number(self) -> u8 {
         self as u8
     }
 
-    /// Who goes first when the line is full: the higher.
+    /// Returns the send priority. Higher values go first when the connection is congested.
     #[must_use]
     pub const fn priority(self) -> i32 {
         match self {

@@ -1,17 +1,18 @@
-//! How nodes speak with each other: datagrams, one-way messages and two-way streams between nodes that know who the
-//! other is.
+//! Node-to-node communication: datagrams, one-way messages and bidirectional streams between mutually
+//! authenticated nodes.
 //!
-//! | what | promise | used for |
+//! | type | guarantee | used for |
 //! |---|---|---|
-//! | datagram | may be lost, doubled, reordered; at most [`DATAGRAM_BYTES_MAX`] | membership |
-//! | message | one frame on a stream of its own; whole or not at all, no order among them | gossip, broadcasts |
-//! | stream | frames both ways, in order, with back-pressure | consensus, pulls, subscriptions, forwarded requests |
+//! | datagram | may be lost, duplicated or reordered; at most [`DATAGRAM_BYTES_MAX`] | membership |
+//! | message | one frame on its own stream; delivered whole or not at all, in any order | gossip, broadcasts |
+//! | stream | frames in both directions, in order, with backpressure | consensus, pulls, subscriptions, forwarded requests |
 //!
-//! Everything that travels says its [`Kind`], which also gives its priority. A node registers what it answers to in its
-//! [`Switch`] before its transport starts. Two implementations pass one suite of tests: over
-//! [QUIC](QuicTransport), and [in memory](MemoryNetwork) for simulation.
+//! All traffic is tagged with a [`Kind`], which also sets its priority. A node registers its handlers in a
+//! [`Switch`] before starting its transport. Two implementations pass the same test suite: one over
+//! [QUIC](QuicTransport), and one [in memory](MemoryNetwork) for simulation.
 //!
-//! **Architecture invariant**: nothing here knows what is in a frame, and no call waits longer than its deadline.
+//! **Architecture invariant**: the transport never interprets frame contents, and no call waits longer than
+//! its deadline.
 
 mod call;
 mod duplex;
@@ -39,29 +40,31 @@ pub use self::starts::{Standing, Starts};
 pub use self::switch::Switch;
 use crate::identity::NodeId;
 
-/// The longest datagram, its kind not counted: what fits a QUIC datagram on every path.
+/// The maximum size of a datagram in bytes, excluding its kind. This fits in a QUIC datagram on any path.
 pub const DATAGRAM_BYTES_MAX: usize = 1_150;
-/// The longest frame of a message or a stream. A peer that announces more is cut off.
+/// The maximum size of a message or stream frame, in bytes. A stream that declares a larger frame is
+/// rejected.
 pub const FRAME_BYTES_MAX: usize = 32 << 20;
 
-/// A node's way to its peers.
+/// A node's means of communicating with its peers.
 pub trait Transport: fmt::Debug + Send + Sync + 'static {
-    /// This node.
+    /// Returns this node's id.
     fn node(&self) -> NodeId;
 
-    /// Says where a peer is. Connections are made when they are needed, and made again when they break.
+    /// Sets a peer's socket address. Connections are established on demand and reestablished when they break.
     fn set_address(&self, peer: NodeId, address: SocketAddr);
 
-    /// Where a peer is, as far as this node was told.
+    /// Returns a peer's socket address, if one was set.
     fn address(&self, peer: NodeId) -> Option<SocketAddr>;
 
-    /// Closes the connection to a peer that left for good, and takes none of it any more.
+    /// Closes the connection to a peer that has left permanently, and rejects its future connections.
     fn forget(&self, peer: NodeId);
 
-    /// Sends a datagram, perhaps. Never waits; what cannot be sent is dropped and counted.
+    /// Sends a datagram on a best-effort basis. Never blocks; a datagram that cannot be sent is dropped and
+    /// counted.
     fn send_datagram(&self, to: NodeId, kind: Kind, payload: Bytes);
 
-    /// Sends one frame on a stream of its own; resolves when the transport has taken it.
+    /// Sends one frame on its own stream. Resolves when the transport has accepted it.
     fn send_message(
         &self,
         to: NodeId,
@@ -70,7 +73,7 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
         deadline: Duration,
     ) -> BoxFuture<'static, Result<(), TransportError>>;
 
-    /// Opens a two-way stream. The deadline is for the opening; what follows has deadlines of its own.
+    /// Opens a bidirectional stream. The deadline only covers opening; later operations need their own.
     fn open(
         &self,
         to: NodeId,
@@ -78,15 +81,16 @@ pub trait Transport: fmt::Debug + Send + Sync + 'static {
         deadline: Duration,
     ) -> BoxFuture<'static, Result<Duplex, TransportError>>;
 
-    /// The measured round trip to a peer; none while there is no connection.
+    /// Returns the measured round-trip time to a peer, or `None` if there is no connection.
     fn round_trip(&self, peer: NodeId) -> Option<Duration>;
 
-    /// Whether a peer has shown the certificate of a [confined](crate::trust) node. That is known before anything of it arrives,
-    /// and once a stream to it is open. Where there are no certificates, nobody has.
+    /// Returns whether a peer presented the certificate of a [confined](crate::trust) node. This is known
+    /// before any of its data is delivered, and as soon as a stream to it is open. Always `false` for
+    /// transports without certificates.
     fn is_confined(&self, _peer: NodeId) -> bool {
         false
     }
 
-    /// Closes all connections in order; nothing arrives any more after it.
+    /// Closes all connections gracefully. Nothing is delivered afterward.
     fn close(&self) -> BoxFuture<'static, ()>;
 }

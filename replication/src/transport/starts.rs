@@ -1,8 +1,8 @@
-//! Which start of each peer this node met last.
+//! Detects outdated and duplicate copies of a node by tracking each peer's latest start.
 //!
-//! A node that was put back from an older copy of its folder has forgotten what it promised, and a copy of one that runs would
-//! vote a second time. Both call themselves as they always did. So a node says which of its [`Start`]s this is, and its peers
-//! remember the last one that they met.
+//! A node restored from an older copy of its data folder has forgotten its votes and acknowledgments, and a
+//! copy of a running node would vote twice. Both use the original node id. Each node therefore announces its
+//! current [`Start`], and its peers remember the latest one that they have seen.
 
 use std::collections::BTreeMap;
 
@@ -10,39 +10,39 @@ use tokio::sync::watch;
 
 use crate::identity::{NodeId, Start};
 
-/// What a node knows of its peers' starts.
+/// The latest known start of each peer.
 #[derive(Debug)]
 pub struct Starts(watch::Sender<BTreeMap<NodeId, Start>>);
 
-/// How a start stands to the last one that was met of the same node.
+/// How a node's announced start compares with its latest known one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It is the same, or the node tells none.
+    /// It is the same start, or the node announces none.
     Same,
-    /// It came later.
+    /// It is a later start.
     Later,
-    /// It comes from before, or from another copy of the node.
+    /// It is an earlier start, or comes from another copy of the node.
     Outdated,
 }
 
 impl Starts {
-    /// Begins with what is remembered.
+    /// Creates the record from previously stored starts.
     #[must_use]
     pub fn new(known: BTreeMap<NodeId, Start>) -> Self {
         Self(watch::Sender::new(known))
     }
 
-    /// What is known, and every change of it, to be remembered.
+    /// Returns a watch on the known starts, so that the caller can persist them.
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<BTreeMap<NodeId, Start>> {
         self.0.subscribe()
     }
 
-    /// Compares a start with the last one; nodes of earlier versions tell none.
+    /// Compares an announced start with the latest known one. Nodes on older versions announce none.
     #[must_use]
     pub fn compare(&self, node: NodeId, said: Option<Start>) -> Standing {
         match (self.0.borrow().get(&node), said) {
-            // A node that runs for long is given higher numbers meanwhile.
+            // Match on the nonce, because a long-running node increases its counter without restarting.
             (Some(known), Some(said)) if said.nonce == known.nonce => Standing::Same,
             (Some(known), Some(said)) if said.number <= known.number => Standing::Outdated,
             (_, Some(_)) => Standing::Later,
@@ -50,7 +50,7 @@ impl Starts {
         }
     }
 
-    /// Notes that a node was met; an earlier start than the known one changes nothing.
+    /// Records a peer's start if it is later than the known one.
     pub fn meet(&self, node: NodeId, said: Option<Start>) {
         let Some(said) = said else { return };
         self.0.send_if_modified(|known| {
@@ -87,7 +87,7 @@ mod tests {
         starts.meet(node, start(5, 51));
         starts.meet(node, start(4, 40));
         assert_eq!(starts.compare(node, start(5, 50)), Standing::Same);
-        // It goes on running: a copy of its folder from meanwhile has a number that counts no longer.
+        // The node keeps running, which outdates any copy of its data folder made in the meantime.
         starts.meet(node, start(7, 50));
         assert_eq!(starts.compare(node, start(6, 60)), Standing::Outdated);
     }

@@ -1,4 +1,4 @@
-//! Who takes what arrives.
+//! Dispatch of incoming traffic to handlers.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,10 +15,10 @@ use crate::identity::NodeId;
 type OnFrame = Arc<dyn Fn(NodeId, Bytes) + Send + Sync>;
 type OnStream = Arc<dyn Fn(NodeId, Duplex) + Send + Sync>;
 
-/// What a node answers to, by kind. What nobody registered for is refused and counted.
+/// A node's handlers for incoming traffic, by kind. Traffic without a handler is rejected and counted.
 ///
-/// The functions are called on the transport's tasks and must not wait: they hand over to a task or a queue of their own,
-/// which bounds what it takes.
+/// Handlers run on the transport's tasks and must not block. They should pass the work to their own task or
+/// bounded queue.
 #[derive(Default)]
 pub struct Switch {
     datagrams: RwLock<BTreeMap<Kind, OnFrame>>,
@@ -28,53 +28,53 @@ pub struct Switch {
 }
 
 impl Switch {
-    /// A switch that refuses everything.
+    /// Creates a switch without handlers, which rejects everything.
     #[must_use]
     pub fn new() -> Arc<Self> {
         Arc::default()
     }
 
-    /// Registers for datagrams of a kind, in place of who was registered before.
+    /// Sets the handler for datagrams of a kind, replacing any previous one.
     pub fn on_datagram(&self, kind: Kind, take: impl Fn(NodeId, Bytes) + Send + Sync + 'static) {
         self.datagrams.write().insert(kind, Arc::new(take));
     }
 
-    /// Registers for messages of a kind, in place of who was registered before.
+    /// Sets the handler for messages of a kind, replacing any previous one.
     pub fn on_message(&self, kind: Kind, take: impl Fn(NodeId, Bytes) + Send + Sync + 'static) {
         self.messages.write().insert(kind, Arc::new(take));
     }
 
-    /// Registers for streams of a kind that a peer opens, in place of who was registered before.
+    /// Sets the handler for incoming streams of a kind, replacing any previous one.
     pub fn on_stream(&self, kind: Kind, take: impl Fn(NodeId, Duplex) + Send + Sync + 'static) {
         self.streams.write().insert(kind, Arc::new(take));
     }
 
-    /// Forgets who was registered, and with it what they hold: from here on everything is refused.
+    /// Drops all handlers, along with anything they hold. All further traffic is rejected.
     pub fn clear(&self) {
         self.datagrams.write().clear();
         self.messages.write().clear();
         self.streams.write().clear();
     }
 
-    /// Hands over a datagram. Called by transports.
+    /// Dispatches a datagram. Called by transports.
     pub fn datagram(&self, from: NodeId, kind: Kind, payload: Bytes) {
         let take = self.datagrams.read().get(&kind).cloned();
         self.counted(take, |take| take(from, payload));
     }
 
-    /// Hands over a message. Called by transports.
+    /// Dispatches a message. Called by transports.
     pub fn message(&self, from: NodeId, kind: Kind, payload: Bytes) {
         let take = self.messages.read().get(&kind).cloned();
         self.counted(take, |take| take(from, payload));
     }
 
-    /// Hands over a stream; a refused one breaks for the peer. Called by transports.
+    /// Dispatches a stream. If there is no handler, the peer sees the stream break. Called by transports.
     pub fn stream(&self, from: NodeId, kind: Kind, stream: Duplex) {
         let take = self.streams.read().get(&kind).cloned();
         self.counted(take, |take| take(from, stream));
     }
 
-    /// How much arrived that nobody had registered for.
+    /// Returns the number of datagrams, messages and streams that had no handler.
     #[must_use]
     pub fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)

@@ -17,52 +17,55 @@ use super::error::TrustError;
 use super::name::{CONFINED, ClusterName, cluster_of};
 use crate::identity::{NodeId, Start};
 
-/// How long an authority lasts. It is not renewed: all nodes, and all tokens, trust exactly this certificate.
+/// The lifetime of an authority. It is never renewed, because all nodes and join tokens pin this exact
+/// certificate.
 const LIFETIME: Duration = Duration::from_secs(50 * 365 * 24 * 3600);
-/// How far clocks may be apart when something is issued on one node and checked on another. A node whose clock is wrong must reach
-/// the others, to learn it.
+/// The tolerated clock skew between the node that issues a certificate and the one that verifies it. A node
+/// with a wrong clock must be able to reach its peers to find out that it is wrong.
 const CLOCKS_APART: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// Signs the certificates of a cluster's nodes.
+/// The certificate authority that signs the certificates of a cluster's nodes.
 ///
-/// Every member that is not confined holds it, so that any of them can admit a newcomer and each renews its own certificate.
+/// Every member that is not confined holds it, so that any of them can admit a new node and each can renew
+/// its own certificate.
 pub struct ClusterAuthority {
     cluster: ClusterName,
     certificate: CertificateDer<'static>,
-    /// PKCS #8.
+    /// The private key, in PKCS #8.
     key: Zeroizing<Vec<u8>>,
 }
 
-/// From when until when a certificate is good.
+/// The validity period of a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
-    /// The first instant.
+    /// The start of the period.
     pub from: SystemTime,
-    /// The last instant.
+    /// The end of the period, inclusive.
     pub until: SystemTime,
 }
 
 impl Validity {
-    /// What a node's certificate lives unless something else is asked for.
+    /// The default lifetime of a node certificate.
     pub const NODE_LIFETIME: Duration = Duration::from_secs(90 * 24 * 3600);
 
-    /// For a lifetime from this instant on, and a year before it, since clocks differ.
+    /// Returns a period that ends `lifetime` after `now`, and starts a year before `now` to tolerate clock
+    /// skew.
     #[must_use]
     pub fn starting(now: SystemTime, lifetime: Duration) -> Self {
         Self { from: now.checked_sub(CLOCKS_APART).unwrap_or(SystemTime::UNIX_EPOCH), until: now + lifetime }
     }
 
-    /// How long it is good from when it was issued on.
+    /// Returns the time from issuance to expiry.
     pub(super) fn lifetime(self) -> Duration {
         self.until.duration_since(self.from + CLOCKS_APART).unwrap_or_default()
     }
 }
 
 impl ClusterAuthority {
-    /// Makes the authority of a cluster that begins.
+    /// Creates the authority of a new cluster.
     ///
     /// # Errors
-    /// When the name cannot stand in a certificate.
+    /// Fails if the cluster name is not valid in a certificate.
     pub fn create(cluster: &str, now: SystemTime) -> Result<Self, TrustError> {
         let cluster = ClusterName::parse(cluster)?;
         let mut key = KeyPair::generate_for(&PKCS_ED25519).map_err(TrustError::Issue)?;
@@ -75,10 +78,10 @@ impl ClusterAuthority {
         Ok(Self { cluster, certificate: certificate?.into(), key: kept })
     }
 
-    /// Reads what [`to_pem`](Self::to_pem) wrote.
+    /// Parses the output of [`to_pem`](Self::to_pem).
     ///
     /// # Errors
-    /// When the certificate or the key is missing, damaged, or they do not belong together.
+    /// Fails if the certificate or key is missing or malformed, or if they do not match.
     pub fn from_pem(pem: &str) -> Result<Self, TrustError> {
         let certificate = CertificateDer::from_pem_slice(pem.as_bytes())
             .map_err(|_not_there| TrustError::Missing("authority's certificate"))?;
@@ -86,51 +89,52 @@ impl ClusterAuthority {
             .map_err(|_not_there| TrustError::Missing("authority's private key"))?;
         let key = Zeroizing::new(key.secret_pkcs8_der().to_vec());
         let authority = Self { cluster: cluster_of(&certificate)?, certificate, key };
-        // A key of another authority would sign what nobody trusts.
+        // Check that the key matches the certificate. Otherwise it would sign certificates that no node
+        // trusts.
         let probe = Validity { from: SystemTime::UNIX_EPOCH, until: SystemTime::UNIX_EPOCH + LIFETIME };
         authority.issue(NodeId(1), probe)?.check_signature()?;
         Ok(authority)
     }
 
-    /// Certificate and private key. **Whoever has this text can become any node.**
+    /// Returns the certificate and private key as PEM. **Anyone who has this text can impersonate any node.**
     #[must_use]
     pub fn to_pem(&self) -> Zeroizing<String> {
         let key = private_key_pem(&self.key);
         Zeroizing::new(format!("{}{}", self.certificate_pem(), *key))
     }
 
-    /// The certificate alone, which is no secret.
+    /// Returns only the certificate as PEM, which is not secret.
     #[must_use]
     pub fn certificate_pem(&self) -> String {
         super::credentials::certificate_pem(&self.certificate)
     }
 
-    /// What names this authority: tokens pin it.
+    /// Returns the fingerprint that identifies this authority. Join tokens pin it.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(&self.certificate)
     }
 
-    /// The cluster's name.
+    /// Returns the cluster name.
     #[must_use]
     pub fn cluster(&self) -> &str {
         self.cluster.as_str()
     }
 
-    /// Makes a key for a node, and the certificate that names it.
+    /// Generates a key for a node and issues a certificate for it.
     ///
     /// # Errors
-    /// When the operating system gives no randomness, or for node 0, which is nobody.
+    /// Fails if the operating system provides no randomness, or for the reserved node id 0.
     pub fn issue(&self, node: NodeId, validity: Validity) -> Result<NodeIdentity, TrustError> {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(TrustError::Issue)?;
         self.sign(node, validity, None, key)
     }
 
-    /// The certificate of one of a node's starts. Its key is the one that the node had, so that its peers see that connections
-    /// with its earlier start are over.
+    /// Issues a certificate for one start of a node. It reuses the node's existing key, so that the node can
+    /// reset its peers' connections to its earlier start.
     ///
     /// # Errors
-    /// As [`issue`](Self::issue).
+    /// Same as [`issue`](Self::issue).
     pub fn issue_for(
         &self,
         before: &NodeIdentity,
@@ -140,10 +144,11 @@ impl ClusterAuthority {
         self.sign(before.node(), validity, Some(start), signing_key(before.key(), "node's private key")?)
     }
 
-    /// The certificate of a confined node for its public Ed25519 key, and the authority's own, as PEM. Neither is a secret.
+    /// Issues a certificate for a confined node's public Ed25519 key. Returns it and the authority's
+    /// certificate as PEM. Neither is secret.
     ///
     /// # Errors
-    /// When it cannot be signed.
+    /// Fails if the certificate cannot be signed.
     pub fn issue_confined(
         &self,
         node: NodeId,

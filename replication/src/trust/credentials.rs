@@ -1,4 +1,4 @@
-//! What a node proves itself with.
+//! A node's TLS credentials.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use super::name::{ClusterName, NodeCertificate, cluster_of};
 use super::tls;
 use crate::identity::{NodeId, Start};
 
-/// What stands before the 32 bytes of a private Ed25519 key in PKCS #8 (RFC 8410, section 7).
+/// The PKCS #8 prefix that precedes the 32 bytes of a private Ed25519 key (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
-/// A node's certificate, its authority's, and the node's private key.
+/// A node's certificate and private key, and its authority's certificate.
 #[derive(Clone)]
 pub struct NodeIdentity {
     node: NodeId,
@@ -29,7 +29,7 @@ pub struct NodeIdentity {
     start: Option<Start>,
     certificate: CertificateDer<'static>,
     authority: CertificateDer<'static>,
-    /// PKCS #8.
+    /// The private key, in PKCS #8.
     key: Zeroizing<Vec<u8>>,
 }
 
@@ -49,11 +49,11 @@ impl NodeIdentity {
         Ok(Self { node, cluster, validity, start, certificate, authority, key })
     }
 
-    /// Reads what [`to_pem`](Self::to_pem) wrote.
+    /// Parses the output of [`to_pem`](Self::to_pem).
     ///
     /// # Errors
-    /// When something is missing, damaged, or does not belong together. A certificate that ended is read: the
-    /// node still knows who it is, and renews it.
+    /// Fails if a part is missing or malformed, or if the parts do not match. An expired certificate is
+    /// accepted, so that the node still knows its id and can renew it.
     pub fn from_pem(pem: &str) -> Result<Self, TrustError> {
         let mut certificates = CertificateDer::pem_slice_iter(pem.as_bytes());
         let mut next = |what| match certificates.next() {
@@ -70,50 +70,52 @@ impl NodeIdentity {
         Ok(identity)
     }
 
-    /// Puts what [`issue_confined`](super::ClusterAuthority::issue_confined) made together with the private Ed25519 key.
+    /// Combines the output of [`issue_confined`](super::ClusterAuthority::issue_confined) with the private
+    /// Ed25519 key.
     ///
     /// # Errors
-    /// As [`from_pem`](Self::from_pem).
+    /// Same as [`from_pem`](Self::from_pem).
     pub fn from_issued(certificates: &str, key: &[u8; 32]) -> Result<Self, TrustError> {
         let key = private_key_pem(&Zeroizing::new([&PKCS8_HEAD[..], key].concat()));
         Self::from_pem(&Zeroizing::new([certificates, key.as_str()].concat()))
     }
 
-    /// The node's certificate, its authority's, and the node's private key. **Whoever has this text is the node.**
+    /// Returns both certificates and the node's private key as PEM. **Anyone who has this text can
+    /// impersonate the node.**
     #[must_use]
     pub fn to_pem(&self) -> Zeroizing<String> {
         let (certificate, authority) = (certificate_pem(&self.certificate), certificate_pem(&self.authority));
         Zeroizing::new(format!("{certificate}{authority}{}", *private_key_pem(&self.key)))
     }
 
-    /// The node.
+    /// Returns the node id.
     #[must_use]
     pub const fn node(&self) -> NodeId {
         self.node
     }
 
-    /// The cluster's name.
+    /// Returns the cluster name.
     #[must_use]
     pub fn cluster(&self) -> &str {
         self.cluster.as_str()
     }
 
-    /// From when until when it is good.
+    /// Returns the certificate's validity period.
     #[must_use]
     pub const fn validity(&self) -> Validity {
         self.validity
     }
 
-    /// What names the authority that issued it.
+    /// Returns the fingerprint of the issuing authority.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(&self.authority)
     }
 
-    /// The chain and the key as rustls wants them.
+    /// Returns the certificate chain and key in the form that rustls uses.
     ///
     /// # Errors
-    /// When the key is damaged, or is not the certificate's.
+    /// Fails if the key is malformed or does not match the certificate.
     pub fn certified_key(&self) -> Result<Arc<CertifiedKey>, TrustError> {
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(&self.key[..]));
         let key = rustls::crypto::ring::sign::any_supported_type(&key)?;
@@ -126,7 +128,7 @@ impl NodeIdentity {
         &self.key
     }
 
-    /// Which of the node's starts it is for, if it says so.
+    /// Returns the start that the certificate was issued for, if it names one.
     #[must_use]
     pub const fn start(&self) -> Option<Start> {
         self.start
@@ -140,12 +142,12 @@ impl NodeIdentity {
         &self.cluster
     }
 
-    /// A key of this purpose that only this node's key gives.
+    /// Derives a key for `purpose` from this node's private key.
     pub(crate) fn derived_key(&self, purpose: &str) -> Zeroizing<[u8; 32]> {
         Zeroizing::new(blake3::derive_key(purpose, &self.key))
     }
 
-    /// Whether the authority signed this certificate and the key is its own.
+    /// Verifies that the authority signed the certificate and that the key matches it.
     pub(super) fn check_signature(&self) -> Result<(), TrustError> {
         self.certified_key()?;
         let instant = self.validity.from + Duration::from_secs(1);
@@ -166,13 +168,13 @@ pub(super) fn certificate_pem(certificate: &CertificateDer<'_>) -> String {
 }
 
 pub(super) fn private_key_pem(key: &[u8]) -> Zeroizing<String> {
-    // Long enough that it never moves and leaves nothing behind.
+    // Reserve enough capacity to avoid reallocation, which would leave key material in freed memory.
     let mut pem = Zeroizing::new(String::with_capacity(1_024));
     write_pem(&mut pem, "PRIVATE KEY", key);
     pem
 }
 
-/// RFC 7468.
+/// Appends a PEM block (RFC 7468).
 fn write_pem(pem: &mut String, label: &str, der: &[u8]) {
     let armour = |pem: &mut String, edge: &str| {
         for part in ["-----", edge, " ", label, "-----\n"] {

@@ -1,51 +1,51 @@
-//! What can be wrong with certificates and keys.
+//! Certificate and key errors.
 
 use crate::identity::NodeId;
 
-/// Why an authority or an identity could not be made, read or put in place.
+/// An error creating, parsing or installing an authority or a node identity.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TrustError {
-    /// The cluster's name cannot stand in a certificate.
+    /// The cluster name is not valid in a certificate.
     #[error(
         "{0:?} cannot be a cluster's name: use 1 to 40 small letters, digits and hyphens, beginning with a letter"
     )]
     ClusterName(String),
-    /// The text does not hold what it should.
+    /// The PEM text lacks a required part.
     #[error("the text holds no {0}; it may be cut off, or another file")]
     Missing(&'static str),
-    /// The text holds something that is damaged.
+    /// A certificate or key is malformed.
     #[error("the {what} cannot be read: {reason}")]
     Damaged {
-        /// What.
+        /// The part that is malformed.
         what: &'static str,
-        /// Why.
+        /// The parser's error message.
         reason: String,
     },
-    /// The certificate is not one that a cluster's authority makes.
+    /// The certificate does not name a node of the cluster.
     #[error("the certificate names no node of a cluster")]
     Nameless,
-    /// The identity is another node's or another cluster's.
+    /// The identity belongs to another node or cluster.
     #[error("this is the identity of {found} of another node or cluster; {expected} keeps its own")]
     Foreign {
-        /// Whose identity is in place.
+        /// The node whose identity is installed.
         expected: NodeId,
-        /// Whose was offered.
+        /// The node whose identity was offered.
         found: NodeId,
     },
-    /// A certificate could not be made.
+    /// A certificate could not be issued.
     #[error("the certificate could not be made")]
     Issue(#[source] rcgen::Error),
     /// The key or the certificate cannot be used for TLS.
     #[error("the certificate cannot be used")]
     Tls(#[from] rustls::Error),
-    /// The authority's certificate cannot be trusted as one.
+    /// The authority's certificate cannot be used as a trust anchor.
     #[error("the authority's certificate cannot be used: {0}")]
     Verifier(#[from] rustls::client::VerifierBuilderError),
-    /// The renewed identity could not be kept.
+    /// The renewed identity could not be saved.
     #[error("the renewed identity could not be written")]
     Keep(#[source] std::io::Error),
-    /// What was issued cannot be kept.
+    /// The issued credentials could not be saved.
     #[error("{0}")]
     Unwritten(String),
 }

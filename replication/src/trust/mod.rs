@@ -1,22 +1,24 @@
-//! Who belongs to the cluster.
+//! Node authentication: certificates, join tokens and renewal.
 //!
-//! A cluster has one [`ClusterAuthority`]: a certificate of its own making and the key that signs with it. Every node has
-//! a [`NodeIdentity`] that the authority issued: a certificate that says which node it is, and its key. Nodes prove both
-//! to each other whenever they connect: who dials checks that the certificate names the node that was dialled, who is
-//! dialled learns from the certificate who calls. Nobody can call themselves otherwise than their certificate does.
+//! A cluster has one [`ClusterAuthority`]: a self-signed certificate and its signing key. Every node has a
+//! [`NodeIdentity`] issued by the authority: a certificate that names the node, and its private key. Nodes
+//! authenticate each other on every connection. The client checks that the certificate names the node it
+//! dialed, and the server takes the client's id from its certificate. A node therefore cannot claim another
+//! id.
 //!
-//! A node that does not belong yet has no certificate. What it has is a [`JoinToken`], which an operator made on a
-//! member: it pins the authority, so that the newcomer knows that it speaks to the right cluster, and it holds a secret
-//! that is good once. The cluster keeps the secret's hash in a [`TokenRecord`].
+//! A node that has not joined yet has no certificate. It uses a [`JoinToken`], which an operator creates on a
+//! member. The token pins the authority, so that the new node knows it has reached the right cluster, and
+//! contains a single-use secret. The cluster stores the secret's hash in a [`TokenRecord`].
 //!
-//! A *confined* node stands where it may be stolen. It lacks the authority's key, and its certificate says what it is: peers
-//! take part in its own group with it and in no other, take nothing of the feed from it, and newcomers do not speak to it.
+//! A *confined* node runs in a location where it could be stolen. It does not have the authority's key, and
+//! its certificate marks it as confined. Peers let it take part in its own group only and accept no feed data
+//! from it, and joining nodes refuse to contact it.
 //!
-//! Certificates live for weeks and are replaced long before they end, in the running node: see [`IdentityStore`] and
-//! [`renew_when_due`].
+//! Certificates are valid for weeks, and are replaced at runtime long before they expire; see
+//! [`IdentityStore`] and [`renew_when_due`].
 //!
-//! **Architecture invariant**: certificates are made by `rcgen`, checked by `webpki` and spoken by `rustls` (TLS 1.3
-//! only, on `ring`); this module only decides which name is right.
+//! **Architecture invariant**: `rcgen` creates certificates, `webpki` verifies them, and `rustls` implements
+//! TLS (1.3 only, on `ring`). This module only decides which names are acceptable.
 
 mod authority;
 mod credentials;
@@ -35,7 +37,7 @@ pub use self::token::{JoinSecret, JoinToken, TokenError, TokenRecord, TokenRefus
 
 pub(crate) mod tls;
 
-/// SHA-256 of an authority's certificate, as `openssl x509 -fingerprint -sha256` shows it.
+/// The SHA-256 hash of an authority's certificate, displayed as by `openssl x509 -fingerprint -sha256`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Fingerprint(pub [u8; 32]);
 

@@ -12,7 +12,7 @@ const SUFFIX: &str = ".marquee";
 pub(super) const CONFINED: &str = "confined";
 const CLUSTER_LENGTH_MAX: usize = 40;
 
-/// A cluster's name, fit for a certificate.
+/// A cluster name that is valid in a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ClusterName(String);
 
@@ -29,7 +29,7 @@ impl ClusterName {
         &self.0
     }
 
-    /// What a node of this cluster is called.
+    /// Returns the DNS name of a node in this cluster.
     pub(super) fn of_node(&self, node: NodeId) -> String {
         format!("n{}.{}{SUFFIX}", node.0, self.0)
     }
@@ -38,25 +38,25 @@ impl ClusterName {
         let (node, cluster) = name.strip_suffix(SUFFIX)?.split_once('.')?;
         let node = NodeId(node.strip_prefix('n')?.parse().ok()?);
         let cluster = Self::parse(cluster).ok()?;
-        // One spelling for each node: "n07" and "n+7" are nobody.
+        // Accept only the canonical form: "n07" and "n+7" are invalid.
         (cluster.of_node(node) == name && node.0 > 0).then_some((node, cluster))
     }
 }
 
-/// What a node's certificate says.
+/// The fields of a node's certificate.
 pub(super) struct NodeCertificate {
     pub(super) node: NodeId,
     pub(super) cluster: ClusterName,
-    /// Which of the node's starts; none from earlier versions.
+    /// The start that it was issued for. `None` in certificates from older versions.
     pub(super) start: Option<Start>,
     pub(super) is_confined: bool,
-    /// Seconds since 1970.
+    /// Seconds since the Unix epoch.
     pub(super) from_s: u64,
     pub(super) until_s: u64,
 }
 
 impl NodeCertificate {
-    /// Reads the one name that a node's certificate has. Says nothing about who signed it.
+    /// Parses a node certificate, which must have exactly one name. Does not verify the signature.
     pub(super) fn read(certificate: &CertificateDer<'_>) -> Result<Self, TrustError> {
         let certificate = parse("node's certificate", certificate)?;
         let names = certificate.subject_alternative_name().ok().flatten().ok_or(TrustError::Nameless)?;
@@ -81,7 +81,7 @@ impl NodeCertificate {
     }
 }
 
-/// Reads the cluster's name from its authority's certificate.
+/// Reads the cluster name from the authority's certificate.
 pub(super) fn cluster_of(authority: &CertificateDer<'_>) -> Result<ClusterName, TrustError> {
     let certificate = parse("authority's certificate", authority)?;
     let name = certificate.subject().iter_common_name().next().and_then(|name| name.as_str().ok());

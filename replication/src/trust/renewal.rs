@@ -1,4 +1,4 @@
-//! Certificates never end while their node runs.
+//! Renews a running node's certificate before it expires.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -9,12 +9,12 @@ use super::credentials::NodeIdentity;
 use super::error::TrustError;
 use super::store::IdentityStore;
 
-/// How renewal goes about its work.
+/// Settings for certificate renewal.
 #[derive(Clone, Copy, Debug)]
 pub struct RenewalOptions {
-    /// How long the next certificate lives. It is replaced after two thirds of that.
+    /// The lifetime of each new certificate. It is renewed after two thirds of that time.
     pub lifetime: Duration,
-    /// How often the clock is looked at, at least; and how long after a failure it is tried again.
+    /// The maximum interval between checks of the clock, and the retry delay after a failure.
     pub interval: Duration,
 }
 
@@ -24,11 +24,11 @@ impl Default for RenewalOptions {
     }
 }
 
-/// Watches the certificate in use and replaces it when two thirds of its life are over; runs until it is dropped.
+/// Renews the current certificate whenever two thirds of its lifetime have passed. Runs until dropped.
 ///
-/// `issue` makes an identity for the node and the validity it is given, and keeps it: only what it returned is put in
-/// place. A failure is logged and tried again, and there is a third of a life for that. The clock is the wall's; it may
-/// jump, since it is asked anew at every interval.
+/// `issue` must create and persist an identity for the node with the given validity; only an identity that it
+/// returns is installed. A failure is logged and retried during the remaining third of the lifetime. `clock`
+/// is the wall clock. It may jump, since it is read again at every interval.
 pub async fn renew_when_due(
     store: Arc<IdentityStore>,
     options: RenewalOptions,
@@ -37,7 +37,7 @@ pub async fn renew_when_due(
 ) -> Infallible {
     loop {
         let now = clock();
-        // One that ends later than any that is issued now was made by a clock that was ahead.
+        // A certificate that expires later than a new one would was issued by a clock that ran ahead.
         let is_of_future = store.expires_at() > now + options.lifetime + options.interval;
         let wait = match store.renewal_due_at().duration_since(now) {
             Ok(left) if !left.is_zero() && !is_of_future => left.min(options.interval),

@@ -1,4 +1,4 @@
-//! The identity that a running node uses.
+//! The current identity of a running node.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use super::credentials::NodeIdentity;
 use super::error::TrustError;
 use crate::identity::NodeId;
 
-/// Holds a node's identity so that a renewed one can be put in its place while the node runs: handshakes from then on
-/// use it, connections that stand are left alone.
+/// Holds a node's identity and allows replacing it at runtime. New handshakes use the new identity; existing
+/// connections are unaffected.
 pub struct IdentityStore {
     node: NodeId,
     authority: Fingerprint,
@@ -36,44 +36,44 @@ impl Installed {
 }
 
 impl IdentityStore {
-    /// Begins with this identity.
+    /// Creates a store with this identity.
     ///
     /// # Errors
-    /// When the key is not the certificate's.
+    /// Fails if the key does not match the certificate.
     pub fn new(identity: NodeIdentity) -> Result<Arc<Self>, TrustError> {
         let (node, authority) = (identity.node(), identity.fingerprint());
         let current = ArcSwap::new(Installed::new(identity)?);
         Ok(Arc::new(Self { node, authority, current }))
     }
 
-    /// The node.
+    /// Returns the node id.
     #[must_use]
     pub const fn node(&self) -> NodeId {
         self.node
     }
 
-    /// What names the cluster's authority.
+    /// Returns the fingerprint of the cluster's authority.
     #[must_use]
     pub const fn fingerprint(&self) -> Fingerprint {
         self.authority
     }
 
-    /// The identity in use.
+    /// Returns the current identity.
     #[must_use]
     pub fn identity(&self) -> NodeIdentity {
         self.current.load().identity.clone()
     }
 
-    /// When the certificate in use ends.
+    /// Returns when the current certificate expires.
     #[must_use]
     pub fn expires_at(&self) -> SystemTime {
         self.current.load().identity.validity().until
     }
 
-    /// Puts another identity of the same node in place.
+    /// Installs a new identity for the same node.
     ///
     /// # Errors
-    /// When it is another node's or another authority's. Nothing changes then.
+    /// Fails, and changes nothing, if the identity belongs to another node or authority.
     pub fn replace(&self, identity: NodeIdentity) -> Result<(), TrustError> {
         if identity.node() != self.node || identity.fingerprint() != self.authority {
             return Err(TrustError::Foreign { expected: self.node, found: identity.node() });
@@ -82,14 +82,14 @@ impl IdentityStore {
         Ok(())
     }
 
-    /// When the certificate in use should be replaced: after two thirds of its life.
+    /// Returns when the current certificate should be renewed: after two thirds of its lifetime.
     #[must_use]
     pub fn renewal_due_at(&self) -> SystemTime {
         let validity = self.current.load().identity.validity();
         validity.until - validity.lifetime() / 3
     }
 
-    /// The name that another node's certificate must have.
+    /// Returns the name that another node's certificate must have.
     pub(crate) fn name_of(&self, node: NodeId) -> String {
         self.current.load().identity.cluster_name().of_node(node)
     }

@@ -1,4 +1,4 @@
-//! The two sides of a handshake, as rustls is to play them.
+//! The rustls client and server configurations.
 
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -20,12 +20,13 @@ use super::name::{ClusterName, NodeCertificate};
 use super::store::IdentityStore;
 use crate::identity::{NodeId, Start};
 
-/// The protocol of all streams and datagrams. A node that speaks only another one is refused in the handshake.
+/// The ALPN protocol id. The handshake fails if a peer does not support it.
 const PROTOCOL: &[u8] = b"marquee/1";
-/// What a newcomer asks for: it knows no node's name yet.
+/// The server name used by a joining node, which does not know any node's name yet.
 pub(crate) const JOIN_NAME: &str = "join.marquee";
 
-/// How a node answers: it proves itself, and checks who calls if they have a certificate.
+/// Returns the server configuration, which presents this node's certificate and verifies the client's if it
+/// has one.
 pub(crate) fn server_config(identity: &Arc<IdentityStore>) -> Result<ServerConfig, TrustError> {
     let current = identity.identity();
     let chain = WebPkiClientVerifier::builder_with_provider(roots(current.authority())?, provider())
@@ -37,13 +38,14 @@ pub(crate) fn server_config(identity: &Arc<IdentityStore>) -> Result<ServerConfi
         .with_client_cert_verifier(Arc::new(verifier))
         .with_cert_resolver(Arc::clone(identity) as _);
     config.alpn_protocols = vec![PROTOCOL.to_vec()];
-    // A resumed session would outlive the certificate that it was made with.
+    // Disable resumption, because a resumed session could outlive its certificate.
     config.session_storage = Arc::new(NoServerSessionStorage {});
     config.send_tls13_tickets = 0;
     Ok(config)
 }
 
-/// How a node dials another: it proves itself, and checks that the other is who it dialled.
+/// Returns the client configuration, which presents this node's certificate and verifies that the server is
+/// the node that was dialed.
 pub(crate) fn client_config(identity: &Arc<IdentityStore>) -> Result<ClientConfig, TrustError> {
     let verifier =
         WebPkiServerVerifier::builder_with_provider(roots(identity.identity().authority())?, provider())
@@ -57,7 +59,7 @@ pub(crate) fn client_config(identity: &Arc<IdentityStore>) -> Result<ClientConfi
     Ok(config)
 }
 
-/// How a newcomer dials a member: without a certificate, and sure of the authority alone.
+/// Returns the client configuration of a joining node, which has no certificate and only pins the authority.
 pub(crate) fn joiner_config(authority: Fingerprint) -> Result<ClientConfig, TrustError> {
     let verifier = PinnedVerifier { authority, provider: provider() };
     let mut config = ClientConfig::builder_with_provider(provider())
@@ -70,17 +72,17 @@ pub(crate) fn joiner_config(authority: Fingerprint) -> Result<ClientConfig, Trus
     Ok(config)
 }
 
-/// Whom a checked certificate names, and which start of that node if it says so.
+/// Returns the node id in a verified certificate, and its start if it names one.
 pub(crate) fn node_named_by(certificate: &CertificateDer<'_>) -> Result<(NodeId, Option<Start>), TrustError> {
     NodeCertificate::read(certificate).map(|said| (said.node, said.start))
 }
 
-/// Whether a checked certificate is that of a confined node.
+/// Returns whether a verified certificate belongs to a confined node.
 pub(crate) fn is_confined(certificate: &CertificateDer<'_>) -> bool {
     NodeCertificate::read(certificate).is_ok_and(|said| said.is_confined)
 }
 
-/// Whether the authority issued the certificate, seen at an instant.
+/// Verifies that the authority issued the certificate and that it is valid at `instant`.
 pub(super) fn check_chain(
     certificate: &CertificateDer<'_>,
     authority: &CertificateDer<'_>,
@@ -106,7 +108,7 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Checks who calls: the chain as webpki does, and that the certificate names a node of this cluster.
+/// Verifies a client certificate's chain with webpki, and checks that it names a node of this cluster.
 #[derive(Debug)]
 struct MemberVerifier {
     chain: Arc<dyn ClientCertVerifier>,
@@ -162,7 +164,7 @@ impl ClientCertVerifier for MemberVerifier {
     }
 }
 
-/// Checks that a member answers: a node's certificate, signed by the authority that the token pins.
+/// Verifies that the server has a node certificate signed by the authority that the join token pins.
 #[derive(Debug)]
 struct PinnedVerifier {
     authority: Fingerprint,
@@ -190,7 +192,7 @@ impl ServerCertVerifier for PinnedVerifier {
             self.provider.signature_verification_algorithms.all,
         )?;
         match NodeCertificate::read(end_entity) {
-            // A confined node could join anew with the secret that it is shown.
+            // Reject confined nodes, which could use the secret to join as a full member themselves.
             Ok(said) if !said.is_confined => Ok(ServerCertVerified::assertion()),
             Ok(_) | Err(_) => Err(CertificateError::NotValidForName.into()),
         }

@@ -1,4 +1,4 @@
-//! What a newcomer shows.
+//! Join tokens, which admit new nodes to a cluster.
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,17 +11,18 @@ use zeroize::{Zeroize, Zeroizing};
 use super::Fingerprint;
 use crate::identity::NodeId;
 
-/// What every token begins with: Marquee token, version 1.
+/// The prefix of every token: Marquee token, version 1.
 const PREFIX: &str = "mqt1";
 const FINGERPRINT_BYTES: usize = 32;
 const SECRET_BYTES: usize = 16;
 const CHECKSUM_BYTES: usize = 4;
 const BYTES: usize = FINGERPRINT_BYTES + SECRET_BYTES + CHECKSUM_BYTES;
 
-/// A ticket into the cluster: which authority to trust, and a secret that is good once.
+/// A credential for joining a cluster: the fingerprint of the authority to trust, and a single-use secret.
 ///
-/// Its text is `mqt1` and 84 letters and digits: base32 of the fingerprint, the secret and a checksum. [`fmt::Display`]
-/// writes the text, secret and all; [`fmt::Debug`] does not.
+/// Its text form is `mqt1` followed by 84 letters and digits: the base32 encoding of the fingerprint, the
+/// secret and a checksum. [`fmt::Display`] writes the full text, including the secret; [`fmt::Debug`] omits
+/// the secret.
 #[derive(Clone, PartialEq, Eq)]
 pub struct JoinToken {
     authority: Fingerprint,
@@ -29,29 +30,29 @@ pub struct JoinToken {
 }
 
 impl JoinToken {
-    /// A token for the cluster of this authority, with a secret of the operating system's randomness.
+    /// Generates a token for this authority's cluster, with a random secret from the operating system.
     ///
     /// # Errors
-    /// When the operating system gives none.
+    /// Fails if the operating system provides no randomness.
     pub fn generate(authority: Fingerprint) -> Result<Self, TokenError> {
         let mut secret = JoinSecret([0; SECRET_BYTES]);
         getrandom::fill(&mut secret.0).map_err(TokenError::Randomness)?;
         Ok(Self { authority, secret })
     }
 
-    /// The authority that the newcomer is to trust.
+    /// Returns the fingerprint of the authority that the joining node must trust.
     #[must_use]
     pub const fn fingerprint(&self) -> Fingerprint {
         self.authority
     }
 
-    /// What the newcomer shows to the cluster, and to nobody else.
+    /// Returns the secret, which the joining node must reveal only to the cluster.
     #[must_use]
     pub const fn secret(&self) -> &JoinSecret {
         &self.secret
     }
 
-    /// What the cluster keeps of it.
+    /// Returns the hash of the secret, which the cluster stores.
     #[must_use]
     pub fn secret_hash(&self) -> [u8; 32] {
         self.secret.hash()
@@ -74,7 +75,7 @@ impl fmt::Display for JoinToken {
 impl FromStr for JoinToken {
     type Err = TokenError;
 
-    /// Takes the text however it was copied: in capitals, or with spaces and line breaks in it.
+    /// Parses a token, ignoring letter case and whitespace.
     fn from_str(text: &str) -> Result<Self, TokenError> {
         let mut letters = Zeroizing::new(text.chars().filter(|c| !c.is_whitespace()).collect::<String>());
         if let Some(letter) = letters.chars().find(|c| !c.is_ascii_alphanumeric()) {
@@ -112,12 +113,12 @@ impl fmt::Debug for JoinToken {
     }
 }
 
-/// The part of a token that is secret. Wiped from memory when dropped.
+/// The secret part of a token. Zeroized on drop.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinSecret([u8; SECRET_BYTES]);
 
 impl JoinSecret {
-    /// What the cluster keeps of it: 128 random bits cannot be guessed from their hash.
+    /// Returns the hash that the cluster stores. The 128 random bits cannot be recovered from it.
     #[must_use]
     pub fn hash(&self) -> [u8; 32] {
         Sha256::digest(self.0).into()
@@ -136,52 +137,52 @@ impl fmt::Debug for JoinSecret {
     }
 }
 
-/// Why a text is no token.
+/// An error parsing or generating a join token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    /// It is something else.
+    /// The text does not start with the token prefix.
     #[error("a join token begins with {PREFIX}; `marquee cluster token` makes one")]
     Prefix,
-    /// A part is missing, or something was added.
+    /// The text is too short or too long.
     #[error("a join token has {expected} letters and digits, this one {found}; copy it whole")]
     Length {
-        /// How many there are.
+        /// The actual number of characters.
         found: usize,
-        /// How many there should be.
+        /// The required number of characters.
         expected: usize,
     },
-    /// It was mistyped.
+    /// The text contains an invalid character.
     #[error("{letter:?} stands in no join token; it was mistyped")]
     Letter {
-        /// The first that does not belong.
+        /// The first invalid character.
         letter: char,
     },
-    /// It was mistyped.
+    /// The checksum does not match, so the token was mistyped.
     #[error("the join token was mistyped: its checksum is wrong; copy it again")]
     Checksum,
-    /// None could be made.
+    /// The operating system provided no randomness for the secret.
     #[error("the operating system gives no randomness")]
     Randomness(#[source] getrandom::Error),
 }
 
-/// What the cluster keeps of a token that was given out.
+/// The cluster's record of an issued token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenRecord {
-    /// [`JoinToken::secret_hash`].
+    /// The value of [`JoinToken::secret_hash`].
     pub secret_hash: [u8; 32],
-    /// From this instant on it is good no more; milliseconds since 1970.
+    /// The expiry time, in milliseconds since the Unix epoch. The token is invalid from this instant on.
     pub expires_at_ms: u64,
-    /// The node that it let in.
+    /// The node that joined with this token.
     #[serde(default)]
     pub used_by: Option<NodeId>,
 }
 
 impl TokenRecord {
-    /// Whether a secret lets its bearer in at this instant. That it does so once is for the caller to record in
-    /// [`used_by`](Self::used_by), where no two can do so at once.
+    /// Checks whether a secret is valid at `now_ms`. To enforce single use, the caller must record the node
+    /// in [`used_by`](Self::used_by) atomically with this check.
     ///
     /// # Errors
-    /// Why it does not.
+    /// Returns the reason for the rejection.
     pub fn admits(&self, secret_hash: &[u8; 32], now_ms: u64) -> Result<(), TokenRefusal> {
         if self.secret_hash != *secret_hash {
             return Err(TokenRefusal::Unknown);
@@ -196,25 +197,25 @@ impl TokenRecord {
     }
 }
 
-/// Why a token does not let its bearer in. Nothing was changed.
+/// The reason a join token was rejected. Nothing was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum TokenRefusal {
-    /// Nobody gave this token out.
+    /// The cluster never issued this token.
     #[error("the cluster does not know this join token; make one with `marquee cluster token`")]
     Unknown,
-    /// It is too late.
+    /// The token has expired.
     #[error("the join token has expired; make another with `marquee cluster token`")]
     Expired,
-    /// It let somebody in before.
+    /// The token has already been used.
     #[error("the join token was used by {node}; make another with `marquee cluster token`")]
     Used {
-        /// Whom.
+        /// The node that used it.
         node: NodeId,
     },
 }
 
 impl TokenRefusal {
-    /// The refusal's number. Numbers stay for ever.
+    /// Returns the rejection's numeric code. These codes must never change.
     #[must_use]
     pub const fn number(self) -> u8 {
         match self {

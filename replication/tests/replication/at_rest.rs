@@ -1,4 +1,4 @@
-//! Encrypted files: who may open them, and what can be seen in them.
+//! Tests of encryption at rest and file permissions.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -107,7 +107,7 @@ async fn other_people_of_the_machine_cannot_read_the_files() {
     let modes =
         || files().map(|file| fs::metadata(file).unwrap().permissions().mode() & 0o777).collect::<Vec<_>>();
     assert!(modes().len() >= 2 && modes().iter().all(|mode| *mode == 0o600), "{:?}", modes());
-    // As earlier versions made them.
+    // Set the permissions that older versions used.
     files().for_each(|file| fs::set_permissions(file, fs::Permissions::from_mode(0o644)).unwrap());
     run(options).await;
     assert!(modes().iter().all(|mode| *mode == 0o640), "{:?}", modes());

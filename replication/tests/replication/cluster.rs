@@ -1,4 +1,4 @@
-//! Several nodes in one process, over a network in memory.
+//! A test cluster: several nodes in one process, on an in-memory network.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -21,10 +21,10 @@ use crate::journal::{Journal, Line, Written, read_lines};
 
 pub(crate) const GROUP: GroupId = GroupId(1);
 
-/// Guards against waiting for ever; far longer than anything takes.
+/// The timeout that keeps a test from hanging. Far longer than any operation takes.
 pub(crate) const GUARD: Duration = Duration::from_secs(60);
 
-/// Fails the test instead of hanging.
+/// Awaits a future, and panics on a timeout instead of hanging.
 pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     match tokio::time::timeout(GUARD, wait).await {
         Ok(done) => done,
@@ -32,7 +32,7 @@ pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     }
 }
 
-/// A pipeline that nothing holds up.
+/// A pace that never delays the pipeline.
 struct AtOnce;
 
 impl Pace for AtOnce {
@@ -51,13 +51,13 @@ pub(crate) struct Node {
     _switch: Arc<Switch>,
 }
 
-/// Nodes, some of which run.
+/// A set of nodes, each either running or stopped.
 pub(crate) struct Cluster {
     pub(crate) links: MemoryNetwork,
     folder: TempDir,
     log_entries_kept: u64,
     nodes: BTreeMap<NodeId, Node>,
-    /// Whose machine misreads its next command.
+    /// Per-node flags that make the state machine misread its next command.
     misreads: BTreeMap<NodeId, Arc<AtomicBool>>,
 }
 
@@ -66,14 +66,14 @@ impl Cluster {
         Self::keeping(256)
     }
 
-    /// Nodes that keep no more than this many entries in their logs.
+    /// Creates a cluster whose nodes retain this many log entries behind their durable state.
     pub(crate) fn keeping(log_entries_kept: u64) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let misreads = (1..=5).map(|id| (NodeId(id), Arc::default())).collect();
         Self { links: MemoryNetwork::new(), folder, log_entries_kept, nodes: BTreeMap::new(), misreads }
     }
 
-    /// From its next command on, this node's state is another one.
+    /// Makes this node's state diverge at its next command.
     pub(crate) fn misread(&self, id: u64) {
         self.misreads[&NodeId(id)].store(true, Ordering::SeqCst);
     }
@@ -82,13 +82,13 @@ impl Cluster {
         Journal::misreading(GROUP, &self.misreads[&NodeId(id)])
     }
 
-    /// Nodes that are so far apart.
+    /// Creates a cluster with this one-way delay between nodes.
     pub(crate) fn apart(delay: Duration) -> Self {
         let links = MemoryNetwork::with_weather(Weather::new(1, Link { delay, ..Link::default() }));
         Self { links, ..Self::new() }
     }
 
-    /// Node 1 founds the group, the others join as voters.
+    /// Starts `count` voters. Node 1 founds the group and the others join.
     pub(crate) async fn of(count: u64) -> Self {
         let mut cluster = Self::new();
         cluster.grow(count).await;
@@ -115,7 +115,7 @@ impl Cluster {
         let clock = AtomicU64::new(0);
         GroupOptions {
             log_entries_kept: self.log_entries_kept,
-            // A busy machine is as slow as a network.
+            // Allow for a heavily loaded machine, which is as slow as a real network.
             timeouts: timeouts(Duration::from_millis(100)),
             ..GroupOptions::new(GROUP, NodeId(id), Arc::new(move || clock.fetch_add(1, Ordering::SeqCst)))
         }
@@ -136,13 +136,13 @@ impl Cluster {
         self.nodes.insert(id, Node { id, store, network, group, transport, _switch: switch });
     }
 
-    /// Starts a node, with what its files have.
+    /// Starts a node from its existing files.
     pub(crate) async fn open(&mut self, id: u64) {
         let store = Store::open(self.store_options(id)).unwrap();
         self.open_over(id, store).await;
     }
 
-    /// Starts a node that makes a mistake on purpose, with nothing in its files.
+    /// Starts a node with empty storage and an injected bug.
     pub(crate) async fn open_sabotaged(&mut self, id: u64, sabotage: Sabotage) {
         let disk = || Disk::new(Vec::new(), &Power::default());
         let tasks = Tasks { pace: Arc::new(AtOnce), sabotage };
@@ -157,7 +157,7 @@ impl Cluster {
         self.nodes.insert(id, Node { id, store, network, group, transport, _switch: switch });
     }
 
-    /// The state of a node that is stopped is gone; its log stays.
+    /// Deletes a stopped node's state file and keeps its log.
     pub(crate) fn lose_state(&self, id: u64) {
         std::fs::remove_file(self.folder.path().join(id.to_string()).join("state.redb")).unwrap();
     }
@@ -170,13 +170,13 @@ impl Cluster {
         self.nodes.values()
     }
 
-    /// The node is gone from the network in the middle of everything; then its files are given free.
+    /// Disconnects a node abruptly, then closes its files.
     pub(crate) async fn kill(&mut self, id: u64) {
         self.links.leave(NodeId(id));
         self.stop(id).await;
     }
 
-    /// Stops a node in order.
+    /// Stops a node gracefully.
     pub(crate) async fn stop(&mut self, id: u64) {
         let node = self.nodes.remove(&NodeId(id)).unwrap();
         guarded("closing a group", node.group.close()).await;
@@ -197,7 +197,7 @@ impl Cluster {
         guarded("changing the members", set).await.unwrap();
     }
 
-    /// Hands over, as soon as the other has caught up.
+    /// Transfers leadership, retrying until the target has caught up.
     pub(crate) async fn hand_over(&self, home: u64, to: u64) {
         let hand_over = async {
             while let Err(error) = self.node(home).group.hand_over(NodeId(to)).await {
@@ -208,19 +208,19 @@ impl Cluster {
         guarded("a hand-over", hand_over).await;
     }
 
-    /// Waits until one of the nodes is home.
+    /// Waits until a node is the leader and returns its id.
     pub(crate) async fn home(&self) -> u64 {
         let waits = self.running().map(|node| Box::pin(node.home_when(|view| view.is_home)));
         guarded("an election", futures_util::future::select_all(waits)).await.0.home.unwrap().0
     }
 
-    /// Waits until one of these nodes is home.
+    /// Waits until one of these nodes is the leader and returns its id.
     pub(crate) async fn home_among(&self, among: &[u64]) -> u64 {
         let waits = among.iter().map(|id| Box::pin(self.node(*id).home_when(|view| view.is_home)));
         guarded("an election", futures_util::future::select_all(waits)).await.0.home.unwrap().0
     }
 
-    /// Proposes as a client does: at whoever is home, again with the same command while it is not known to be done.
+    /// Proposes like a client: sends the command to the current leader, and retries until it is acknowledged.
     pub(crate) async fn write(&self, command: &str) -> Written {
         let write = async {
             loop {
@@ -237,7 +237,8 @@ impl Cluster {
         guarded("a write", write).await
     }
 
-    /// Waits until all running nodes have applied what the home has, and compares what they have.
+    /// Waits until all running nodes have caught up with the leader, then asserts that their states are
+    /// equal.
     pub(crate) async fn same_everywhere(&self) -> Vec<Line> {
         let home = self.home().await;
         let upto = self.node(home).group.metrics().last_index;
@@ -260,13 +261,13 @@ impl Node {
         }
     }
 
-    /// Another group of this node's.
+    /// Founds an additional group on this node.
     pub(crate) async fn found_group(&self, id: GroupId) -> Group<Journal> {
         let options = self.other_options(id);
         Group::found(&self.store, &self.network, options, Journal::new(id)).await.unwrap()
     }
 
-    /// Another group, which waits for its home.
+    /// Opens an additional group, which waits for a leader to add this node.
     pub(crate) async fn open_group(&self, id: GroupId) -> Group<Journal> {
         let options = self.other_options(id);
         Group::open(&self.store, &self.network, options, Journal::new(id)).await.unwrap()
@@ -286,7 +287,7 @@ impl Node {
         *view
     }
 
-    /// Waits until the replica stands so to the others.
+    /// Waits until the replica's divergence status satisfies `is_it`.
     pub(crate) async fn standing_when(&self, is_it: impl Fn(Standing) -> bool) -> Standing {
         let wait = async {
             loop {
@@ -300,13 +301,14 @@ impl Node {
         guarded("comparing", wait).await
     }
 
-    /// Waits until the replica has put one state aside, and agrees with the others up to this entry.
+    /// Waits until the replica has set one diverged state aside and agrees with the others up to index
+    /// `upto`.
     pub(crate) async fn renewed(&self, upto: u64) {
         let agrees = |standing| matches!(standing, Standing::Agrees { upto: so_far } if so_far >= upto);
         self.standing_when(|standing| agrees(standing) && self.group.leftovers().unwrap().len() == 1).await;
     }
 
-    /// Waits until the state has this entry.
+    /// Waits until this node has applied `index`.
     pub(crate) async fn applied(&self, index: u64) {
         let mut applied = self.group.applied();
         guarded("a replica", applied.wait_for(|applied| *applied >= index)).await.unwrap();

@@ -1,4 +1,4 @@
-//! Replicas whose states differ, though their logs do not.
+//! Tests of divergence: replicas with identical logs but different states.
 
 use std::time::{Duration, Instant};
 
@@ -56,7 +56,7 @@ async fn a_replica_that_differs_is_named_and_renewed_and_its_state_is_kept() {
     assert_eq!(old[..wrong], lines[..wrong]);
     assert_eq!(old[wrong].command, MISREAD);
 
-    // It votes, and may be home, as before.
+    // It can vote and lead again.
     cluster.hand_over(home, other.id.0).await;
     cluster.write("after").await;
     let number = leftover.number;
@@ -78,7 +78,7 @@ async fn a_home_that_differs_stops_being_home_and_another_sells() {
     let old = cluster.home().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != old).collect();
     cluster.misread(old);
-    // Its own answer to this one is wrong; the others know better.
+    // The leader's response to this command is wrong, but the other replicas apply it correctly.
     cluster.node(old).propose("in flight").await.unwrap();
     let begin = Instant::now();
     let new = cluster.home_among(&others).await;
@@ -99,7 +99,7 @@ async fn an_elected_home_that_differs_answers_nothing_until_it_is_known_who_is_r
     cluster.same_everywhere().await;
     let old = cluster.home().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != old).collect();
-    // They had no time to compare when the home dies.
+    // The leader dies before the replicas have had time to compare.
     cluster.misread(others[0]);
     cluster.node(old).propose("sold").await.unwrap();
     cluster.kill(old).await;
@@ -113,7 +113,7 @@ async fn an_elected_home_that_differs_answers_nothing_until_it_is_known_who_is_r
         assert!(matches!(refused, Err(ProposeError::NotHome { .. })), "{refused:?}");
         assert!(!cluster.node(*id).group.home().borrow().is_home);
     }
-    // The third knows.
+    // The third replica breaks the tie.
     cluster.open(old).await;
     cluster.write("again").await;
     let home = cluster.home().await;
@@ -147,7 +147,8 @@ async fn a_new_home_serves_one_round_trip_after_its_first_entry() {
         took.push(elapsed);
     }
     took.sort_unstable();
-    // The others hear of the commit at once, so that the question does not wait there. A busy machine is slower at times.
+    // Followers learn of the commit immediately, so the digest request does not wait there. Use the fastest
+    // run, because a busy machine is sometimes slower.
     assert!(took[0] >= 2 * DELAY && took[0] < 4 * DELAY, "{took:?}");
     cluster.stop_all().await;
 }
@@ -227,7 +228,7 @@ async fn without_a_majority_nobody_takes_a_state_until_it_is_said_which_is_right
     for id in [wrong, right] {
         cluster.node(id).standing_when(has_no_majority).await;
     }
-    // It lacks what the log has no more, so it cannot say who is right.
+    // This replica needs entries that were purged, so it cannot break the tie.
     cluster.open(away).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert_eq!(cluster.node(away).lines().len(), 1, "it has no state that may be wrong");

@@ -1,7 +1,7 @@
-//! The power goes off at every write, sync and change of length of a workload, over both files.
+//! Crash tests that cut the power at every write, sync and resize of a workload, on both files.
 //!
-//! After each cut the node starts from what survived. Nothing that was answered may be lost, no
-//! command may be there twice, and the state must be what the log says.
+//! After each power failure the node restarts from the surviving data. No acknowledged command may be lost,
+//! no command may be applied twice, and the state must match the log.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(crate) struct Files {
     pub(crate) state: Vec<u8>,
 }
 
-/// Both files of a node, on disks.
+/// Both files of a node, on simulated disks.
 struct Disks {
     log: Disk,
     state: Disk,
@@ -59,19 +59,19 @@ impl Disks {
     }
 }
 
-/// What the callers know when the power is off.
+/// The callers' view at the time of the power failure: acknowledged and submitted commands.
 #[derive(Default)]
 struct Known {
     answered: BTreeMap<Bytes, u64>,
     asked: Vec<Bytes>,
 }
 
-/// How the log is kept.
+/// The log retention policy.
 #[derive(Clone, Copy, PartialEq)]
 enum Keeping {
-    /// All of it, so that the state can be compared with it.
+    /// Keep the whole log, so that the state can be compared with it.
     All,
-    /// Purged as soon as may be.
+    /// Purge as early as possible.
     Little,
 }
 
@@ -83,8 +83,8 @@ fn options(keeping: Keeping) -> GroupOptions {
     GroupOptions { log_entries_kept, ..group_options(&Clock::default()) }
 }
 
-/// Callers that propose one command after the other, until they are through or the power is off.
-/// Closes everything.
+/// Runs callers that propose commands sequentially until they finish or the power fails, then closes the
+/// group and store.
 async fn work(disks: &Disks, key: Option<&StorageKey>, keeping: Keeping, name: &str) -> Known {
     let mut known = Known::default();
     let Ok(store) = disks.open(key) else {
@@ -112,12 +112,12 @@ async fn work(disks: &Disks, key: Option<&StorageKey>, keeping: Keeping, name: &
         }
         group.close().await;
     }
-    // The power may go off while it closes, too.
+    // The power may also fail while closing.
     let _ = store.close().await;
     known
 }
 
-/// Starts from the files and checks what is there; gives the files after an orderly stop.
+/// Restarts from the files and checks the state. Returns the files after a clean shutdown.
 async fn check(files: Files, key: Option<&StorageKey>, keeping: Keeping, known: &[Known]) -> Files {
     let disks = Disks::new(files, &Power::default());
     let store = disks.open(key).unwrap();
@@ -147,7 +147,7 @@ async fn check(files: Files, key: Option<&StorageKey>, keeping: Keeping, known: 
     files
 }
 
-/// What a journal is according to the log alone, read by the documented format.
+/// Rebuilds the journal from the log alone, by parsing the documented format.
 fn replay(log: &[u8]) -> Vec<Line> {
     const ENTRIES: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
     const COMMANDS: u8 = 1;
@@ -178,8 +178,8 @@ fn replay(log: &[u8]) -> Vec<Line> {
     lines
 }
 
-/// Cuts the power at every `step`th operation of the workload on the files, each cut followed by
-/// another one while the node starts again, and by an undisturbed start.
+/// Cuts the power at every `step`th operation of the workload. Each cut is followed by a second one during
+/// the restart, and then by an undisturbed start.
 async fn cut_everywhere(files: &Files, key: Option<&StorageKey>, keeping: Keeping, first: u64, step: u64) {
     let earlier = known_of(files, key).await;
     let power = Power::default();
@@ -210,7 +210,7 @@ impl Clone for Known {
     }
 }
 
-/// What is in the files of a stopped node.
+/// Returns the commands stored in a stopped node's files.
 async fn known_of(files: &Files, key: Option<&StorageKey>) -> Known {
     if files.log.is_empty() {
         return Known::default();
@@ -223,7 +223,7 @@ async fn known_of(files: &Files, key: Option<&StorageKey>) -> Known {
     Known { answered: lines.into_iter().map(|line| line.command).zip(0..).collect(), asked }
 }
 
-/// The files after some orderly work.
+/// Returns the files after one undisturbed workload.
 async fn used(key: Option<&StorageKey>, keeping: Keeping) -> Files {
     let disks = Disks::new(Files::default(), &Power::default());
     work(&disks, key, keeping, "before").await;

@@ -1,4 +1,4 @@
-//! What is published reaches every node's copy and sinks, whatever is lost on the way.
+//! Tests that published objects reach every node's copy and sinks despite message loss.
 
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
@@ -28,7 +28,7 @@ fn have_same(nodes: &BTreeMap<u64, Node>) -> bool {
     nodes.values().all(same)
 }
 
-/// A network whose cuts hold up everything.
+/// Returns a network with link delays, on which a cut delays all stream traffic.
 fn windy() -> MemoryNetwork {
     let link = Link { delay: Duration::from_millis(2), jitter: Duration::from_millis(1), ..Link::default() };
     MemoryNetwork::with_weather(Weather::new(5, link))
@@ -95,7 +95,7 @@ async fn lost_broadcasts_leave_a_gap_that_is_not_taken_for_complete_and_is_pulle
     publish(&nodes[&1], 2, "a", Some("first"));
     until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
 
-    // Node 3 takes no broadcasts: they are lost, and so is every other message of the feed.
+    // Node 3 drops all feed messages, including broadcasts.
     nodes[&3].switch.on_message(Kind::FeedBroadcast, |_from, _payload| {});
     publish(&nodes[&1], 3, "b", Some("lost"));
     until("the home's head is told", 20, || nodes[&3].sink.bodies().contains_key("b")).await;
@@ -110,7 +110,7 @@ async fn a_broadcast_ahead_of_the_head_is_taken_but_the_head_waits_for_the_pull(
     found(&nodes[&1]);
     publish(&nodes[&1], 2, "a", Some("first"));
     until("both have it", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 1).await;
-    // While nobody can pull.
+    // Disable pulls from node 1.
     nodes[&1].switch.on_stream(Kind::FeedPull, |_from, _stream| {});
     network.cut(NodeId(1), NodeId(2));
     publish(&nodes[&1], 3, "b", Some("waits"));
@@ -141,14 +141,14 @@ async fn a_node_behind_the_watermark_takes_a_snapshot_and_loses_what_was_deleted
     let moved = object(OTHER, version(1, 2), "moved", Some("elsewhere"));
     nodes[&2].feed.publish(OTHER, version(0, 2), vec![moved], true);
     publish(&nodes[&1], 200, "kept", Some("y"));
-    // Longer than tombstones are kept.
+    // Wait longer than tombstones are retained.
     sleep(Duration::from_secs(180)).await;
     network.heal();
     until("it has pulled", 60, || have_same(&nodes)).await;
     let expected = [("kept", "y"), ("moved", "elsewhere")].map(|(id, body)| (id.to_owned(), body.to_owned()));
     assert_eq!(nodes[&4].sink.bodies(), BTreeMap::from(expected));
     assert_eq!(nodes[&4].feed.metrics().snapshots, 1);
-    // It never vanished, though the group's snapshot did not have it.
+    // The moved object was never deleted, although the group's snapshot lacked it.
     let taken = nodes[&4].sink.taken.lock();
     assert!(!taken.iter().any(|object| object.key == key("moved") && object.body.is_none()));
 }
@@ -163,7 +163,7 @@ async fn after_a_move_between_groups_the_higher_epoch_wins() {
     until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
     let moved = object(OTHER, version(1, 5), "venue", Some("after"));
     nodes[&2].feed.publish(OTHER, version(0, 5), vec![moved.clone()], true);
-    // The old group forgets it later, at a higher index, and says so.
+    // The old group publishes its deletion later, at a higher index.
     publish(&nodes[&1], 1_000, "venue", None);
     until("everybody has the heads", 10, || {
         have_same(&nodes) && nodes[&3].feed.heads().get(&GROUP) == Some(&version(0, 1_000))
@@ -199,7 +199,7 @@ async fn a_replica_that_starts_again_says_what_it_has_and_buries_the_rest() {
     assert_eq!(nodes[&3].feed.object(&key("same")).unwrap().version, version(0, 2));
     assert_eq!(nodes[&3].feed.object(&key("gone")).unwrap().version, version(0, 9));
 
-    // Saying it again is no news.
+    // Publishing the same state again causes no pulls.
     let pulls = nodes[&3].feed.metrics().pulls;
     let state = ["same", "other", "fresh"].map(|id| nodes[&1].feed.object(&key(id)).unwrap());
     nodes[&1].feed.replace_all(GROUP, state_at(version(0, 5_000), state.to_vec()), true);
@@ -243,12 +243,12 @@ async fn after_a_jump_of_the_state_nothing_is_complete_until_it_was_said_again()
     found(&nodes[&1]);
     publish(&nodes[&1], 2, "a", Some("first"));
     until("both have it", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 1).await;
-    // Another replica's state came, with "b" at 5, of which this copy knows nothing yet.
+    // A snapshot replaced the state. It includes "b" at index 5, which the feed copy does not have yet.
     nodes[&1].feed.reopen(GROUP);
     publish(&nodes[&1], 7, "c", Some("later"));
     until("the change is taken in", 10, || nodes[&1].sink.bodies().contains_key("c")).await;
     assert_eq!(nodes[&1].feed.heads()[&GROUP], version(0, 2));
-    // The state was read at 6; what came at 8 waits on the desk with it, and is not part of it.
+    // The state was read at index 6. The change at index 8 is queued with it, but is not part of it.
     publish(&nodes[&1], 8, "d", Some("last"));
     let objects =
         [("a", "first"), ("b", "jumped")].map(|(id, body)| object(GROUP, version(0, 6), id, Some(body)));
@@ -313,7 +313,7 @@ async fn a_sink_that_comes_later_gets_everything_and_then_the_changes() {
         late.bodies().len() == 298 && late.bodies().get("id 2").is_some_and(|body| body == "y")
     })
     .await;
-    // The shelf insists on rising versions by itself.
+    // `Shelf` itself asserts that versions increase.
 }
 
 #[tokio::test(start_paused = true)]
@@ -345,7 +345,7 @@ fn storage_key() -> StorageKey {
     StorageKey::new(bytes).unwrap()
 }
 
-/// On real files and threads, and so on real time.
+/// Uses real files and threads, and therefore real time.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_copy_is_there_after_a_restart_and_begins_anew_when_it_is_damaged() {
     let folder = tempfile::tempdir().unwrap();
@@ -366,7 +366,7 @@ async fn the_copy_is_there_after_a_restart_and_begins_anew_when_it_is_damaged() 
     node.feed.close().await;
     drop(node);
 
-    // Cut off from everybody: only the file can say it.
+    // Disconnect the node, so that the object can only come from its file.
     network.cut(NodeId(1), NodeId(2));
     network.cut(NodeId(2), NodeId(1));
     let node = follow(2, open());
@@ -392,7 +392,7 @@ async fn the_copy_is_there_after_a_restart_and_begins_anew_when_it_is_damaged() 
     node.feed.close().await;
     drop(node);
 
-    // Another key, or none, is as good as damage.
+    // A wrong or missing key is treated like corruption.
     let node = follow(4, FeedStore::open(&options(folder.path(), None)).unwrap());
     until("it has pulled it again", 30, || node.sink.bodies().len() == 1).await;
     assert!(all_alive(&node) && states(&node).len() == 2);

@@ -1,4 +1,4 @@
-//! What nodes tell of themselves reaches the others.
+//! Tests that gossiped values reach other nodes.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Groups of three nodes, whatever happens to one of them.
+//! Tests of three-node groups under node failures and partitions.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -70,7 +70,7 @@ async fn a_group_without_a_quorum_answers_nothing_and_goes_on_when_it_has_one_ag
     cluster.stop_all().await;
 }
 
-/// Cuts the home off, with a command in flight, and checks what it says and what the others do.
+/// Partitions the leader with a command in flight, then checks its response and the failover.
 async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
     let cluster = Cluster::of(3).await;
     cluster.write("before").await;
@@ -86,7 +86,7 @@ async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
         cluster.node(new).group.read_barrier().await.unwrap();
     };
     let (in_flight, ()) = tokio::join!(guarded("a command in flight", in_flight), go_on);
-    // Only a refusal that is certain may say that nothing was done.
+    // A command may be reported as not applied only if that is certain.
     let barrier =
         guarded("a barrier of a home that is cut off", cluster.node(old).group.read_barrier()).await;
     assert!(matches!(barrier, Err(ProposeError::NotHome { .. })), "{barrier:?}");
@@ -236,7 +236,7 @@ async fn a_peer_that_is_down_is_tried_again_with_a_pause() {
     };
     guarded("beating", writing).await;
     let tried = network.metrics().append_streams - begin.append_streams;
-    // One try for each beat's pause, to each of two peers; a loop without a pause tries thousands of times.
+    // Allow one attempt per heartbeat interval and peer. A loop without backoff would make thousands.
     assert!(tried <= 4 * beats, "{tried} streams in {beats} beats");
     cluster.stop_all().await;
 }
@@ -254,7 +254,7 @@ async fn beats_of_many_groups_travel_together() {
     }
     let begin = cluster.node(1).network.metrics();
     for _round in 0..20 {
-        // A barrier is a beat that is asked for.
+        // A read barrier sends a heartbeat on demand.
         let barriers = groups.iter().step_by(2).map(|home| home.read_barrier());
         for barrier in guarded("beating", join_all(barriers)).await {
             barrier.unwrap();
@@ -263,7 +263,7 @@ async fn beats_of_many_groups_travel_together() {
     let end = cluster.node(1).network.metrics();
     let (beats, frames) = (end.beats - begin.beats, end.beat_frames - begin.beat_frames);
     assert!(beats >= 20 * GROUPS);
-    // A busy machine parts some that would go together.
+    // A busy machine splits some heartbeats that could share a frame.
     assert!(frames * 2 < beats, "{beats} beats in {frames} frames");
     for group in groups {
         group.close().await;
@@ -293,7 +293,8 @@ async fn timeouts_change_on_one_replica_after_the_other_while_commands_come() {
             for id in [2, 3] {
                 let timeouts = timeouts(Duration::from_millis(100 + round));
                 let set = async {
-                    // On a busy machine a replica may not know its home for a moment; nothing was changed then.
+                    // On a busy machine, a replica may briefly not know its leader. Nothing was changed, so
+                    // retry.
                     while let Err(error) = cluster.node(id).group.set_timeouts(timeouts).await {
                         assert!(matches!(error, GroupError::NotFollowing { .. }), "{error}");
                         cluster.node(id).home_when(|view| view.home == Some(NodeId(1))).await;
@@ -308,7 +309,7 @@ async fn timeouts_change_on_one_replica_after_the_other_while_commands_come() {
     let (count, ()) = tokio::join!(writing, changing);
     assert_eq!(cluster.same_everywhere().await.len(), count);
 
-    // The home hands over before it is its turn.
+    // The leader transfers leadership before changing its own timeouts.
     cluster.hand_over(1, 2).await;
     cluster.node(1).home_when(|view| view.home == Some(NodeId(2))).await;
     cluster.node(1).group.set_timeouts(other).await.unwrap();
@@ -316,7 +317,7 @@ async fn timeouts_change_on_one_replica_after_the_other_while_commands_come() {
     cluster.write("after").await;
     assert_eq!(cluster.same_everywhere().await.len(), count + 1);
 
-    // It votes and takes over as before.
+    // It can still vote and become the leader.
     cluster.kill(3).await;
     cluster.hand_over(2, 1).await;
     cluster.write("home again").await;

@@ -1,4 +1,4 @@
-//! What broken peers send.
+//! Tests of malformed input from faulty peers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, GROUP, guarded};
 
 const DEADLINE: Duration = Duration::from_secs(5);
 
-/// Sends frames on one stream and reads whatever comes, until the node closes it.
+/// Sends frames on one stream and collects the responses until the node closes it.
 async fn send(peer: &MemoryTransport, kind: Kind, frames: Vec<Bytes>) -> Vec<Bytes> {
     let mut stream = peer.open(NodeId(1), kind, DEADLINE).await.unwrap();
     for frame in frames {
@@ -61,7 +61,7 @@ async fn garbage_from_a_peer_is_refused_and_counted_and_harms_nobody() {
     let refused = cluster.node(1).network.metrics().refused - before;
     assert!(refused >= sent * 2 / 3, "{refused} of {sent}");
 
-    // A well-formed opening for a group that is not there.
+    // A well-formed request for an unknown group.
     let unknown = [&[1, 2][..], &77_u64.to_le_bytes()].concat();
     let answers = send(&peer, Kind::Consensus, vec![unknown.into()]).await;
     assert_eq!(answers.len(), 1, "it is told so");

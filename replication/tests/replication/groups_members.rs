@@ -1,4 +1,4 @@
-//! Who is in a group changes while it works.
+//! Tests of membership changes in a running group.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -38,7 +38,7 @@ async fn one_becomes_three_and_a_dead_one_is_replaced() {
     for node in cluster.running() {
         assert_eq!(node.group.members(), members(nodes([1, 2, 4]), nodes([])));
     }
-    // The new one counts: without one of the old ones the group goes on.
+    // The new voter counts toward the quorum: the group survives losing one of the old ones.
     cluster.kill(1).await;
     cluster.write("with the new one").await;
     cluster.stop_all().await;
@@ -73,7 +73,7 @@ async fn a_change_that_was_given_up_half_way_is_finished_when_it_is_wanted_again
 async fn members_who_could_not_confirm_a_change_do_not_stop_the_group() {
     let mut cluster = Cluster::of(3).await;
     cluster.kill(3).await;
-    // Until it has been silent for long enough to be noticed.
+    // Wait until the leader notices that node 3 is unresponsive.
     tokio::time::sleep(2 * cluster.options(1).timeouts.election_max).await;
     let home = cluster.home().await;
     let changing = cluster.node(home).group.set_members(nodes([home, 3]), nodes([]));
@@ -102,7 +102,7 @@ async fn a_learner_has_the_state_and_never_counts() {
     cluster.write("without the learner").await;
     assert!(cluster.node(1).group.lags().contains_key(&NodeId(2)));
     cluster.node(1).group.read_barrier().await.unwrap();
-    // Also after longer than a home waits that more than half of the voters do not answer: nobody else's answer counts.
+    // Keep working beyond the quorum timeout, since a sole voter needs no other node's response.
     let lease = timeouts(Duration::ZERO).election_max;
     for nth in 0..10 {
         tokio::time::sleep(lease / 2).await;
@@ -112,7 +112,7 @@ async fn a_learner_has_the_state_and_never_counts() {
     }
     cluster.open(2).await;
     assert_eq!(cluster.same_everywhere().await.len(), 42, "it has what it missed");
-    // It leaves, and the group is as it was.
+    // Remove the learner, which returns the group to a single member.
     guarded("a farewell", cluster.node(1).group.set_members(nodes([1]), nodes([]))).await.unwrap();
     assert!(cluster.node(1).group.lags().is_empty());
     cluster.stop_all().await;
@@ -170,7 +170,7 @@ async fn what_cannot_be_is_refused_and_says_why() {
 
     cluster.kill(others[1]).await;
     guarded("a hand-over to a dead node", async {
-        // Until it has been silent for long enough to be noticed; the others may elect another home meanwhile.
+        // Retry until the node is noticed as unresponsive. The others may elect a new leader in the meantime.
         loop {
             let home = cluster.home().await;
             match cluster.node(home).group.hand_over(NodeId(others[1])).await.unwrap_err() {

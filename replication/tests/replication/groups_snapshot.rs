@@ -1,4 +1,4 @@
-//! Replicas that lack more than the log has.
+//! Tests of snapshot transfer to replicas that need purged log entries.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use marquee_replication::{Group, GroupNetwork, NodeId, Store, StoreOptions};
 use crate::cluster::{Cluster, GROUP, guarded};
 use crate::journal::{Journal, Line, read_lines};
 
-/// Writes until the log has lost its beginning, on every node that runs.
+/// Writes commands until the leader has purged every entry that its log had before the call.
 pub(crate) async fn write_until_purged(cluster: &Cluster, name: &str) {
     let home = cluster.home().await;
     let begin = cluster.node(home).group.metrics().last_index;
@@ -30,7 +30,7 @@ pub(crate) async fn write_until_purged(cluster: &Cluster, name: &str) {
 async fn a_learner_joins_by_a_snapshot_while_commands_go_on() {
     let mut cluster = Cluster::keeping(2);
     cluster.found(1).await;
-    // More than one piece, and more than one table.
+    // Write enough for several chunks, in several tables.
     for number in 0..12_u8 {
         let long = vec![b'a' + number; 100 << 10];
         cluster.node(1).group.propose(Bytes::from(long)).await.unwrap();
@@ -49,7 +49,7 @@ async fn a_learner_joins_by_a_snapshot_while_commands_go_on() {
     let lines = cluster.same_everywhere().await;
     assert!(lines.len() > 113);
     assert!(cluster.node(2).group.metrics().first_index > 0, "what the snapshot has is not in the log");
-    // The machine goes on where the snapshot ends, also after a restart, and as home.
+    // The state machine continues from the snapshot, including as the leader and after a restart.
     cluster.hand_over(1, 2).await;
     let written = cluster.write("at the new home").await;
     assert_eq!(written.line, lines.len() as u64);
@@ -77,7 +77,7 @@ async fn a_replica_that_was_away_for_long_gets_a_snapshot_over_its_old_state() {
     cluster.stop_all().await;
 }
 
-/// A node on disks that lose power.
+/// A node on simulated disks that can lose power.
 struct Fragile {
     log: Disk,
     state: Disk,
@@ -97,7 +97,7 @@ impl Fragile {
         Store::open_with(self.log.clone(), self.state.clone(), options).ok()
     }
 
-    /// Runs as node 2 until it has what node 1 has, or the power is off.
+    /// Runs as node 2 until it has applied `upto` or the power fails.
     async fn catch_up(&self, cluster: &Cluster, upto: u64) -> Option<Vec<Line>> {
         let store = self.open()?;
         let switch = Switch::new();
@@ -119,7 +119,7 @@ impl Fragile {
             group.close().await;
         }
         cluster.links.leave(NodeId(2));
-        // The power may go off while it closes, too.
+        // The power may also fail while closing.
         let _ = store.close().await;
         lines
     }
@@ -130,7 +130,7 @@ async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_on
     let mut cluster = Cluster::keeping(2);
     cluster.found(1).await;
     cluster.write("first").await;
-    // A replica that has the beginning.
+    // Create a replica that has only the first entries.
     let power = Power::default();
     let young = Fragile::new(Vec::new(), Vec::new(), &power);
     let learners = BTreeSet::from([NodeId(2)]);
@@ -155,14 +155,15 @@ async fn a_power_cut_while_a_snapshot_arrives_leaves_the_old_state_or_the_new_on
     let mut was_new = 0;
     for cut in (0..operations).step_by(2) {
         let mut dice = Dice::new(cut + 1);
-        // The replica's files are older than what an earlier turn told the home.
+        // Restart the leader, because the replica's files are older than what it acknowledged in the previous
+        // iteration.
         cluster.stop(1).await;
         cluster.open(1).await;
         let fragile = Fragile::new(log.clone(), state.clone(), &Power::cut_at(cut));
         fragile.catch_up(&cluster, upto).await;
         let (log, state) = (fragile.log.survivors(&mut dice), fragile.state.survivors(&mut dice));
 
-        // What survived, on its own: one state or the other, and it opens.
+        // The surviving files must open on their own, with either the old or the new state.
         let survived = Fragile::new(log.clone(), state.clone(), &Power::default());
         let store = survived.open().unwrap();
         let network = GroupNetwork::alone();

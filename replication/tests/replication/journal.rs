@@ -1,4 +1,4 @@
-//! A toy machine: it writes each command down, once, in order.
+//! A test state machine that records each command once, in order.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,27 +19,27 @@ pub(crate) struct Line {
     pub(crate) command: Bytes,
 }
 
-/// What a command is answered with: its line's number.
+/// The response to a command: its line number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Written {
     pub(crate) line: u64,
 }
 
-/// Tables: `<group>.lines`: number → index, time, command; `<group>.seen`: command → times applied; `<group>.chain`:
-/// index → a hash of all commands and times so far.
+/// The test state machine. Its tables are `<group>.lines` (number → index, time, command), `<group>.seen`
+/// (command → times applied) and `<group>.chain` (index → a hash of all commands and times so far).
 pub(crate) struct Journal {
     lines: String,
     seen: String,
     chain: String,
     next: u64,
-    /// When set, the next command is misread, once.
+    /// When set, the next command is replaced by `MISREAD`, once.
     misreads: Arc<AtomicBool>,
-    /// When set, each application tells that it began, and waits for a word to go on.
+    /// When set, each `apply` signals that it has started and waits for permission to continue.
     gate: Option<Gate>,
-    /// The machine's reported commits, in lines.
+    /// The number of lines at the last `committed` call.
     pub(crate) committed_lines: Arc<Mutex<u64>>,
     level_max: Level,
-    /// By which rules each entry was applied.
+    /// The feature level at which each entry was applied.
     pub(crate) levels: Arc<Mutex<Vec<Level>>>,
 }
 
@@ -48,13 +48,13 @@ pub(crate) struct Gate {
     pub(crate) go: mpsc::Receiver<()>,
 }
 
-/// What a command is taken for that is misread.
+/// The command that replaces a misread one.
 pub(crate) const MISREAD: &[u8] = b"misread";
-/// The command that the machine fails at.
+/// The command that makes the machine return an error.
 pub(crate) const FAIL: &[u8] = b"fail";
-/// The command that the machine forgets to answer.
+/// The command to which the machine does not respond.
 pub(crate) const FORGET: &[u8] = b"forget";
-/// The command that the machine panics at.
+/// The command that makes the machine panic.
 pub(crate) const PANIC: &[u8] = b"panic";
 
 #[derive(Debug, thiserror::Error)]
@@ -77,12 +77,12 @@ impl Journal {
         }
     }
 
-    /// A journal that takes its next command for another one when it is told to.
+    /// Creates a journal that misreads its next command when the flag is set.
     pub(crate) fn misreading(group: GroupId, misreads: &Arc<AtomicBool>) -> Self {
         Self { misreads: Arc::clone(misreads), ..Self::new(group) }
     }
 
-    /// A version that knows the rules up to this level.
+    /// Creates a journal that supports feature levels up to `level_max`.
     pub(crate) fn knowing(group: GroupId, level_max: Level) -> Self {
         Self { level_max, ..Self::new(group) }
     }
@@ -181,17 +181,17 @@ fn seen_table(name: &str) -> Seen<'_> {
     TableDefinition::new(name)
 }
 
-/// The table of a group's lines.
+/// Returns the name of a group's `lines` table.
 pub(crate) fn lines_name(group: GroupId) -> String {
     Journal::new(group).lines
 }
 
-/// The whole journal of a group.
+/// Reads a group's whole journal.
 pub(crate) fn read_lines(state: &ReadTransaction, group: GroupId) -> Vec<Line> {
     read_table(state, &lines_name(group))
 }
 
-/// The journal that was put aside.
+/// Reads the journal of a diverged state that was set aside.
 pub(crate) fn read_leftover(state: &ReadTransaction, group: GroupId, leftover: &Leftover) -> Vec<Line> {
     read_table(state, &leftover.table(&lines_name(group)).unwrap())
 }
@@ -211,7 +211,7 @@ fn read_table(state: &ReadTransaction, name: &str) -> Vec<Line> {
     lines
 }
 
-/// How many times each command was applied.
+/// Returns how many times each command was applied.
 pub(crate) fn read_seen(state: &ReadTransaction, group: GroupId) -> BTreeMap<Bytes, u64> {
     let name = Journal::new(group).seen;
     let table = match state.open_table(seen_table(&name)) {

@@ -1,4 +1,5 @@
-//! The rules that a group goes by are in its log, and who does not know them stops.
+//! Tests that a group's feature level is stored in its log, and that a replica that does not support it
+//! stops.
 
 use std::sync::Arc;
 
@@ -50,7 +51,7 @@ async fn an_earlier_version_opens_no_state_of_a_later_level_and_says_what_to_do(
     let store = Store::open(store_options(folder.path())).unwrap();
     let refused = found(&store, Journal::knowing(ONE, Level(1))).await.unwrap_err();
     assert!(refused.contains("level 2") && refused.contains("up to 1"), "{refused}");
-    // It broke nothing.
+    // The failed attempt must not have damaged the state.
     let _failed = store.close().await;
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = found(&store, Journal::knowing(ONE, Level(2))).await.unwrap();

@@ -1,4 +1,4 @@
-//! The commit pipeline and the groups, on files, on a disk that loses power, and encrypted.
+//! Integration tests of the commit pipeline, groups, transports, membership, gossip and feed.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 
@@ -34,7 +34,7 @@ use std::time::Duration;
 
 use marquee_replication::{GroupId, GroupOptions, NodeId, StoreOptions};
 
-/// A clock that stands until it is set.
+/// A manual clock that only changes when it is set.
 #[derive(Clone, Default)]
 struct Clock(Arc<AtomicU64>);
 

@@ -1,4 +1,4 @@
-//! Who is there: found, missed, refuted, back again.
+//! Tests of discovery, failure detection, refutation and rejoining.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ fn wan() -> Manner {
     Manner { wan: true, ..Manner::default() }
 }
 
-/// 300 ms there and back, up to 100 ms more by chance, one packet in fifty lost.
+/// Returns an intercontinental link: a 300 ms round trip, up to 100 ms of jitter, and 2% packet loss.
 fn ocean() -> Weather {
     let link = Link {
         delay: Duration::from_millis(150),
@@ -68,7 +68,7 @@ async fn a_dead_neighbour_is_suspected_soon_also_when_the_others_are_far() {
     weather.set(NodeId(2), NodeId(1), near);
     let network = MemoryNetwork::with_weather(weather);
     let mut nodes = cluster(&network, 5, &wan()).await;
-    // Until the neighbours have chosen each other.
+    // Wait for the neighbors to select each other.
     sleep(Duration::from_secs(2)).await;
     network.leave(NodeId(2));
     drop(nodes.remove(&2));

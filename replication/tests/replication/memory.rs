@@ -1,4 +1,4 @@
-//! The network in memory behaves as a network does: cuts, weather, nodes that crash.
+//! Tests that the in-memory network behaves like a real one under partitions, poor links and crashes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -179,7 +179,7 @@ async fn an_older_copy_of_a_node_is_turned_away_and_hears_of_it() {
             let mut one = join(ONE, number, nonce);
             let refused = loop {
                 match two.transport.open(ONE, Kind::Admin, SOON).await {
-                    // By the connection with its last start, which is gone.
+                    // This used the stale connection to the node's previous start.
                     Ok(mut earlier) => _ = earlier.receiver.receive().await.unwrap_err(),
                     Err(refused) => break refused,
                 }

@@ -1,4 +1,4 @@
-//! Commands in, answers out.
+//! Tests of the commit pipeline, from proposal to response.
 
 use std::collections::BTreeSet;
 use std::sync::mpsc;
@@ -207,7 +207,8 @@ async fn groups_share_a_store_and_nothing_else() {
     store.close().await.unwrap();
 }
 
-/// What a broken machine does to its callers and its store.
+/// Proposes a command that breaks the state machine, checks the effect on callers and the store, and returns
+/// the failure.
 async fn break_by(command: &'static [u8]) -> StoreFailure {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();

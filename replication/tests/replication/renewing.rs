@@ -1,4 +1,4 @@
-//! The power goes off while a replica takes its state anew.
+//! Tests of power failures while a diverged replica replaces its state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, GROUP, guarded};
 use crate::crash::Files;
 use crate::journal::{Journal, Line, MISREAD, read_leftover, read_lines};
 
-/// A learner on disks that lose power.
+/// A learner on simulated disks that can lose power.
 struct Learner {
     log: Disk,
     state: Disk,
@@ -32,7 +32,7 @@ impl Learner {
         Store::open_with(self.log.clone(), self.state.clone(), options).ok()
     }
 
-    /// Runs as node 2 until it is as the test wants it, or the power is off. Tells which.
+    /// Runs as node 2 until `is_done` holds or the power fails. Returns `true` in the first case.
     async fn run(
         &self,
         cluster: &Cluster,
@@ -62,7 +62,7 @@ impl Learner {
             group.close().await;
         }
         cluster.links.leave(NodeId(2));
-        // The power may go off while it closes, too.
+        // The power may also fail while closing.
         let _ = store.close().await;
         done
     }
@@ -72,7 +72,7 @@ impl Learner {
     }
 }
 
-/// What a node has, and what it has put aside.
+/// Returns a node's current journal, and the journals of the diverged states that it set aside.
 async fn states(files: &Files, cluster: &Cluster) -> (Vec<Line>, Vec<Vec<Line>>) {
     let store = Learner::new(files, &Power::default()).open().unwrap();
     let network = GroupNetwork::alone();
@@ -99,7 +99,7 @@ async fn a_power_cut_while_a_state_is_renewed_leaves_the_old_one_or_the_new_one(
     let right = cluster.node(1).lines();
     let upto = cluster.node(1).group.metrics().last_index;
 
-    // It is stopped before it hears that it is wrong.
+    // Stop the learner before it detects that it has diverged.
     let parted = loop {
         let learner = Learner::new(&Files::default(), &Power::default());
         learner.run(&cluster, true, |group| *group.applied().borrow() >= upto).await;
@@ -122,7 +122,8 @@ async fn a_power_cut_while_a_state_is_renewed_leaves_the_old_one_or_the_new_one(
     let renewed = AtomicBool::new(false);
     for cut in (0..operations).step_by(3) {
         let mut dice = Dice::new(cut + 1);
-        // The learner's files are older than what an earlier turn told the home.
+        // Restart the leader, because the learner's files are older than what it acknowledged in the previous
+        // iteration.
         cluster.stop(1).await;
         cluster.open(1).await;
         let learner = Learner::new(&parted, &Power::cut_at(cut));

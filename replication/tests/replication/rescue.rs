@@ -1,4 +1,4 @@
-//! A node whose state has rotted takes part again, with that of the others.
+//! Tests that a node that lost its state recovers it from its peers.
 
 use crate::cluster::Cluster;
 use crate::groups_snapshot::write_until_purged;
@@ -8,7 +8,7 @@ async fn a_replica_that_lost_its_state_takes_that_of_its_home_and_votes_again() 
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     for lost in [2, 1] {
-        // The state cannot be made of the log any more.
+        // Purge the log, so that the state cannot be rebuilt from it.
         write_until_purged(&cluster, "before").await;
         cluster.same_everywhere().await;
         while cluster.node(lost).group.metrics().first_index <= 2 {
@@ -21,7 +21,7 @@ async fn a_replica_that_lost_its_state_takes_that_of_its_home_and_votes_again() 
         let lines = cluster.same_everywhere().await;
         assert!(lines.iter().any(|line| line.command == "without it"));
     }
-    // More than half of the voters are needed for this.
+    // The quorum for this write needs both recovered nodes.
     cluster.stop(3).await;
     cluster.write("with it").await;
     assert_eq!(cluster.same_everywhere().await.last().unwrap().command, "with it");
@@ -42,7 +42,7 @@ async fn a_replica_that_lost_its_state_votes_for_the_home_that_gives_it_one() {
         cluster.stop(node).await;
     }
     cluster.lose_state(2);
-    // The first one is lost for good.
+    // Node 1 stays down permanently.
     cluster.open(3).await;
     cluster.open(2).await;
     assert!(cluster.same_everywhere().await.starts_with(&lines));

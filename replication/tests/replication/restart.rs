@@ -1,4 +1,4 @@
-//! What a restart finds, and what the log lets go of.
+//! Tests of restarts and log purging.
 
 use std::fs;
 
@@ -127,7 +127,7 @@ async fn files_that_do_not_belong_together_are_refused() {
             }
             Err(refused) => Err(refused),
         };
-        // Also after a refusal: the files are free for the next run when the store's threads have ended.
+        // Close the store after an error too: the files are only released once its threads have exited.
         store.close().await.unwrap();
         ran
     };
@@ -137,7 +137,7 @@ async fn files_that_do_not_belong_together_are_refused() {
     run("second").await.unwrap();
 
     fs::write(&log, earlier).unwrap();
-    // It would tell before the state does.
+    // Remove the witness, which would otherwise detect the older log first.
     fs::remove_file(folder.path().join("log.witness")).unwrap();
     let refused = run("third").await.unwrap_err();
     assert!(matches!(refused, GroupError::FilesDisagree { .. }), "{refused}");

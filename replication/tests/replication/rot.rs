@@ -1,4 +1,4 @@
-//! Bits that flip in the log, which the database does not notice when it reads.
+//! Tests of bit flips in the stored files, which the database does not detect on reads.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +19,7 @@ struct Node {
 }
 
 impl Node {
-    /// Writes the commands one by one and stops in order.
+    /// Writes the commands one by one and shuts down cleanly.
     async fn run(self, commands: &[&'static str]) -> Self {
         let power = Power::default();
         let (log, state) = (Disk::new(self.log, &power), Disk::new(self.state, &power));
@@ -32,13 +32,13 @@ impl Node {
         Self { log: log.content(), state: state.content() }
     }
 
-    /// Opens, for the error.
+    /// Opens the node and returns the expected error.
     async fn refusal(self) -> GroupError {
         let power = Power::default();
         open(&Disk::new(self.log, &power), &Disk::new(self.state, &power)).await.unwrap_err()
     }
 
-    /// Flips a bit within the text wherever it stands in the log.
+    /// Flips a bit in every occurrence of `text` in the log.
     fn rot(&mut self, text: &str) {
         let places: Vec<_> = (0..self.log.len() - text.len())
             .filter(|place| self.log[*place..].starts_with(text.as_bytes()))
@@ -67,7 +67,7 @@ async fn a_flipped_bit_in_the_last_entry_is_named() {
     let mut node = Node { log: Vec::new(), state: Vec::new() }.run(&["alpha", "omega"]).await;
     node.rot("omega");
     let refusal = node.refusal().await.to_string();
-    // Before it: the founding, the election, the group's own blank entry, and alpha.
+    // Four entries precede it: the founding, the election, the group's own blank entry, and alpha.
     let expected = "entry 4 of the log of group g1 is damaged: its checksum does not match";
     assert!(refusal.contains(expected), "{refusal}");
 }
@@ -94,7 +94,8 @@ async fn a_flipped_bit_in_an_entry_to_replay_is_named_and_nothing_is_applied_ove
     assert!(refusal.contains(&expected), "{refusal}");
 }
 
-/// A bit anywhere in what is written: the node has what it had, or does not open. It never has something else.
+/// After any single bit flip, the node either has its original state or fails to open. It never has a
+/// different state.
 #[tokio::test]
 async fn no_single_bit_gives_another_state() {
     const COMMANDS: [&str; 12] =
@@ -102,7 +103,7 @@ async fn no_single_bit_gives_another_state() {
     const FLIPS: u32 = 1_000;
     let early = Node { log: Vec::new(), state: Vec::new() }.run(&COMMANDS[..6]).await;
     let state = early.state.clone();
-    // The state is that of a node that lost its power: the rest is replayed from the log.
+    // Keep the older state, as after a power failure, so that the rest is replayed from the log.
     let log = early.run(&COMMANDS[6..]).await.log;
     let written = |file: &[u8]| -> Vec<usize> {
         let pages = file.chunks(4_096).enumerate().filter(|(_, page)| page.iter().any(|byte| *byte != 0));
@@ -126,7 +127,8 @@ async fn no_single_bit_gives_another_state() {
             store.close().await.ok()?;
             Some(lines.into_iter().map(|line| line.command).collect::<Vec<_>>())
         });
-        // A database that meets what cannot be may panic, or never come to an end: the node says nothing wrong then.
+        // A corrupt database may panic or hang. That is acceptable here, because the node returns no wrong
+        // data.
         match tokio::time::timeout(Duration::from_secs(20), read).await {
             Ok(Ok(Some(commands))) => {
                 opened += 1;
@@ -152,7 +154,7 @@ async fn a_last_commit_that_rots_after_a_crash_is_missed() {
         group.propose(Bytes::from_static(command.as_bytes())).await.unwrap();
     }
     for has_rotted in [false, true] {
-        // What a process leaves that is killed.
+        // Copy the files as a killed process would leave them.
         let read = |file: &str| fs::read(running.path().join(file)).unwrap();
         let mut node = Node { log: read("log.redb"), state: read("state.redb") };
         if has_rotted {

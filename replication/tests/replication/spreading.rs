@@ -1,4 +1,4 @@
-//! Nodes that know each other, gossip, and share a feed, over a network in memory on virtual time.
+//! Test nodes that run membership, gossip and the feed, on an in-memory network with virtual time.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -29,7 +29,7 @@ pub(crate) struct Node {
     pub(crate) sink: Arc<Shelf>,
 }
 
-/// How nodes are started.
+/// Options for starting test nodes.
 #[derive(Clone)]
 pub(crate) struct Manner {
     pub(crate) wan: bool,
@@ -77,7 +77,7 @@ pub(crate) fn start_with(network: &MemoryNetwork, number: u64, manner: &Manner, 
     Node { id, switch, transport, membership, gossip, feed, sink }
 }
 
-/// Nodes 1 to `count`, which know each other.
+/// Starts nodes 1 to `count` and waits until they all know each other.
 pub(crate) async fn cluster(network: &MemoryNetwork, count: u64, manner: &Manner) -> BTreeMap<u64, Node> {
     let nodes: BTreeMap<u64, Node> =
         (1..=count).map(|number| (number, start(network, number, manner))).collect();
@@ -99,7 +99,7 @@ pub(crate) fn all_alive(node: &Node) -> bool {
     states(node).values().all(|state| *state == Liveness::Alive)
 }
 
-/// Lets virtual time pass until something is so, and says how long it took.
+/// Advances virtual time until the condition holds, and returns how long that took.
 pub(crate) async fn until(what: &str, seconds_max: u64, is_so: impl Fn() -> bool) -> Duration {
     let start = Instant::now();
     while !is_so() {
@@ -109,7 +109,7 @@ pub(crate) async fn until(what: &str, seconds_max: u64, is_so: impl Fn() -> bool
     start.elapsed()
 }
 
-/// A sink that keeps what it gets, and insists on the order.
+/// A sink that stores what it receives and asserts that versions increase.
 #[derive(Default)]
 pub(crate) struct Shelf {
     pub(crate) objects: Mutex<BTreeMap<FeedKey, FeedObject>>,
@@ -135,7 +135,7 @@ impl FeedSink for Shelf {
 }
 
 impl Shelf {
-    /// What is there, by id; tombstones are not.
+    /// Returns the bodies of the live objects, by id.
     pub(crate) fn bodies(&self) -> BTreeMap<String, String> {
         let text = |bytes: &Bytes| String::from_utf8(bytes.to_vec()).unwrap();
         let objects = self.objects.lock();
@@ -159,18 +159,18 @@ pub(crate) fn object(group: GroupId, at: FeedVersion, id: &str, body: Option<&st
     FeedObject { key: key(id), group, version: at, body }
 }
 
-/// Publishes one object at its home.
+/// Publishes one object as the group's leader.
 pub(crate) fn publish(node: &Node, index: u64, id: &str, body: Option<&str>) {
     let at = version(0, index);
     node.feed.publish(GROUP, at, vec![object(GROUP, at, id, body)], true);
 }
 
-/// A state with these objects.
+/// Returns a state with these objects.
 pub(crate) fn state_at(head: FeedVersion, objects: Vec<FeedObject>) -> FeedState {
     FeedState { head, objects, kept: Vec::new() }
 }
 
-/// Makes the node the home of the group, with nothing in it.
+/// Makes the node the leader of the group, with an empty state.
 pub(crate) fn found(node: &Node) {
     node.feed.replace_all(GROUP, state_at(version(0, 1), Vec::new()), true);
 }

@@ -1,4 +1,4 @@
-//! How connections over QUIC come and go.
+//! Tests of the QUIC connection lifecycle.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -58,7 +58,7 @@ async fn callers_share_a_dial() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_was_started_again_says_so_itself() {
-    // Silence would be noticed far too late for this test.
+    // Use a very long idle timeout, so that the test cannot pass by waiting for it.
     let patient = QuicOptions {
         idle_timeout: Duration::from_secs(600),
         keep_alive: Duration::from_secs(300),
@@ -67,7 +67,7 @@ async fn who_was_started_again_says_so_itself() {
     let network = Quic::default();
     let identity = network.identity(2);
     let one = network.start_with(patient.clone(), 1, Switch::new());
-    // A process of its own, as it were, that dies without a farewell.
+    // A separate runtime stands in for a process that dies without closing its connections.
     let life = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let lost = {
         let _life = life.enter();
@@ -104,7 +104,7 @@ async fn a_renewed_certificate_is_used_from_the_next_handshake_on() {
     ask(&two, 1).await;
     let renewed = Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME * 2);
     identity.replace(network.authority.issue(NodeId(1), renewed).unwrap()).unwrap();
-    // The connection that stands is left alone.
+    // The existing connection is unaffected.
     ask(&two, 1).await;
     assert_eq!(two.metrics().dials, 1);
     let three = network.start(3, echo(KIND));

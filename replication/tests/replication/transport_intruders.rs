@@ -1,4 +1,4 @@
-//! What nobody should send to a node's UDP port, and is sent all the same: refused, counted, and no harm to others.
+//! Tests that hostile input on a node's UDP port is rejected and counted, and does not affect other peers.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
@@ -36,7 +36,7 @@ impl Scene {
         Self { network, node, honest }
     }
 
-    /// The honest peer works as ever.
+    /// Asserts that the honest peer can still call the node.
     async fn assert_no_harm(&self) {
         let answer = call(&*self.honest, NodeId(1), KIND, Bytes::from_static(b"?"), PATIENCE).await;
         assert_eq!(answer, Ok(Bytes::from_static(b"?")));
@@ -46,7 +46,7 @@ impl Scene {
         counted(&self.node, refusal, least).await;
     }
 
-    /// A connection of a member that does as it likes.
+    /// Opens a raw connection with a valid member certificate, which can violate the protocol.
     async fn rogue(&self, node: u64) -> (Endpoint, Connection) {
         let validity = Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME);
         let identity = self.network.authority.issue(NodeId(node), validity).unwrap();
@@ -64,7 +64,7 @@ async fn counted(transport: &QuicTransport, refusal: Refusal, least: u64) {
     assert!(waited.is_ok(), "{} is not counted: {:?}", refusal.name(), transport.metrics());
 }
 
-/// Believes every server.
+/// A verifier that accepts any server certificate.
 #[derive(Debug)]
 struct Credulous;
 
@@ -125,10 +125,10 @@ async fn connect(to: SocketAddr, identity: Option<&NodeIdentity>) -> (Endpoint, 
     (endpoint, connection)
 }
 
-/// Sends these bytes on a stream and waits for the peer to refuse it with this code.
+/// Sends these bytes on a stream and asserts that the node rejects it with this code.
 async fn refused_stream(connection: &Connection, bytes: &[u8], refusal: Refusal) {
     let (mut send, _receive) = connection.open_bi().await.unwrap();
-    // It may be refused before all is written.
+    // The stream may be rejected before the write completes.
     let _ = send.write_all(bytes).await;
     let stopped = tokio::time::timeout(PATIENCE, send.stopped()).await.expect("it is not refused");
     assert_eq!(stopped, Ok(Some(VarInt::from_u32(refusal.number().into()))));
@@ -137,20 +137,20 @@ async fn refused_stream(connection: &Connection, bytes: &[u8], refusal: Refusal)
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_certificate_of_another_cluster_gets_nowhere() {
     let scene = Scene::new(options());
-    // Of the same name, with an authority of its own.
+    // A cluster with the same name but a different authority.
     let others = Quic::default();
     let intruder = others.start(3, echo(KIND));
     intruder.set_address(NodeId(1), scene.node.local_addr());
     let refused = intruder.open(NodeId(1), KIND, PATIENCE).await;
     assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
 
-    // One who does not mind whom it speaks to.
+    // A client that does not verify the server.
     let validity = Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME);
     let identity = others.authority.issue(NodeId(2), validity).unwrap();
     let (_endpoint, connection) = connect(scene.node.local_addr(), Some(&identity)).await;
     tokio::time::timeout(PATIENCE, connection.closed()).await.expect("it is let in");
 
-    // And the other way: the node dials the intruder.
+    // The reverse direction: the node dials the intruder.
     scene.node.set_address(NodeId(3), intruder.local_addr());
     let refused = scene.node.open(NodeId(3), KIND, PATIENCE).await;
     assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
@@ -221,12 +221,12 @@ async fn node_7_is_never_taken_for_node_8() {
     let network = Quic::default();
     let one = network.start(1, there);
     let seven = network.start(7, echo(KIND));
-    // It listens where node 8 is said to be.
+    // Node 7 listens at the socket address configured for node 8.
     one.set_address(NodeId(8), seven.local_addr());
     let refused = one.open(NodeId(8), KIND, PATIENCE).await;
     assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
     counted(&one, Refusal::Handshake, 1).await;
-    // Who it is, is what its certificate says: there is nothing else that could say it.
+    // A peer's identity comes only from its certificate.
     let mut stream = seven.open(NodeId(1), KIND, PATIENCE).await.unwrap();
     stream.sender.send(Bytes::from_static(b"I am node 8")).await.unwrap();
     assert_eq!(next(&mut streams).await.0, NodeId(7));
@@ -247,7 +247,7 @@ async fn who_has_left_is_not_let_in_again() {
     scene.assert_no_harm().await;
     scene.node.forget(NodeId(2));
     let refused = async {
-        // The first may still go out on the connection that is being closed.
+        // The first call may still use the connection that is being closed.
         while call(&*scene.honest, NodeId(1), KIND, Bytes::new(), PATIENCE).await.is_ok()
             || scene.node.metrics().refused(Refusal::Forgotten) == 0
         {
@@ -269,7 +269,7 @@ async fn garbage_is_counted() {
         let garbage: Vec<u8> = (0..random.usize(0..1_400)).map(|_| random.u8(..)).collect();
         socket.send(&garbage).unwrap();
     }
-    // Some may be lost, none may be mistaken.
+    // Some datagrams may be lost, but none may be accepted as a packet.
     scene.counted(Refusal::StrayDatagram, 100).await;
     scene.assert_no_harm().await;
 }
@@ -281,7 +281,7 @@ async fn a_frame_that_announces_a_gigabyte_is_refused_at_once() {
     let mut frame = vec![1, KIND.number()];
     frame.extend((1_u32 << 30).to_be_bytes());
     refused_stream(&connection, &frame, Refusal::FrameLength).await;
-    // The same as a message.
+    // Send the same frame as a message.
     let mut message = connection.open_uni().await.unwrap();
     message.write_all(&frame).await.unwrap();
     tokio::time::timeout(PATIENCE, message.stopped()).await.unwrap().unwrap();
@@ -293,14 +293,14 @@ async fn a_frame_that_announces_a_gigabyte_is_refused_at_once() {
 async fn frames_that_are_never_ended_do_not_fill_the_memory() {
     let scene = Scene::new(QuicOptions { assembly_bytes_max: 4 << 20, ..options() });
     let (_endpoint, connection) = scene.rogue(3).await;
-    // Each announces as much as is allowed, and sends most of a mebibyte.
+    // Each frame declares the maximum length and sends 900 KiB.
     let mut frame = vec![1, KIND.number()];
     frame.extend((32_u32 << 20).to_be_bytes());
     frame.resize(900 << 10, 7);
     let mut held = Vec::new();
     for _ in 0..10 {
         let mut message = connection.open_uni().await.unwrap();
-        // It may be refused before all is written.
+        // The stream may be rejected before the write completes.
         let _ = message.write_all(&frame).await;
         held.push(message);
     }
@@ -345,11 +345,11 @@ async fn a_thousand_streams_get_no_further_than_the_limit() {
     for _ in 0..100 {
         answers.push(next(&mut streams).await);
     }
-    // Another peer has streams of its own.
+    // The limit applies per peer.
     let mut stream = honest.open(NodeId(1), KIND, PATIENCE).await.unwrap();
     stream.sender.send(Bytes::from_static(b"?")).await.unwrap();
     assert_eq!(next(&mut streams).await.0, NodeId(2));
-    // Once some are done, others are let through.
+    // Once streams are closed, new ones are accepted.
     drop((held, answers));
     flood.open(NodeId(1), KIND, PATIENCE).await.unwrap();
     assert!(node.metrics().connections >= 2);

@@ -1,4 +1,4 @@
-//! The networks that the tests of transports run on.
+//! Test networks for the transport tests.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, UdpSocket};
@@ -14,15 +14,15 @@ use marquee_replication::trust::{ClusterAuthority, IdentityStore, Validity};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
-/// Long enough for whatever should happen on a busy machine.
+/// A timeout that is long enough even on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
-/// A network whose nodes know where the others are.
+/// A network whose nodes know each other's socket addresses.
 pub(crate) trait Network {
-    /// Starts a node, under a number that was perhaps used before and left.
+    /// Starts a node. Its id may have been used by a node that has left.
     fn join(&self, node: u64, switch: Arc<Switch>) -> Arc<dyn Transport>;
 
-    /// A node that is said to be somewhere and never answers.
+    /// Adds a node that has a socket address but never responds.
     fn join_silent(&self, node: u64);
 }
 
@@ -113,33 +113,33 @@ pub(crate) fn options() -> QuicOptions {
     QuicOptions::new(loopback())
 }
 
-/// What a node received, in order.
+/// The traffic that a node received, in order.
 pub(crate) type Arrivals<T> = mpsc::UnboundedReceiver<(NodeId, T)>;
 
-/// A switch on which one kind of datagrams, messages and streams is taken.
+/// Returns a switch that accepts datagrams, messages and streams of one kind, with their receivers.
 pub(crate) fn switch(kind: Kind) -> (Arc<Switch>, Arrivals<Bytes>, Arrivals<Bytes>, Arrivals<Duplex>) {
     let switch = Switch::new();
     let (to_datagrams, datagrams) = mpsc::unbounded_channel();
     let (to_messages, messages) = mpsc::unbounded_channel();
     let (to_streams, streams) = mpsc::unbounded_channel();
-    // The test may have seen enough.
+    // The test may have dropped the receivers.
     switch.on_datagram(kind, move |from, payload| _ = to_datagrams.send((from, payload)));
     switch.on_message(kind, move |from, payload| _ = to_messages.send((from, payload)));
     switch.on_stream(kind, move |from, stream| _ = to_streams.send((from, stream)));
     (switch, datagrams, messages, streams)
 }
 
-/// The next arrival.
+/// Waits for the next arrival.
 pub(crate) async fn next<T>(arrivals: &mut Arrivals<T>) -> (NodeId, T) {
     tokio::time::timeout(PATIENCE, arrivals.recv()).await.expect("nothing arrived").unwrap()
 }
 
-/// A switch on which calls of one kind are answered with what was asked.
+/// Returns a switch that echoes calls of one kind.
 pub(crate) fn echo(kind: Kind) -> Arc<Switch> {
     let switch = Switch::new();
     switch.on_stream(kind, |from, stream| {
         tokio::spawn(async move {
-            // The caller may have given up.
+            // The caller may have stopped waiting.
             let _ = marquee_replication::transport::answer_call(stream, from, |question| async { question })
                 .await;
         });

@@ -1,4 +1,4 @@
-//! What every transport promises, and does: one suite, run on each.
+//! The conformance suite that every transport must pass.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -76,7 +76,7 @@ async fn a_datagram_arrives_with_its_sender(network: &dyn Network) {
     let payload = bytes(DATAGRAM_BYTES_MAX, 5);
     let arrival = async {
         loop {
-            // It may be lost.
+            // Resend until one arrives, since datagrams may be lost.
             one.send_datagram(NodeId(2), Kind::Membership, payload.clone());
             let wait = tokio::time::timeout(Duration::from_millis(100), datagrams.recv()).await;
             if let Ok(arrival) = wait {
@@ -194,7 +194,7 @@ async fn a_slow_receiver_stops_the_sender(network: &dyn Network) {
             here.sender.finish().unwrap();
         }
     });
-    // Until it stands still, or has sent all.
+    // Wait until the sender is blocked or has sent everything.
     let mut before = usize::MAX;
     while before != sent.load(Ordering::SeqCst) || before == 0 {
         before = sent.load(Ordering::SeqCst);
@@ -303,7 +303,7 @@ async fn nothing_waits_longer_than_its_deadline(network: &dyn Network) {
         assert_unreachable(&call(&*one, NodeId(3), KIND, Bytes::new(), DEADLINE).await);
         let sent = one.send_message(NodeId(3), KIND, Bytes::new(), DEADLINE).await;
         assert!(!sent.unwrap_err().may_have_arrived(), "to whom nothing leads, nothing was sent");
-        // It takes the question and never answers.
+        // Node 2 accepts the request and never responds.
         let unanswered = call(&*one, NodeId(2), KIND, Bytes::new(), DEADLINE).await;
         assert_eq!(unanswered, Err(TransportError::Late { peer: NodeId(2) }));
     };

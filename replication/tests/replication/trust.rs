@@ -1,4 +1,4 @@
-//! Authorities, identities and their renewal, join tokens.
+//! Tests of authorities, node identities, certificate renewal and join tokens.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -92,7 +92,7 @@ fn no_secret_is_printed() {
     assert!(!printed.contains("PRIVATE") && !printed.contains(&secret[60..]), "{printed}");
 }
 
-/// Runs the renewal on a clock that the runtime's virtual time moves.
+/// Runs renewal on a clock driven by the runtime's virtual time.
 #[tokio::test(start_paused = true)]
 async fn a_certificate_is_renewed_in_time_and_after_failures() {
     let authority = Arc::new(authority());

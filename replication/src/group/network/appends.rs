@@ -1,4 +1,4 @@
-//! Appends on a kept stream: many in flight, answered in order.
+//! Pipelined appends on a long-lived stream: many requests in flight, with responses in order.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,25 +18,25 @@ use super::{GroupNetwork, Unanswered};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Duplex, FrameReceiver, FrameSender, Kind, TransportError};
 
-/// What was asked and is not answered.
+/// The requests that are awaiting a response.
 #[derive(Default)]
 struct Open {
     asked: Mutex<VecDeque<Asked>>,
-    /// Told when something is asked.
+    /// Notified when a request is added.
     grown: Notify,
-    /// Nothing more will be asked.
+    /// Set after the last request has been sent.
     is_finished: AtomicBool,
 }
 
 impl Open {
-    /// All is answered, and nothing more will be asked.
+    /// Returns whether all requests have been sent and answered.
     fn is_done(&self) -> bool {
-        // In this order: what is asked is noted before the end is.
+        // The order matters: the writer records every request before it sets `is_finished`.
         self.is_finished.load(Ordering::Acquire) && self.asked.lock().is_empty()
     }
 }
 
-/// Opens the stream of a group's appends to a peer.
+/// Opens the stream that carries a group's appends to a peer.
 pub(super) async fn open(
     network: &GroupNetwork,
     peer: NodeId,
@@ -51,8 +51,9 @@ pub(super) async fn open(
     Ok(stream)
 }
 
-/// Sends the requests and reads their answers, in order. It breaks when something stays unanswered for longer than
-/// `patience`, counted from the last answer; a stream with nothing unanswered may stay silent for ever.
+/// Sends the requests and yields their responses in order. Fails if a request is pending and no response
+/// arrives within `patience` of the previous one. A stream without pending requests may stay idle
+/// indefinitely.
 pub(super) fn run<'s>(
     stream: Duplex,
     peer: NodeId,
@@ -90,7 +91,7 @@ async fn write(
     sender.finish()
 }
 
-/// The next answer; none when all is answered and nothing more will be asked.
+/// Reads the next response. Returns `None` once all requests have been sent and answered.
 async fn read(
     receiver: &mut dyn FrameReceiver,
     peer: NodeId,
@@ -107,7 +108,8 @@ async fn read(
     };
     let broken = |reason: &str| TransportError::Broken { peer, reason: reason.to_owned() };
     let Some(frame): Option<Bytes> = frame else {
-        // The peer ends when it has answered the last that was asked, which may be seen before `no_answer` is.
+        // The peer closes the stream after its last response, which may be observed before `no_answer`
+        // resolves.
         return if open.is_done() {
             Ok(None)
         } else {
@@ -120,9 +122,9 @@ async fn read(
     Ok(Some(answer.read(&asked)??))
 }
 
-/// Why no answer is waited for any more.
+/// The reason to stop waiting for a response.
 enum End {
-    /// All is answered, and nothing more will be asked.
+    /// All requests have been sent and answered.
     Done,
     Late,
 }
@@ -150,7 +152,7 @@ mod tests {
     use super::super::wire::message;
     use super::*;
 
-    /// A peer that answers each request with success, and ends at the very moment at which its caller does.
+    /// A peer that acknowledges every request and closes its stream as soon as the caller does.
     struct Prompt(mpsc::UnboundedReceiver<Bytes>);
     struct Caller(Option<mpsc::UnboundedSender<Bytes>>);
 

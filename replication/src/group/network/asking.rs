@@ -1,4 +1,4 @@
-//! What a replica asks the others beside consensus.
+//! Requests between replicas that are not part of Raft.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -9,7 +9,8 @@ use super::{GroupNetwork, Unanswered};
 use crate::identity::{GroupId, NodeId};
 
 impl GroupNetwork {
-    /// Asks a peer for the digest of its state as of an entry. None when it has not come so far, or does not answer.
+    /// Requests a peer's state digest at a log index. Returns `None` if the peer has not applied that index
+    /// or does not respond.
     pub(in crate::group) async fn digest_of(
         &self,
         peer: NodeId,
@@ -20,7 +21,7 @@ impl GroupNetwork {
         self.digests_asked.fetch_add(1, Ordering::Relaxed);
         match self.ask(peer, group, Ask::Digest { index }, deadline).await {
             Ok(Answer::Digest(digest)) => Some(Reply::Digest(digest)),
-            // So says a node of a version that does not know the question.
+            // Older versions that do not know this request respond this way.
             Ok(Answer::Refused(Refusal::Unreadable)) => Some(Reply::Mute),
             Ok(
                 Answer::Behind { .. }
@@ -33,7 +34,7 @@ impl GroupNetwork {
         }
     }
 
-    /// Asks a peer to send its state, as of this entry or a later one. Tells whether it does.
+    /// Asks a peer to send a snapshot at this index or later. Returns whether the peer agreed.
     pub(in crate::group) async fn renewal_by(
         &self,
         peer: NodeId,

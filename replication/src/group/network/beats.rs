@@ -1,7 +1,8 @@
-//! Beats: the home tells the others that it is there.
+//! Coalesced leader heartbeats.
 //!
-//! One clock beats for all groups of a node. Groups with the same interval beat at the same moment; what they say to a
-//! peer goes out as one frame. A question whether this node is still home, before a read, is a beat too.
+//! One timer drives the heartbeats of all groups on a node. Groups with the same interval send at the same
+//! moment, and their heartbeats to a peer share one frame. The leadership check before a read is sent as a
+//! heartbeat too.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -17,12 +18,12 @@ use super::{GroupNetwork, Unanswered};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Kind, TransportError};
 
-/// How many frames of beats may be unanswered by a peer. Each lives for no longer than its beats.
+/// The maximum number of unanswered heartbeat frames per peer. A frame times out with its heartbeats.
 const FRAMES_IN_FLIGHT_MAX: usize = 8;
-/// How often to look whether more beats wait before a frame goes out.
+/// How many times to yield and collect more heartbeats before sending a frame.
 const GATHERING_TURNS: usize = 8;
 
-/// What a group says to a peer, and who waits for the answer.
+/// One group's heartbeat to a peer, with its response channel.
 pub(super) struct Beat {
     pub(super) group: GroupId,
     pub(super) append: Bytes,
@@ -30,7 +31,7 @@ pub(super) struct Beat {
     pub(super) answer: oneshot::Sender<Result<AppendAnswer, Unanswered>>,
 }
 
-/// Beats for all open groups, until the network is gone.
+/// Triggers heartbeats for all open groups until the network is dropped.
 pub(super) async fn beat(network: Weak<GroupNetwork>, changed: Arc<Notify>) {
     let begin = Instant::now();
     let mut last = Duration::ZERO;
@@ -48,7 +49,7 @@ pub(super) async fn beat(network: Weak<GroupNetwork>, changed: Arc<Notify>) {
             () = changed.notified() => continue,
             () = tokio::time::sleep_until(begin + next) => {}
         }
-        // What was missed while the node was busy is not made up for.
+        // Skip ticks that were missed while the node was busy.
         let now = begin.elapsed();
         let due = open.values().filter(|open| next_beat(last, open.heartbeat_interval) <= now);
         join_all(due.map(|open| open.replica.beat())).await;
@@ -56,7 +57,7 @@ pub(super) async fn beat(network: Weak<GroupNetwork>, changed: Arc<Notify>) {
     }
 }
 
-/// The first multiple of the interval after this moment.
+/// Returns the first multiple of `interval` after `last`.
 fn next_beat(last: Duration, interval: Duration) -> Duration {
     let interval_ns = interval.as_nanos().max(1);
     let next_ns = (last.as_nanos() / interval_ns + 1).saturating_mul(interval_ns);
@@ -64,7 +65,7 @@ fn next_beat(last: Duration, interval: Duration) -> Duration {
 }
 
 impl GroupNetwork {
-    /// Says something to a peer, together with what other groups have to say to it.
+    /// Sends a heartbeat to a peer, batched with other groups' heartbeats to the same peer.
     pub(super) async fn say(
         self: &Arc<Self>,
         peer: NodeId,
@@ -82,7 +83,7 @@ impl GroupNetwork {
     fn beats_to(self: &Arc<Self>, peer: NodeId) -> mpsc::Sender<Beat> {
         let mut beats = self.beats.lock();
         let sender = beats.entry(peer).or_insert_with(|| {
-            // A group has one beat to a peer at a time.
+            // A group has at most one pending heartbeat per peer.
             let (sender, waiting) = mpsc::channel(BEATS_MAX);
             tokio::spawn(carry(Arc::downgrade(self), peer, waiting));
             sender
@@ -91,11 +92,11 @@ impl GroupNetwork {
     }
 }
 
-/// Carries beats to a peer, as many in a frame as wait.
+/// Sends the heartbeats for one peer, packing all queued ones into a frame.
 async fn carry(network: Weak<GroupNetwork>, peer: NodeId, mut waiting: mpsc::Receiver<Beat>) {
     let permits = Arc::new(Semaphore::new(FRAMES_IN_FLIGHT_MAX));
     let mut beats = Vec::new();
-    // The semaphore is never closed, so the permit always comes.
+    // The semaphore is never closed, so acquiring cannot fail.
     while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
         if waiting.recv_many(&mut beats, BEATS_MAX).await == 0 {
             return;
@@ -140,12 +141,13 @@ async fn deliver(network: &GroupNetwork, peer: NodeId, beats: Vec<Beat>) {
         Err(_elapsed) => TransportError::Late { peer }.into(),
     };
     for beat in beats.into_iter().flatten() {
-        // Who asked may have gone.
+        // The caller may have stopped waiting.
         let _ = beat.answer.send(Err(why.clone()));
     }
 }
 
-/// Sends a frame and hands out the answers as they come: a group whose disk is slow does not hold up the others.
+/// Sends a frame and delivers each response as it arrives, so that a group waiting for its disk does not
+/// delay the others.
 async fn exchange(
     network: &GroupNetwork,
     peer: NodeId,
@@ -164,7 +166,7 @@ async fn exchange(
             let beat = beats.get_mut(number as usize).and_then(Option::take);
             let beat = beat.ok_or(Garbage::Contradiction)?;
             unanswered -= 1;
-            // Who asked may have gone.
+            // The caller may have stopped waiting.
             let _ = beat.answer.send(Ok(answer));
         }
     }

@@ -1,4 +1,4 @@
-//! What consensus asks peers by.
+//! The client side of Raft RPCs.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -27,19 +27,19 @@ use super::{GroupNetwork, Unanswered, appends};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::TransportError;
 
-/// Makes a group's clients of its peers.
+/// Creates a group's Raft clients, one for each peer.
 pub(in crate::group) struct Peers {
     network: Arc<GroupNetwork>,
     group: GroupId,
     node: NodeId,
-    /// How long an append may stay unanswered before its stream is made again.
+    /// How long an append may stay unanswered before its stream is reopened.
     patience: Duration,
-    /// How long to wait before a peer that could not be reached is tried again.
+    /// The delay before retrying an unreachable peer.
     pause: Duration,
     marks: Arc<Marks>,
 }
 
-/// A group's way to one peer.
+/// A group's Raft client for one peer.
 pub(in crate::group) struct Peer {
     network: Arc<GroupNetwork>,
     group: GroupId,
@@ -49,18 +49,18 @@ pub(in crate::group) struct Peer {
     pause: Duration,
     marks: Arc<Marks>,
     way: Way,
-    /// What the peer said it has.
+    /// The last entry that the peer acknowledged.
     acked: Mutex<Option<ConsensusLogId>>,
-    /// Whether it was told that the peer lost some of that.
+    /// Whether the loss of acknowledged entries by this peer has been logged.
     is_told: AtomicBool,
 }
 
-/// How appends go.
+/// How appends are sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Way {
-    /// On a stream of their own.
+    /// On a dedicated stream.
     Stream,
-    /// With the beats of other groups.
+    /// Batched with the heartbeats of other groups.
     Beats,
 }
 
@@ -147,8 +147,8 @@ impl Peer {
         answer.map_err(|why| self.error(&why, RPCTypes::Vote, deadline))
     }
 
-    /// Lets an answer through, unless the peer says that it has not what it had. Consensus relies on replicas that keep
-    /// what they have; one that does not is as good as gone.
+    /// Passes a response through, unless it shows that the peer lost entries that it had acknowledged. Raft
+    /// relies on replicas keeping their entries, so such a peer is treated as unreachable.
     fn check(
         &self,
         answer: StreamAppendResult<Consensus>,
@@ -156,7 +156,7 @@ impl Peer {
         let mut acked = self.acked.lock();
         match &answer {
             Ok(upto) => *acked = (*acked).max(*upto),
-            // What a beat begins at is known to be there.
+            // A heartbeat's previous entry is always one that the peer has acknowledged.
             Err(StreamAppendError::Conflict(at)) if self.way == Way::Beats || Some(*at) <= *acked => {
                 if !self.is_told.swap(true, Ordering::Relaxed) {
                     let (group, peer) = (self.group, self.peer);
@@ -169,7 +169,7 @@ impl Peer {
         Ok(answer)
     }
 
-    /// One append, with the beats of other groups.
+    /// Sends one append, batched with the heartbeats of other groups.
     async fn beat(
         &self,
         request: &AppendEntriesRequest<Consensus>,
@@ -213,7 +213,7 @@ impl RaftNetworkV2<Consensus> for Peer {
     {
         let peer = &*self;
         if peer.way == Way::Beats {
-            // Consensus itself does not wait for longer than this.
+            // Raft itself waits no longer than this.
             let deadline = option.hard_ttl();
             let answers = stream::once(async move {
                 let request = input.next().await?;
@@ -224,8 +224,8 @@ impl RaftNetworkV2<Consensus> for Peer {
         }
         async move {
             let error = |why: &Unanswered| peer.error(why, RPCTypes::AppendEntries, peer.patience);
-            // The first request comes after the pause that consensus makes when a peer could not be reached: without
-            // it, a peer that is down would be tried again at once, for ever.
+            // Wait for the first request before connecting, because it arrives only after Raft's backoff.
+            // Otherwise a peer that is down would be retried in a busy loop.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
             let input = stream::iter([first]).chain(input);
             peer.network.count_append_stream();
@@ -271,8 +271,9 @@ impl RaftNetworkV2<Consensus> for Peer {
         let accord = &self.marks.accord;
         let at = snapshot.meta.last_log_id.map_or(0, |at| at.index);
         let send_right = async {
-            // Who lacks the log cannot tell whether a state is right: it would make a wrong one the majority's. While too few
-            // answer to compare with, the home's is the only one that there is.
+            // Wait for the comparison first. The receiver lacks the log and cannot verify the state, so
+            // sending a diverged state could give that state a majority. If too few voters respond to
+            // compare, the leader's state is the only one available.
             let _ = tokio::time::timeout(self.patience, accord.compared(at)).await;
             if !accord.may_give(self.node) {
                 return None;

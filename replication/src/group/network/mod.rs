@@ -1,11 +1,12 @@
-//! The groups of a node and their peers: who is asked, and who answers.
+//! Raft networking for all groups of a node, both client and server side.
 //!
-//! Appends of a group to a peer flow on a stream that is kept for as long as the group has something to send, many in
-//! flight at a time. Votes and hand-overs are calls. Beats (heartbeats) are sent at one moment for all groups that beat
-//! at the same interval, and one frame carries those of all groups to a peer: their number does not grow with the groups.
+//! A group's appends to a peer are pipelined on a stream that stays open while the group has entries to send.
+//! Votes and leadership transfers are single calls. Groups with the same interval send their heartbeats at
+//! the same moment, and one frame carries all heartbeats to a peer, so the number of frames does not grow
+//! with the number of groups.
 //!
-//! **Architecture invariant**: nothing that a peer sends stops a group. What cannot be read, what contradicts itself and
-//! what speaks in another node's name is refused, counted, and logged at debug.
+//! **Architecture invariant**: no input from a peer can stop a group. Messages that are malformed,
+//! inconsistent, or claim another sender are rejected, counted, and logged at debug level.
 
 mod appends;
 mod asking;
@@ -35,14 +36,14 @@ use crate::transport::{Kind, Switch, Transport, TransportError, call};
 
 type OnUnknown = Arc<dyn Fn(GroupId, NodeId) + Send + Sync>;
 
-/// How the groups of a node reach their peers. A node has one.
+/// Connects a node's groups to their peers. Each node has one.
 pub struct GroupNetwork {
     transport: Option<Arc<dyn Transport>>,
     open: RwLock<BTreeMap<GroupId, Open>>,
-    /// Told when `open` changes.
+    /// Notified when `open` changes.
     changed: Arc<Notify>,
     on_unknown: RwLock<Option<OnUnknown>>,
-    /// Where the beats to each peer wait.
+    /// The heartbeat queue of each peer.
     beats: Mutex<BTreeMap<NodeId, mpsc::Sender<Beat>>>,
     is_beating: Mutex<bool>,
     refused: AtomicU64,
@@ -52,18 +53,18 @@ pub struct GroupNetwork {
     digests_asked: AtomicU64,
 }
 
-/// What the groups of a node have said and heard.
+/// Counters of a node's Raft traffic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupNetworkMetrics {
-    /// How much of what peers sent was refused: unreadable, contradictory, or of a group that is not open.
+    /// Peer messages rejected because they were malformed, inconsistent, or for a group that is not open.
     pub refused: u64,
-    /// How many beats went out, one for each group and peer.
+    /// Heartbeats sent, counted per group and peer.
     pub beats: u64,
-    /// In how many frames.
+    /// Frames that carried those heartbeats.
     pub beat_frames: u64,
-    /// How many streams of appends were opened, or tried to: few, as long as peers answer.
+    /// Attempts to open an append stream. This stays low while peers respond.
     pub append_streams: u64,
-    /// How many times a peer was asked for the digest of its state: a few while something is applied, else none.
+    /// Digest requests sent to peers: a few while entries are being applied, otherwise none.
     pub digests_asked: u64,
 }
 
@@ -73,7 +74,7 @@ struct Open {
     heartbeat_interval: Duration,
 }
 
-/// Why a peer did not answer as asked.
+/// An error calling a peer.
 #[derive(Clone, Debug, thiserror::Error)]
 enum Unanswered {
     #[error("this node has no network")]
@@ -92,12 +93,12 @@ enum Unanswered {
 }
 
 impl GroupNetwork {
-    /// The network of a node: takes what arrives on the switch for consensus and as snapshots, hands it to the groups that are open, and
-    /// lets them reach their peers.
+    /// Creates a node's group network. It registers for consensus and snapshot streams on `switch` and routes
+    /// them to the open groups, which reach their peers through `transport`.
     #[must_use]
     pub fn new(transport: Arc<dyn Transport>, switch: &Switch) -> Arc<Self> {
         let network = Arc::new(Self::with(Some(transport)));
-        // The switch outlives the node's parts: it must not keep them.
+        // The switch outlives the node's components and must not keep them alive.
         let weak = Arc::downgrade(&network);
         switch.on_stream(Kind::Consensus, move |from, stream| {
             if let Some(network) = Weak::upgrade(&weak) {
@@ -113,7 +114,7 @@ impl GroupNetwork {
         network
     }
 
-    /// The network of a node without peers.
+    /// Creates the network of a standalone node.
     #[must_use]
     pub fn alone() -> Arc<Self> {
         Arc::new(Self::with(None))
@@ -135,13 +136,13 @@ impl GroupNetwork {
         }
     }
 
-    /// Says what to do when a peer speaks of a group that this node has not open. It is called each time, which may be
-    /// often, and must not wait.
+    /// Sets the callback for peer messages about a group that is not open on this node. It runs for every
+    /// such message, which may be often, and must not block.
     pub fn on_unknown_group(&self, tell: impl Fn(GroupId, NodeId) + Send + Sync + 'static) {
         *self.on_unknown.write() = Some(Arc::new(tell));
     }
 
-    /// What the network has done so far.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> GroupNetworkMetrics {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
@@ -154,12 +155,12 @@ impl GroupNetwork {
         }
     }
 
-    /// Whether this node has a network.
+    /// Returns whether this node has a transport to reach peers.
     pub(super) const fn has_peers(&self) -> bool {
         self.transport.is_some()
     }
 
-    /// Lets a group's peers reach it.
+    /// Registers a group's replica so that its peers can reach it.
     pub(super) fn enter(
         self: &Arc<Self>,
         group: GroupId,
@@ -175,7 +176,7 @@ impl GroupNetwork {
         self.changed.notify_one();
     }
 
-    /// The group's peers reach it no more.
+    /// Unregisters a group's replica.
     pub(super) fn leave(&self, group: GroupId) {
         self.open.write().remove(&group);
         self.changed.notify_one();
@@ -183,7 +184,8 @@ impl GroupNetwork {
 
     fn replica(&self, group: GroupId, from: NodeId) -> Result<Arc<dyn Replica>, wire::Refusal> {
         let replica = self.open.read().get(&group).map(|open| Arc::clone(&open.replica));
-        // A confined node speaks of the group that it founded only, and has nobody open that one.
+        // A confined node may only address the group that it founded, and cannot cause another node to open
+        // it.
         if self.transport.as_ref().is_some_and(|transport| transport.is_confined(from)) {
             return replica.filter(|_open| group.0 == from.0).ok_or_else(|| {
                 self.refused.fetch_add(1, Ordering::Relaxed);

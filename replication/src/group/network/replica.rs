@@ -1,4 +1,4 @@
-//! A group's replica on this node, as its peers see it.
+//! Handles peer requests for a group's local replica.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,9 +24,9 @@ use crate::machine::{Digest, Machine};
 use crate::store::Sabotage;
 use crate::transport::{Duplex, Transport};
 
-/// What peers may ask of a replica, whatever machine it runs.
+/// The requests that peers can send to a replica, independent of its state machine type.
 pub(in crate::group) trait Replica: Send + Sync {
-    /// Takes appends in their order; ends after the first that is not done.
+    /// Processes appends in order. The stream ends after the first unsuccessful one.
     fn appends(
         &self,
         requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,
@@ -47,18 +47,19 @@ pub(in crate::group) trait Replica: Send + Sync {
         request: VoteRequest<Consensus>,
     ) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>>;
 
-    /// Whether the home is taken over, or its leaving was noted.
+    /// Handles a leadership transfer. Returns whether this replica accepted it, either as the target or as
+    /// another follower.
     fn hand_over(
         &self,
         request: TransferLeaderRequest<Consensus>,
     ) -> BoxFuture<'static, Result<bool, Refusal>>;
 
-    /// The digest of the state as of an entry. Waits a little for the entry to be applied.
+    /// Returns the state digest at `index`, waiting briefly for that entry to be applied.
     fn digest(&self, from: NodeId, index: u64)
     -> BoxFuture<'static, Result<Result<Digest, Behind>, Refusal>>;
 
-    /// Sends the state to a peer that parted, if this replica has the majority's and this entry. Waits a little for the
-    /// entry, and not for the sending. Tells whether it begins.
+    /// Starts sending a snapshot to a diverged peer, if this replica has the majority's state and has applied
+    /// `index`. Waits briefly for that entry, but not for the transfer. Returns whether the transfer started.
     fn renew(
         &self,
         transport: Arc<dyn Transport>,
@@ -66,7 +67,7 @@ pub(in crate::group) trait Replica: Send + Sync {
         index: u64,
     ) -> BoxFuture<'static, Result<bool, Refusal>>;
 
-    /// Takes the home's state, of which the head came.
+    /// Receives the snapshot whose header is `head`.
     fn receive<'s>(
         &'s self,
         network: &'s GroupNetwork,
@@ -75,32 +76,33 @@ pub(in crate::group) trait Replica: Send + Sync {
         stream: &'s mut Duplex,
     ) -> BoxFuture<'s, SnapshotAnswer>;
 
-    /// Tells the others, if this replica is home, that it is there.
+    /// Sends a heartbeat if this replica is the leader.
     fn beat(&self) -> BoxFuture<'static, ()>;
 }
 
-/// A replica has applied no more than this entry.
+/// The last applied index of a replica that has not reached the requested one.
 pub(in crate::group) struct Behind {
     pub(super) applied: u64,
 }
 
-/// An open replica.
+/// The replica of an open group.
 pub(in crate::group) struct OpenReplica<M: Machine> {
     pub(in crate::group) raft: Raft<Consensus, GroupState<M>>,
     pub(in crate::group) receiver: Arc<Receiver<M>>,
     pub(in crate::group) marks: Arc<Marks>,
     pub(in crate::group) digests: Digests,
     pub(in crate::group) node: NodeId,
-    /// Held while the state is sent to a peer that parted.
+    /// Held while a snapshot is being sent to a diverged peer.
     pub(in crate::group) renewing: Arc<Semaphore>,
     pub(in crate::group) sabotage: Sabotage,
-    /// How long a home that answers is followed.
+    /// The leader lease: how long followers stay with a leader after its last message.
     pub(in crate::group) lease: Duration,
 }
 
-/// Whether a home tells that it is there, after more than half of the voters have not answered for so long. One that is
-/// heard and hears nobody would keep the others from electing a home that works: so after two leases it falls silent for
-/// three, in which they can, and then speaks for one, in case that they only stood still.
+/// Returns whether a leader should send heartbeats after `silence` without a response from a quorum. A leader
+/// that can send but not receive would prevent the others from electing a working one. After two leases it
+/// therefore alternates between three leases of silence, which allow an election, and one lease of
+/// heartbeats, in case the others were only paused.
 fn is_heard(silence: Duration, lease: Duration) -> bool {
     let lease_ns = lease.as_nanos().max(1);
     let leases = silence.as_nanos() / lease_ns;
@@ -141,7 +143,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
         &self,
         request: TransferLeaderRequest<Consensus>,
     ) -> BoxFuture<'static, Result<bool, Refusal>> {
-        // Who parted from the majority must not lead it.
+        // A diverged replica must not become the leader.
         if *request.to_node_id() == self.node && !self.marks.accord.agrees() {
             return async { Ok(false) }.boxed();
         }
@@ -202,7 +204,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
                             tracing::warn!(%group, peer = %to, %error, "a state did not get through");
                         }
                     }
-                    // The files are to be given free when consensus has stopped.
+                    // Release the files when Raft stops.
                     () = async { while server.changed().await.is_ok() {} } => {}
                 }
                 drop(permit);
@@ -223,7 +225,8 @@ impl<M: Machine> Replica for OpenReplica<M> {
             return self.receiver.receive_renewal(from, head, stream).boxed();
         }
         async move {
-            // It would take the place of a state that has to be kept; a renewal is on its way.
+            // This would overwrite a diverged state that must be retained. A replacement is already being
+            // fetched.
             if self.marks.accord.is_frozen() {
                 return SnapshotAnswer::Refused(Refusal::Stopped);
             }
@@ -236,7 +239,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
     fn beat(&self) -> BoxFuture<'static, ()> {
         let (raft, lease, marks) = (self.raft.clone(), self.lease, Arc::clone(&self.marks));
         async move {
-            // Silence lets the others elect a home that has their state.
+            // Stay silent so that the others elect a leader with the majority's state.
             if marks.accord.is_parted() {
                 return;
             }
@@ -244,7 +247,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
             let acked = raft.data_metrics().borrow_watched().last_quorum_acked;
             let silence = acked.map_or(Duration::ZERO, |acked| acked.elapsed());
             if is_home && is_heard(silence, lease) {
-                // When it has stopped, there is nobody to speak for.
+                // An error means that Raft has stopped, so no heartbeat is needed.
                 let _ = raft.trigger().heartbeat().await;
             }
         }
@@ -252,7 +255,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
     }
 }
 
-/// What consensus says to appends.
+/// Passes appends to Raft and converts its responses.
 pub(super) fn appended<S: RaftStateMachine<Consensus>>(
     raft: &Raft<Consensus, S>,
     requests: BoxStream<'static, AppendEntriesRequest<Consensus>>,
@@ -264,7 +267,7 @@ pub(super) fn appended<S: RaftStateMachine<Consensus>>(
     answers.boxed()
 }
 
-/// The mistake of a replica that votes for whoever asks.
+/// Grants any vote request. Used for fault injection.
 fn granted(request: &VoteRequest<Consensus>) -> BoxFuture<'static, Result<VoteResponse<Consensus>, Refusal>> {
     let response = VoteResponse::new(request.vote, request.last_log_id, true);
     async move { Ok(response) }.boxed()

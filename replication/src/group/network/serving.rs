@@ -1,4 +1,4 @@
-//! Answers to what peers ask.
+//! The server side of Raft RPCs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use super::wire::{
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{Duplex, TransportError};
 
-/// How long a peer that opened a stream may take to say what it wants, and to take an answer.
+/// The timeout for a peer to send the first frame on a stream, and to accept a response.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Serves one stream to its end.
+/// Serves one consensus stream until it ends.
 pub(super) async fn serve(network: Arc<GroupNetwork>, from: NodeId, mut stream: Duplex) {
     let Ok(Ok(Some(frame))) = tokio::time::timeout(PATIENCE, stream.receiver.receive()).await else {
         return;
@@ -48,7 +48,7 @@ pub(super) async fn serve(network: Arc<GroupNetwork>, from: NodeId, mut stream: 
     }
 }
 
-/// Serves one snapshot.
+/// Serves one snapshot stream.
 pub(super) async fn serve_snapshot(network: Arc<GroupNetwork>, from: NodeId, mut stream: Duplex) {
     let Ok(Ok(Some(mut frame))) = tokio::time::timeout(PATIENCE, stream.receiver.receive()).await else {
         return;
@@ -154,7 +154,8 @@ impl Ask {
     }
 }
 
-/// Answers as soon as a group has an answer; what is ready at the same time goes out together.
+/// Responds to each heartbeat as soon as its group has. Responses that are ready at the same time share a
+/// frame.
 async fn serve_beats(
     network: &GroupNetwork,
     from: NodeId,

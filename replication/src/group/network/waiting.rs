@@ -1,4 +1,4 @@
-//! A replica that has no state yet to take part with, as its peers see it.
+//! Handles peer requests for a replica that is still waiting for its state.
 
 use std::sync::Arc;
 
@@ -19,8 +19,9 @@ use crate::identity::NodeId;
 use crate::machine::{Digest, Machine};
 use crate::transport::{Duplex, Transport};
 
-/// Votes and takes appends, which needs no state, notes who is home or wants to be, and takes the state that it asked for. It refuses
-/// everything else, as if it were stopped.
+/// A replica without a state. It votes and accepts appends, which need no state, records the current leader
+/// or candidate, and receives the snapshot that it requested. It rejects everything else as if it were
+/// stopped.
 pub(in crate::group) struct WaitingReplica<M: Machine> {
     pub(in crate::group) raft: Raft<Consensus, Stateless>,
     pub(in crate::group) receiver: Arc<Receiver<M>>,

@@ -1,21 +1,21 @@
-//! What nodes say to each other about a group, in bytes.
+//! The wire format of group messages.
 //!
-//! Every stream of [`Kind::Consensus`](crate::transport::Kind::Consensus) begins with a frame whose first byte is the
-//! version of this protocol and whose second says what the stream is for:
+//! Every [`Kind::Consensus`](crate::transport::Kind::Consensus) stream starts with a frame whose first byte
+//! is the protocol version and whose second byte is the stream's purpose:
 //!
 //! ```text
-//! version (1) | CALL    (1) | Question                one question, one Answer
+//! version (1) | CALL    (1) | Question                one request, one Answer
 //! version (1) | APPENDS (1) | group (8)               then append frames one way, AppendAnswers the other, in order
 //! version (1) | BEATS   (1) | (group (8) | length (4) | append frame) × n       lists of BeatAnswers, as they are ready
-//! append frame    head length (4) | AppendHead | the bodies of its entries, one after the other
+//! append frame    head length (4) | AppendHead | the entry bodies, concatenated
 //! ```
 //!
-//! Heads, questions and answers are MessagePack with named fields, so that a version may add fields. Bodies are the bytes
-//! that the logs store: they are copied into the frame once, and sliced out of it without a copy. Numbers beside
-//! MessagePack are little endian.
+//! Headers, requests and responses are MessagePack with named fields, so that later versions can add fields.
+//! Entry bodies are the bytes stored in the log: they are copied into the frame once, and sliced out of it
+//! without copying. Integers outside MessagePack are little-endian.
 //!
-//! What is read here comes from a peer, which may be broken. What consensus takes for granted is checked: entries follow
-//! each other without a gap, and none is newer than the vote it comes with.
+//! Input comes from a peer that may be faulty, so decoding checks what Raft assumes: entries are contiguous,
+//! and none has a higher term than the accompanying vote.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::raft::{
@@ -31,18 +31,18 @@ use crate::identity::{GroupId, NodeId};
 use crate::machine::Digest;
 use crate::store::record::{LogPoint, LogRecord, read_u32};
 
-/// The protocol's version.
+/// The protocol version.
 pub(in crate::group) const VERSION: u8 = 1;
 pub(super) const CALL: u8 = 1;
 pub(super) const APPENDS: u8 = 2;
 pub(super) const BEATS: u8 = 3;
 
-/// How many beats one frame may hold.
+/// The maximum number of heartbeats in one frame.
 pub(super) const BEATS_MAX: usize = 4096;
-/// Terms count elections: a number beyond this never came from one, and must not be counted on from.
+/// The highest accepted term. Real elections never reach it, and incrementing a larger value could overflow.
 const TERM_MAX: u64 = 1 << 62;
 
-/// What a peer sent cannot be read, or cannot be true.
+/// A peer's message is malformed or inconsistent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::group) enum Garbage {
     #[error("version {0} of the protocol is unknown")]
@@ -75,7 +75,7 @@ impl WireVote {
         Ok(ConsensusVote { leader_id, committed: self.committed })
     }
 
-    /// The vote, if it is the peer's own: nobody speaks for another.
+    /// Decodes the vote and checks that it is the sending peer's own.
     pub(in crate::group) fn read_of(self, peer: NodeId) -> Result<ConsensusVote, Garbage> {
         if NodeId(self.node) == peer { self.read() } else { Err(Garbage::Contradiction) }
     }
@@ -98,7 +98,7 @@ impl WirePoint {
     }
 }
 
-/// Something a peer wants to know or to be done.
+/// A request to a peer's replica of a group.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Question {
     pub(super) group: u64,
@@ -122,11 +122,11 @@ pub(super) enum Ask {
         to: u64,
         last: Option<WirePoint>,
     },
-    /// What is the digest of your state as of this entry?
+    /// Requests the state digest at this index.
     Digest {
         index: u64,
     },
-    /// Send me your state, which has this entry.
+    /// Requests a snapshot that includes this index.
     Renewal {
         index: u64,
     },
@@ -143,18 +143,18 @@ pub(super) enum Answer {
         taken: bool,
     },
     Digest(Digest),
-    /// Whether the state is on its way.
+    /// Whether the snapshot transfer has started.
     Renewal {
         begins: bool,
     },
-    /// It has not applied the entry that it was asked about, but this one.
+    /// The replica has not reached the requested index. `applied` is its last applied index.
     Behind {
         applied: u64,
     },
     Refused(Refusal),
 }
 
-/// Why a node does not answer what it was asked. Nothing was done.
+/// The reason a node rejected a request. The request had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub(in crate::group) enum Refusal {
     #[error("it has not this group")]
@@ -165,7 +165,7 @@ pub(in crate::group) enum Refusal {
     Unreadable,
 }
 
-/// The answer to one append.
+/// The response to one append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::group) enum AppendAnswer {
     Done,
@@ -174,10 +174,10 @@ pub(in crate::group) enum AppendAnswer {
     Refused(Refusal),
 }
 
-/// The answer to one beat of a frame.
+/// The response to one heartbeat in a frame.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct BeatAnswer {
-    /// Which beat, counted from 0.
+    /// The heartbeat's zero-based position in the frame.
     pub(super) number: u32,
     pub(super) answer: AppendAnswer,
 }
@@ -191,14 +191,14 @@ impl AppendAnswer {
         }
     }
 
-    /// What the answer says about an append of the entries from after `asked.prev` up to `asked.last`.
+    /// Interprets the response to an append of the entries after `asked.prev`, up to `asked.last`.
     pub(super) fn read(
         self,
         asked: &Asked,
     ) -> Result<Result<StreamAppendResult<Consensus>, Refusal>, Garbage> {
         Ok(match self {
             Self::Done => Ok(Ok(asked.last)),
-            // Nothing stands before the first entry, so nothing can contradict it.
+            // An append at the start of the log has no previous entry, so it cannot conflict.
             Self::Conflict => Ok(Err(StreamAppendError::Conflict(asked.prev.ok_or(Garbage::Contradiction)?))),
             Self::HigherVote(vote) => {
                 let vote = vote.read()?;
@@ -212,7 +212,7 @@ impl AppendAnswer {
     }
 }
 
-/// What an append asked for, to read its answer by.
+/// The parts of an append request that are needed to interpret its response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Asked {
     vote: ConsensusVote,
@@ -243,19 +243,19 @@ struct EntryHead {
     bytes: u32,
 }
 
-/// A frame with this version and purpose, and a message.
+/// Encodes the first frame of a stream: version, purpose and message.
 pub(super) fn opening(purpose: u8, message: &impl Serialize) -> Bytes {
     let mut frame = vec![VERSION, purpose];
     put(&mut frame, message);
     frame.into()
 }
 
-/// A frame with this version and purpose, to be filled.
+/// Starts the first frame of a stream with the version and purpose. The caller appends the rest.
 pub(super) fn opening_raw(purpose: u8) -> BytesMut {
     BytesMut::from([VERSION, purpose].as_slice())
 }
 
-/// The purpose of a stream, and the rest of its first frame.
+/// Splits the first frame of a stream into its purpose and the remainder.
 pub(super) fn read_opening(mut frame: Bytes) -> Result<(u8, Bytes), Garbage> {
     match frame.as_ref() {
         [VERSION, purpose, ..] => {
@@ -279,11 +279,11 @@ pub(in crate::group) fn read_message<T: DeserializeOwned>(frame: &[u8]) -> Resul
 }
 
 fn put(frame: &mut Vec<u8>, message: &impl Serialize) {
-    // Writing to memory does not fail, and the messages have no maps with keys that MessagePack refuses.
+    // Writing to memory cannot fail, and no message has map keys that MessagePack rejects.
     rmp_serde::encode::write_named(frame, message).expect("a message can be written to memory");
 }
 
-/// An append as a frame.
+/// Encodes an append request as a frame.
 pub(super) fn append_frame(request: &AppendEntriesRequest<Consensus>) -> Bytes {
     let records: Vec<LogRecord<Bytes>> = request.entries.iter().map(to_record).collect();
     let head = AppendHead {
@@ -310,7 +310,7 @@ impl EntryHead {
     }
 }
 
-/// Reads an append of this peer's.
+/// Decodes and validates an append request from `peer`.
 pub(super) fn read_append(
     mut frame: Bytes,
     peer: NodeId,
@@ -352,14 +352,14 @@ pub(super) fn read_append(
     })
 }
 
-/// Puts the append of a group into a frame of beats.
+/// Adds a group's append to a heartbeat frame.
 pub(super) fn put_beat(frame: &mut BytesMut, group: GroupId, append: &[u8]) {
     frame.put_u64_le(group.0);
     frame.put_u32_le(short(append.len()));
     frame.put_slice(append);
 }
 
-/// The beats of a frame, each with its group.
+/// Decodes a heartbeat frame into each group's append.
 pub(super) fn read_beats(mut frame: Bytes) -> Result<Vec<(GroupId, Bytes)>, Garbage> {
     let mut beats = Vec::new();
     while !frame.is_empty() {
@@ -401,6 +401,6 @@ impl Answer {
 }
 
 fn short(length: usize) -> u32 {
-    // Entries and what frames hold of them are bounded far below.
+    // Entry and frame sizes are limited to far less than 4 GiB.
     u32::try_from(length).expect("frames are shorter than 32 bits count")
 }

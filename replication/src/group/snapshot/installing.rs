@@ -1,4 +1,4 @@
-//! What arrived takes the place of the group's state.
+//! Installs a received snapshot as the group's state.
 
 use std::io;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::store::Store;
 use crate::store::progress::Progress;
 use crate::store::state::{GroupProgress, StateJob};
 
-/// Where a group's state is.
+/// The handles needed to install a snapshot into a group.
 pub(in crate::group) struct Place<'a, M: Machine> {
     pub(in crate::group) store: &'a Store,
     pub(in crate::group) group: GroupId,
@@ -29,8 +29,8 @@ pub(in crate::group) struct Place<'a, M: Machine> {
 }
 
 impl<M: Machine> Place<'_, M> {
-    /// Puts what arrived in place of the group's state, and brings it to the disk. The state that was there is kept if it
-    /// had parted from the sender's, at this entry.
+    /// Replaces the group's state with the staged snapshot and syncs it to disk. If `parted` is set, the old
+    /// state diverged from the sender's at that index and is retained.
     pub(in crate::group) async fn install(&self, progress: Progress, parted: Option<u64>) -> io::Result<()> {
         let (done, installed) = oneshot::channel();
         let job = InstallJob {
@@ -46,7 +46,7 @@ impl<M: Machine> Place<'_, M> {
         };
         self.store.send_state(Box::new(job)).map_err(io::Error::other)?;
         installed.await.map_err(|_dropped| io::Error::other(self.store.stopped()))?;
-        // The log is purged next: without the log, the state has to be on the disk.
+        // The log is purged next, so the state must be durable first.
         self.store.sync_state().await.map_err(io::Error::other)?;
         tracing::info!(
             group = %self.group, at = ?progress.applied.map(log_id), ?parted, "another replica's state was installed"
@@ -87,7 +87,7 @@ impl<M: Machine> StateJob for InstallJob<M> {
         self.marks.note(&self.progress);
         self.marks.note_members(self.members, self.node);
         self.marks.applied.send_replace(self.progress.applied.map_or(0, |at| at.index));
-        // Consensus may have stopped waiting, when it shuts down.
+        // Raft may have stopped waiting if it is shutting down.
         let _ = self.done.send(());
     }
 }

@@ -1,19 +1,20 @@
-//! A group's state on its way to a replica that lacks more than the log has.
+//! Snapshot transfer to a replica that needs entries that were already purged from the log.
 //!
-//! The home reads the rows of the machine's tables in one read transaction of `state.redb`, which holds nobody up, piece by
-//! piece, as fast as the peer takes them. The peer puts them into tables of their own beside the group's, piece by piece,
-//! each in a small job of the state thread. When the last one is there, one small job puts these tables in place of the
-//! group's, writes how far the state has come, and opens the machine again: a crash leaves the old state or the new one.
-//! Then the state is brought to the disk before consensus purges the log below it.
+//! The leader reads the rows of the state machine's tables from one read transaction on `state.redb`, which
+//! blocks no writer, and streams them in chunks as fast as the peer accepts them. The peer writes each chunk
+//! to staging tables next to the group's own, in a small job on the state thread. After the last chunk, one
+//! small job swaps in the staging tables, writes the group's progress and reopens the state machine, so a
+//! crash leaves either the old state or the new one. The state is then synced to disk before Raft purges the
+//! log below it.
 //!
 //! ```text
-//! stream     version (1) | Head;  then pieces;  then the peer's SnapshotAnswer
-//! piece      ROWS (1) | table (4) | (key length (4) | value length (4) | key | value) × n
+//! stream     version (1) | Head;  then chunks;  then the peer's SnapshotAnswer
+//! chunk      ROWS (1) | table (4) | (key length (4) | value length (4) | key | value) × n
 //!            END  (1) | rows (8)
 //! ```
 //!
-//! **Architecture invariants**: only what arrived whole is installed, and the end says how many rows that is. Nothing of a
-//! snapshot is ever outside `state.redb`, which may be encrypted.
+//! **Architecture invariants**: only a complete snapshot is installed, as verified by the row count in the
+//! last chunk. No snapshot data is ever stored outside `state.redb`, which may be encrypted.
 
 mod installing;
 mod receiving;
@@ -34,35 +35,36 @@ use crate::store::progress::Progress;
 const ROWS: u8 = 1;
 const END: u8 = 2;
 
-/// How long a peer may take for the next piece.
+/// The timeout for sending or receiving one chunk.
 const PIECE_PATIENCE: std::time::Duration = std::time::Duration::from_secs(20);
-/// How long a peer may take to install what it has.
+/// The timeout for the peer to install a complete snapshot.
 const INSTALL_PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
 
-/// A snapshot, as consensus handles it.
+/// The snapshot data passed to and from Raft.
 pub(super) enum GroupSnapshot {
-    /// The state on the disk, told to consensus so that it purges the log behind. It carries nothing.
+    /// A marker for the durable state, which lets Raft purge the log. It carries no data.
     Durable,
-    /// The state as of one moment, to be sent.
+    /// A point-in-time view of the state, to be sent to a peer.
     Export(Export),
-    /// What arrived from the home: the group's tables wait beside those that they will replace. If these differed from the
-    /// home's from some entry on, they are kept.
+    /// A snapshot received from the leader and staged next to the group's tables. The second field is the
+    /// index at which the local state diverged from the leader's, if it did; the old tables are then
+    /// retained.
     Arrived(Progress, Option<u64>),
 }
 
-/// What the sender says first.
+/// The header of a snapshot stream.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Head {
     pub(super) group: u64,
     vote: WireVote,
     at: WirePoint,
     now_ms: u64,
-    /// Not written while it is the first, so that nodes which know no other read what they always did.
+    /// Omitted at the first feature level, so that nodes that predate feature levels can read the header.
     #[serde(default, skip_serializing_if = "Level::is_first")]
     level: Level,
     membership: Bytes,
     tables: Vec<TableHead>,
-    /// The receiver asked for it, since its state is not that of the majority: it is no matter of consensus.
+    /// Whether the receiver requested this snapshot to replace its state. Raft is not involved in that case.
     #[serde(default)]
     renewal: bool,
 }
@@ -73,7 +75,7 @@ impl Head {
     }
 }
 
-/// A table, and what its rows are made of.
+/// A table's name, key type and value type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct TableHead {
     name: String,
@@ -87,10 +89,10 @@ impl TableHead {
     }
 }
 
-/// What the receiver says last.
+/// The receiver's final response.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum SnapshotAnswer {
-    /// It is done with the snapshot, or needed it not; this is its vote.
+    /// The snapshot was installed or was not needed. Contains the receiver's vote.
     Done(WireVote),
     Refused(Refusal),
 }

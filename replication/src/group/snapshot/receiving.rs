@@ -1,4 +1,4 @@
-//! The replica's side of a snapshot.
+//! The receiving side of a snapshot transfer.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,25 +24,26 @@ use crate::store::state::{GroupProgress, StateJob};
 use crate::store::{Store, StoreError};
 use crate::transport::{Duplex, FrameReceiver, Transport, TransportError};
 
-/// Takes snapshots for a group, one at a time.
+/// Receives snapshots for a group, one at a time.
 pub(in crate::group) struct Receiver<M: Machine> {
     pub(in crate::group) store: Store,
     pub(in crate::group) group: GroupId,
     pub(in crate::group) tables: Tables,
     pub(in crate::group) running: Arc<Mutex<Running<M>>>,
-    /// Held from the first piece of a snapshot until it is installed, or given up.
+    /// Held from the first chunk of a snapshot until it is installed or abandoned.
     pub(in crate::group) busy: Arc<tokio::sync::Mutex<()>>,
-    /// Who was asked for a renewal, and who waits for it to begin.
+    /// The peer from which a replacement state was requested, and the channel that signals the start of the
+    /// transfer.
     pub(in crate::group) expected: Mutex<Option<(NodeId, oneshot::Sender<oneshot::Receiver<Arrived>>)>>,
 }
 
-/// A state that arrived whole, and waits beside the group's own for as long as this is there.
+/// A complete snapshot, which stays staged next to the group's state while this value is alive.
 pub(in crate::group) struct Arrived {
     pub(in crate::group) progress: Progress,
     _busy: tokio::sync::OwnedMutexGuard<()>,
 }
 
-/// Why a snapshot was not taken. The group's state is as it was.
+/// An error receiving a snapshot. The group's state is unchanged.
 #[derive(Debug, thiserror::Error)]
 enum ReceiveError {
     #[error(transparent)]
@@ -62,7 +63,7 @@ enum ReceiveError {
 }
 
 impl<M: Machine> Receiver<M> {
-    /// Sends the group's state to a peer whose own parted from it.
+    /// Sends the group's state to a peer that requested it to replace its own.
     pub(in crate::group) async fn send_renewal(
         &self,
         transport: &dyn Transport,
@@ -78,7 +79,8 @@ impl<M: Machine> Receiver<M> {
         Ok(())
     }
 
-    /// From here on this peer may send a renewal. Gives a way to wait for its beginning, which gives one to wait for its end.
+    /// Allows `from` to send a replacement state. The returned channel resolves when the transfer starts, and
+    /// yields another that resolves when it completes.
     pub(in crate::group) fn expect_renewal(
         &self,
         from: NodeId,
@@ -88,12 +90,13 @@ impl<M: Machine> Receiver<M> {
         begun
     }
 
-    /// Nobody may send a renewal.
+    /// Stops accepting replacement states.
     pub(in crate::group) fn expect_nothing(&self) {
         *self.expected.lock() = None;
     }
 
-    /// Takes the state of a peer that was asked for it. It waits beside the group's own.
+    /// Receives a replacement state from the peer that was asked for it, and stages it next to the group's
+    /// state.
     pub(in crate::group) async fn receive_renewal(
         &self,
         from: NodeId,
@@ -111,15 +114,15 @@ impl<M: Machine> Receiver<M> {
             let vote = head.vote.read_of(from)?;
             let (progress, _meta) = read_head(&head, &vote)?;
             self.take_tables(&head, stream.receiver.as_mut()).await?;
-            // Who waits for it may have given up.
+            // The requester may have stopped waiting.
             let _ = whole.send(Arrived { progress, _busy: busy });
             Ok(vote)
         };
         self.answer(from, taken.await)
     }
 
-    /// Takes a snapshot of which the head came, and installs it if it is newer than the state. `parted` is the entry from
-    /// which on the state differs from the sender's.
+    /// Receives the snapshot whose header is `head`, and installs it if it is newer than the local state.
+    /// `parted` is the index at which the local state diverged from the sender's.
     pub(in crate::group) async fn receive(
         &self,
         raft: &Raft<Consensus, GroupState<M>>,
@@ -172,12 +175,12 @@ impl<M: Machine> Receiver<M> {
         let snapshot = Snapshot { meta, snapshot: GroupSnapshot::Arrived(progress, parted) };
         let installed = raft.install_full_snapshot(vote, snapshot).await;
         let response = installed.map_err(|_stopped| ReceiveError::Stopped)?;
-        // Consensus may have got the entries otherwise meanwhile, and not have used it.
+        // Raft may have ignored the snapshot because it received the entries in the meantime.
         self.run(Import::Clear).await?;
         Ok(response.vote)
     }
 
-    /// Puts the sender's tables beside the group's; all or none.
+    /// Writes the sender's tables to staging tables. Discards them all on failure.
     async fn take_tables(&self, head: &Head, pieces: &mut dyn FrameReceiver) -> Result<(), ReceiveError> {
         if head.level > self.running.lock().machine.level_max() {
             return Err(ReceiveError::TooNew(head.level));
@@ -191,7 +194,7 @@ impl<M: Machine> Receiver<M> {
         result
     }
 
-    /// This node's tables in the order of the sender's.
+    /// Returns this node's tables in the sender's order.
     fn tables_of(&self, head: &Head) -> Result<Vec<Arc<dyn SnapshotTable>>, ReceiveError> {
         let own: BTreeMap<String, _> = self.tables.iter().map(|table| (table.head().name, table)).collect();
         let tables = head.tables.iter().map(|wanted| {
@@ -238,7 +241,7 @@ impl<M: Machine> Receiver<M> {
     }
 }
 
-/// What consensus takes for granted of a snapshot is checked here.
+/// Decodes the header and checks what Raft assumes about a snapshot.
 fn read_head(head: &Head, vote: &ConsensusVote) -> Result<(Progress, Meta), Garbage> {
     let at = head.at.read();
     if at.leader_id.term > vote.leader_id.term || !vote.committed {
@@ -262,7 +265,7 @@ fn read_head(head: &Head, vote: &ConsensusVote) -> Result<(Progress, Meta), Garb
 
 type Meta = SnapshotMeta<super::super::consensus::CommittedLeader, NodeId, openraft::BasicNode>;
 
-/// Whether bytes are rows of a table, and how many.
+/// Validates encoded rows against a table's types and returns their count.
 pub(in crate::group) fn check_rows(table: &dyn SnapshotTable, mut rows: Bytes) -> Result<u64, Garbage> {
     let mut count = 0;
     while !rows.is_empty() {
@@ -280,7 +283,7 @@ enum Import {
     Rows { table: Arc<dyn SnapshotTable>, rows: Bytes },
 }
 
-/// Writes beside the group's tables, which stay as they are.
+/// A job that writes to the staging tables and leaves the group's own tables unchanged.
 struct ImportJob<M> {
     group: GroupId,
     running: Arc<Mutex<Running<M>>>,
@@ -304,7 +307,7 @@ impl<M: Machine> StateJob for ImportJob<M> {
     }
 
     fn committed(self: Box<Self>) {
-        // Who received may have been torn down.
+        // The receiving task may have been dropped.
         let _ = self.done.send(());
     }
 }

@@ -1,4 +1,4 @@
-//! The home's side of a snapshot.
+//! The sending side of a snapshot transfer.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,10 +18,10 @@ use crate::store::progress::Progress;
 use crate::store::record::LogPoint;
 use crate::transport::{Duplex, Kind, Transport, TransportError};
 
-/// About how long a piece is, in bytes. A longer row has its own.
+/// The approximate size of a chunk, in bytes. A larger row gets a chunk of its own.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// The state of a group as of one moment.
+/// A point-in-time view of a group's state.
 pub(in crate::group) struct Export {
     state: ReadTransaction,
     tables: Tables,
@@ -30,7 +30,7 @@ pub(in crate::group) struct Export {
     is_renewal: bool,
 }
 
-/// Why a snapshot did not get through.
+/// An error sending a snapshot.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::group) enum SendError {
     #[error("the state cannot be read: {0}")]
@@ -50,7 +50,8 @@ impl From<MachineError> for SendError {
 }
 
 impl Export {
-    /// The group's state as this transaction sees it; none at the group's beginning.
+    /// Captures the group's state as seen by this transaction. Returns `None` if no entry has been applied
+    /// yet.
     pub(in crate::group) fn new(
         state: ReadTransaction,
         group: GroupId,
@@ -60,7 +61,8 @@ impl Export {
         let Some(applied) = progress.applied else { return Ok(None) };
         let mut existing = Vec::with_capacity(tables.len());
         for table in tables.iter() {
-            // A replica of an earlier version does not know those that a later level brings.
+            // Skip empty tables: a replica on an older version does not know the tables of later feature
+            // levels.
             if table.has_rows(&state)? {
                 existing.push(Arc::clone(table));
             }
@@ -75,7 +77,8 @@ impl Export {
         Ok(SnapshotMeta { last_log_id: Some(log_id(self.applied)), last_membership })
     }
 
-    /// The same for a replica that parted from the majority, with a vote to go with it: consensus has no part in it.
+    /// Marks the export as a replacement state for a diverged replica. Also returns a synthetic vote for the
+    /// header, since Raft is not involved.
     pub(in crate::group) fn for_renewal(self, node: NodeId) -> (Self, ConsensusVote) {
         let leader_id = Leader { term: self.applied.term, voted_for: node };
         (Self { is_renewal: true, ..self }, ConsensusVote { leader_id, committed: true })
@@ -95,7 +98,7 @@ impl Export {
     }
 }
 
-/// Sends the state to a peer and waits until it is installed there; gives the peer's vote.
+/// Sends the state to a peer and waits until the peer has installed it. Returns the peer's vote.
 pub(in crate::group) async fn send(
     transport: &dyn Transport,
     peer: NodeId,
@@ -108,7 +111,7 @@ pub(in crate::group) async fn send(
     let mut head = vec![VERSION];
     head.extend_from_slice(&message(&export.head(group, vote)));
     if let Err(error) = send_all(&mut stream, peer, head.into(), &export).await {
-        // A peer that refuses says why before it closes the stream.
+        // A peer that rejects the snapshot sends the reason before it closes the stream.
         return read_answer(&mut stream, peer, deadline).await.map_err(|_silent| error);
     }
     drop(export);
@@ -142,7 +145,7 @@ async fn send_all(stream: &mut Duplex, peer: NodeId, head: Bytes, export: &Expor
     Ok(())
 }
 
-/// Reads on this task: a piece is small, and the disk is asked for it once.
+/// Reads one chunk directly on this task. A chunk is small and needs only one disk access.
 fn read_piece(
     table: &dyn SnapshotTable,
     export: &Export,

@@ -1,4 +1,4 @@
-//! The tables of a machine, without their types.
+//! Type-erased access to the tables of a state machine.
 
 use std::marker::PhantomData;
 use std::ops::Bound;
@@ -13,22 +13,24 @@ use redb::{
 use super::TableHead;
 use crate::machine::{Machine, MachineError, TableVisitor};
 
-/// What is put behind a table's name while its next content arrives.
+/// The name suffix of the staging table that receives a snapshot's rows.
 const INCOMING: &str = ".incoming";
 
-/// All tables of a machine, in the order in which it names them.
+/// All tables of a state machine, in the order in which it visits them.
 pub(in crate::group) type Tables = Arc<[Arc<dyn SnapshotTable>]>;
 
-/// A table whose rows are bytes.
+/// A table whose rows are read and written as raw bytes.
 pub(in crate::group) trait SnapshotTable: Send + Sync {
     fn name(&self) -> &str;
 
     fn head(&self) -> TableHead;
 
-    /// Whether the state has rows of the table. An empty one is as good as none, and a replica of an earlier version may not know it.
+    /// Returns whether the table exists and has rows. Empty tables are treated as absent, because a replica
+    /// on an older version may not know them.
     fn has_rows(&self, state: &ReadTransaction) -> Result<bool, MachineError>;
 
-    /// Appends rows after this key, until they are about `bytes_max` bytes. Gives the last key while there may be more.
+    /// Appends the rows after key `after` until `rows` holds about `bytes_max` bytes. Returns the last key if
+    /// more rows may follow.
     fn read(
         &self,
         state: &ReadTransaction,
@@ -37,23 +39,23 @@ pub(in crate::group) trait SnapshotTable: Send + Sync {
         bytes_max: usize,
     ) -> Result<Option<Vec<u8>>, MachineError>;
 
-    /// Whether these bytes can be a row.
+    /// Returns whether these bytes decode as a row of this table.
     fn takes(&self, key: &[u8], value: &[u8]) -> bool;
 
-    /// Throws away what arrived.
+    /// Deletes the staging table.
     fn clear_incoming(&self, state: &WriteTransaction) -> Result<(), MachineError>;
 
-    /// Takes rows that arrived, each of which [`takes`](Self::takes) approved.
+    /// Inserts rows into the staging table. Each must have passed [`takes`](Self::takes).
     fn insert_incoming(&self, state: &WriteTransaction, rows: Bytes) -> Result<(), MachineError>;
 
-    /// Keeps what is there under another name. Tells whether there is such a table.
+    /// Renames the table to `name`. Returns whether the table existed.
     fn put_aside(&self, state: &WriteTransaction, name: &str) -> Result<bool, MachineError>;
 
-    /// Puts what arrived in place of what is there; a table of which nothing arrived is gone.
+    /// Replaces the table with its staging table, or deletes it if nothing was staged.
     fn replace(&self, state: &WriteTransaction) -> Result<(), MachineError>;
 }
 
-/// Rows, one after the other.
+/// A buffer of encoded rows.
 #[derive(Default)]
 pub(in crate::group) struct Rows {
     pub(in crate::group) bytes: BytesMut,
@@ -71,7 +73,7 @@ impl Rows {
     }
 }
 
-/// The next row of what [`Rows`] wrote; none when they are cut short.
+/// Decodes the next row written by [`Rows`]. Returns `None` if the input is truncated.
 pub(super) fn next_row(rows: &mut Bytes) -> Option<(Bytes, Bytes)> {
     if rows.len() < 8 {
         return None;
@@ -85,7 +87,7 @@ pub(super) fn next_row(rows: &mut Bytes) -> Option<(Bytes, Bytes)> {
     Some((key, rows.split_to(value_length)))
 }
 
-/// Asks a machine for its tables.
+/// Collects the tables of a state machine.
 pub(in crate::group) fn tables_of<M: Machine>(machine: &M) -> Result<Tables, MachineError> {
     let mut collector = Collector(Vec::new());
     machine.visit_tables(&mut collector)?;
@@ -168,7 +170,7 @@ impl<K: Key + 'static, V: Value + 'static> SnapshotTable for Typed<K, V> {
 
     fn takes(&self, key: &[u8], value: &[u8]) -> bool {
         let fits = |width: Option<usize>, bytes: &[u8]| width.is_none_or(|width| width == bytes.len());
-        // The types read what they wrote themselves, and may panic at anything else.
+        // Key and value types only expect bytes that they encoded, and may panic on anything else.
         let reads = || {
             drop(K::from_bytes(key));
             drop(V::from_bytes(value));

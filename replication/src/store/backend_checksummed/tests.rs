@@ -1,4 +1,4 @@
-//! The view without checksums behaves like plain storage, and what rots is mended or refused.
+//! Tests that the checksummed backend behaves like plain storage, and repairs or rejects corrupt pages.
 
 use std::path::Path;
 
@@ -23,7 +23,7 @@ enum Act {
     Reopen,
 }
 
-/// Places: in the pages that are written in place, and around the end of the first group.
+/// Generates offsets in the in-place pages and around the end of the first page group.
 fn anywhere() -> impl Strategy<Value = u64> {
     let page = prop_oneof![0..4_u64, GROUP..GROUP + 5];
     (page, prop_oneof![Just(0), 0..PAGE_U64]).prop_map(|(page, within)| page * PAGE_U64 + within)
@@ -78,7 +78,7 @@ proptest! {
             }
             prop_assert_eq!(storage.len().unwrap(), plain.len() as u64);
         }
-        // All groups are covered after this, whatever was cut off and grew again.
+        // After this sync, parity covers all groups, even those that were truncated and grew again.
         storage.sync_data().unwrap();
         let pages = plain.len() / PAGE;
         if pages > IN_PLACE as usize {
@@ -98,7 +98,7 @@ fn lengths_go_both_ways() {
     }
 }
 
-/// A file of a few pages with different bytes, and what they are.
+/// Returns a checksummed file of a few distinct pages, and its logical contents.
 fn written() -> (Vec<u8>, Vec<u8>) {
     let disk = disk(Vec::new());
     let storage = ChecksummedBackend::new(disk.clone());
@@ -122,7 +122,7 @@ fn a_bit_that_rots_anywhere_is_mended_on_the_disk_too() {
     let sums = (place_of_sums(0), 2 * SUM);
     let used = [header, sectors(0), sectors(1), sums, (place(0, 0), PAGE), (place(0, 1), PAGE)];
     for (begin, length) in used {
-        // Every byte would take long.
+        // Testing every byte would be too slow.
         for place in (begin as usize..begin as usize + length).step_by((length / 20).clamp(1, 42)) {
             let mut rotten = file.clone();
             rotten[place] ^= 1 << (place % 8);
@@ -132,7 +132,7 @@ fn a_bit_that_rots_anywhere_is_mended_on_the_disk_too() {
             storage.read(0, &mut out).unwrap();
             assert!(out == pages, "byte {place}");
             storage.sync_data().unwrap();
-            // The header is understood with a wrong bit, and stays as it is.
+            // A flipped bit in the header is tolerated but not repaired.
             assert!(disk.content() == file || begin == 0, "byte {place}");
         }
     }
@@ -149,14 +149,14 @@ fn what_rots_more_is_never_given_out() {
         let refusal = read(&disk(rotten), 4 * PAGE).unwrap_err().to_string();
         assert!(refusal.contains("is damaged"), "{begin}: {refusal}");
     }
-    // A page that the disk wrote to the wrong place.
+    // A misdirected write.
     let mut misled = file;
     let (from, to) = (place(0, 0) as usize, place(0, 1) as usize);
     misled.copy_within(from..from + PAGE, to);
     assert!(read(&disk(misled), 4 * PAGE).is_err());
 }
 
-/// A disk with pages of which it cannot read some.
+/// A disk with an unreadable byte range.
 #[derive(Debug)]
 struct Scratched(Disk, Range<u64>);
 
@@ -185,12 +185,12 @@ impl StorageBackend for Scratched {
     }
 }
 
-/// Storage over this disk, with parity in this folder.
+/// Opens a checksummed backend on this disk, with its parity file in `folder`.
 fn with_parity<B: StorageBackend>(disk: B, folder: &Path) -> ChecksummedBackend<B> {
     ChecksummedBackend::new(disk).with_parity(Some(Parity::open(&folder.join("parity")).unwrap()))
 }
 
-/// Writes pages here and there, some of them before their groups are covered, in several lives of a node.
+/// Writes random pages across several restarts, some before parity covers their groups.
 fn written_with_parity(folder: &Path) -> (Vec<u8>, Vec<u8>) {
     let disk = disk(Vec::new());
     let pages = 2 * GROUP + 40;
@@ -253,7 +253,7 @@ fn parity_that_is_not_of_these_pages_gives_nothing_out() {
     let (file, _plain) = written_with_parity(folder.path());
     for spoiled in [place(0, 5), place(0, 13)] {
         let mut rotten = file.clone();
-        // Two of the pages that were added up.
+        // Corrupt two pages in the same parity lane.
         for page in [5, 13] {
             rotten[place(0, page) as usize..][..100].fill(0xA5);
         }
@@ -297,7 +297,7 @@ fn a_database_gives_no_wrong_answer_whatever_rots() {
     drop(database);
     let file = disk.content();
 
-    // Keys, their neighbours and the pages above them.
+    // Corrupt keys wherever they occur, in leaf and branch pages.
     let mut met = 0;
     for key in (0..2_000_u64).step_by(97) {
         let bytes = key.to_le_bytes();

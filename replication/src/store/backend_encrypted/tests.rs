@@ -1,4 +1,4 @@
-//! The plain view behaves like plain storage, and the file shows nothing of it.
+//! Tests that the encrypted backend behaves like plain storage and leaks no plaintext.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use redb::backends::InMemoryBackend;
 
 use super::*;
 
-/// Storage that several backends look at, one after the other.
+/// In-memory storage that can be reopened by successive backends.
 #[derive(Clone, Debug)]
 struct File(Arc<InMemoryBackend>);
 
@@ -62,7 +62,7 @@ enum Act {
     Reopen,
 }
 
-/// Places and lengths: anywhere in a few sectors, and often at a sector's edge.
+/// Generates offsets and lengths within a few sectors, often on a sector boundary.
 fn place() -> impl Strategy<Value = u64> {
     prop_oneof![0..5 * SECTOR_U64, (0_u64..6).prop_map(|sector| sector * SECTOR_U64)]
 }

@@ -1,4 +1,4 @@
-//! The connection of two nodes, and when it breaks.
+//! Simulated connections between two nodes, and how they break.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,21 +10,21 @@ use super::IDLE_TIMEOUT;
 use super::{Clock, Links, MemoryNetwork};
 use crate::identity::{NodeId, Start};
 
-/// A node, and which of its lives: a node that comes again knows no connection of the one before.
+/// One incarnation of a node on the network. A node that rejoins knows none of its earlier connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct End {
     pub(super) node: NodeId,
     pub(super) joined: u64,
-    /// Which of its starts, if it says so.
+    /// The node's start counter and nonce, if it announces them.
     pub(super) start: Option<Start>,
 }
 
-/// Carries the streams and messages of two nodes, until it breaks.
+/// Carries the streams and messages between two nodes until it breaks.
 #[derive(Debug)]
 pub(super) struct Connection {
     pub(super) ends: (End, End),
     broken: watch::Sender<bool>,
-    /// Since when, by the network's time, something does not pass. Noted by the first who waits.
+    /// The network time since which traffic has been blocked. Set by the first task that waits.
     silent_since: parking_lot::Mutex<Option<Duration>>,
 }
 
@@ -37,7 +37,7 @@ impl Connection {
         *self.broken.borrow()
     }
 
-    /// The other end than this one.
+    /// Returns the end opposite to `end`.
     pub(super) fn other(&self, end: End) -> End {
         if self.ends.0 == end { self.ends.1 } else { self.ends.0 }
     }
@@ -62,7 +62,7 @@ impl Connection {
                     None => std::future::pending().await,
                 }
             };
-            // The senders live as long as the network and the connection.
+            // These cannot fail: the senders live as long as the network and the connection.
             tokio::select! {
                 biased;
                 _ = broken.changed() => {}
@@ -76,7 +76,7 @@ impl Connection {
         }
     }
 
-    /// When it will break if nothing changes; never while everything passes.
+    /// Returns when the connection will break if nothing changes, or `None` while traffic flows both ways.
     fn breaks_at(&self, links: &Links, now: Duration) -> Option<Duration> {
         let mut since = self.silent_since.lock();
         if self.is_whole(links) {
@@ -87,14 +87,14 @@ impl Connection {
         let reborn = |end: End| links.nodes.get(&end.node).is_some_and(|there| there.end != end);
         let is_reachable = !links.cut.contains(&(self.ends.0.node, self.ends.1.node))
             && !links.cut.contains(&(self.ends.1.node, self.ends.0.node));
-        // A node that was started again answers what it does not know with a reset.
+        // A restarted node responds to an unknown connection with a reset.
         if is_reachable && (reborn(self.ends.0) || reborn(self.ends.1)) {
             return Some(now);
         }
         Some(since + IDLE_TIMEOUT)
     }
 
-    /// Resolves when something passes in this direction; an error when the connection broke.
+    /// Waits until traffic can flow from `from` to the other end. Fails if the connection breaks first.
     pub(super) async fn passes(&self, network: &MemoryNetwork, clock: Clock, from: End) -> Result<(), Broke> {
         let to = self.other(from);
         let mut changed = network.0.changed.subscribe();
@@ -125,7 +125,7 @@ impl Broke {
     }
 }
 
-/// The connection from one node to another; makes one if there is none.
+/// Returns the connection between two nodes, establishing it if needed.
 pub(super) async fn reach(
     network: &MemoryNetwork,
     from: End,
@@ -176,7 +176,7 @@ pub(super) async fn reach(
 enum Found {
     Nobody,
     Silence,
-    /// Answers after this long.
+    /// The peer responds after this round-trip time.
     Reachable(Duration),
 }
 
@@ -185,7 +185,8 @@ fn look(links: &mut Links, from: End, to: NodeId, now: Duration) -> Found {
         return Found::Silence;
     }
     if !links.nodes.contains_key(&to) {
-        // A machine that is there says that nobody listens. With weather, machines are off.
+        // Without simulated link conditions, the host refuses the connection. With them, the host is off and
+        // stays silent.
         return if links.weather.is_some() { Found::Silence } else { Found::Nobody };
     }
     Found::Reachable(links.weather.as_mut().map_or(Duration::ZERO, |weather| {
@@ -197,14 +198,14 @@ fn key(one: NodeId, other: NodeId) -> (NodeId, NodeId) {
     (one.min(other), one.max(other))
 }
 
-/// The connection that the node has and takes for whole. The other may be gone already.
+/// Returns the existing connection if this node considers it alive. The peer may already be gone.
 fn standing(links: &Links, from: End, to: NodeId) -> Option<Arc<Connection>> {
     let connection = links.connections.get(&key(from.node, to))?;
     let knows_it = connection.ends.0 == from || connection.ends.1 == from;
     (knows_it && links.is_there(from) && !connection.is_broken()).then(|| Arc::clone(connection))
 }
 
-/// Nothing while something does not pass.
+/// Establishes a connection. Returns `None` while traffic is blocked in either direction.
 fn connect(links: &mut Links, from: End, to: NodeId) -> Option<Result<Arc<Connection>, TransportError>> {
     let there = links.nodes.get(&to)?.end;
     if !links.passes(from, there) || !links.passes(there, from) {
@@ -222,13 +223,13 @@ fn connect(links: &mut Links, from: End, to: NodeId) -> Option<Result<Arc<Connec
     let connection = Arc::new(Connection::new((from, there)));
     let before = links.connections.insert(key(from.node, to), Arc::clone(&connection));
     if let Some(before) = before {
-        // Each knows now that the other does not know it.
+        // Both sides now know that the old connection is dead.
         before.broken.send_replace(true);
     }
     Some(Ok(connection))
 }
 
-/// Breaks all connections of a node that closes in order.
+/// Closes all connections of a node that shuts down gracefully.
 pub(super) fn break_all(network: &MemoryNetwork, end: End) {
     let links = network.0.links.lock();
     for connection in links.connections.values() {

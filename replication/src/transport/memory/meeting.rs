@@ -1,4 +1,4 @@
-//! Nodes that meet, and whether they take each other.
+//! The start counter check that simulated nodes perform when they make contact.
 
 use tokio::sync::watch;
 
@@ -7,7 +7,7 @@ use super::super::starts::{Standing, Starts};
 use super::Links;
 use super::connection::End;
 
-/// What a node knows of its peers' starts, and hears of its own.
+/// A node's record of its peers' starts, and whether a peer has rejected it.
 #[derive(Debug)]
 pub(super) struct Memories {
     pub(super) starts: Starts,
@@ -21,8 +21,9 @@ impl Memories {
 }
 
 impl Links {
-    /// Two nodes meet, of which one may have gone since it sent something. `false` if one of them is outdated: then nothing
-    /// passes between them, and it hears why.
+    /// Checks two nodes' starts against each other. One of them may have left since it sent something.
+    /// Returns `false` if either is outdated, in which case no traffic flows and the outdated node is
+    /// notified.
     pub(super) fn meet(&self, one: End, other: End) -> bool {
         let (takes, is_taken) = (self.takes(one, other), self.takes(other, one));
         takes && is_taken

@@ -1,19 +1,20 @@
-//! A network in memory: nodes of one process, with links that can be cut, and weather.
+//! An in-memory network for nodes in one process, with partitions and simulated link conditions
+//! ([`Weather`]).
 //!
-//! It behaves as the network over QUIC does, as far as a caller can see:
+//! To its callers it behaves like the QUIC transport:
 //!
-//! * A cut is silence. What is on its way waits; when the cut is healed soon, it arrives late; when
-//!   nothing passed for [`IDLE_TIMEOUT`], the connection of the two nodes breaks, and every stream
-//!   with it. A cut of one direction is enough for that, since nothing is acknowledged any more.
-//! * A node that [leaves](MemoryNetwork::leave) is silence too, until another one comes in its
-//!   place: that one knows nothing of the connections, and says so.
-//! * Frames of a stream stay in order; datagrams do not.
-//! * Nodes that [say](MemoryNetwork::join_knowing) which start this is are judged by their peers'
-//!   [`Starts`]: an outdated one is turned away and hears of it. Two nodes of one number cannot be
-//!   there at once.
+//! * A cut link is silent. Stream data in flight waits, and arrives late if the link is restored soon. After
+//!   [`IDLE_TIMEOUT`] without traffic, the connection between the two nodes breaks along with all its
+//!   streams. Cutting one direction is enough, because nothing is acknowledged any longer.
+//! * A node that [leaves](MemoryNetwork::leave) is silent too, until another with the same id joins. The new
+//!   node does not know the old connections, and resets them.
+//! * The frames of a stream stay in order. Datagrams do not.
+//! * Nodes that [announce](MemoryNetwork::join_knowing) their start are checked against their peers'
+//!   [`Starts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be present at
+//!   once.
 //!
-//! Time is tokio's. Nodes that run on runtimes of their own, each with a clock that starts at its
-//! own beginning, [say](MemoryNetwork::join_at) when they joined.
+//! Time comes from tokio. A node that runs on its own runtime, with its own clock, must
+//! [specify](MemoryNetwork::join_at) the network time at which it joins.
 
 mod connection;
 mod meeting;
@@ -47,45 +48,45 @@ use super::switch::Switch;
 use super::{DATAGRAM_BYTES_MAX, FRAME_BYTES_MAX, Transport};
 use crate::identity::{NodeId, Start};
 
-/// After so long without a sign of the other node, a connection breaks.
+/// A connection breaks after this long without traffic from the peer.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The network that all nodes of a process share. Clones are handles on the same one.
+/// The network shared by all nodes in a process. Clones are handles to the same network.
 #[derive(Clone)]
 pub struct MemoryNetwork(Arc<Network>);
 
 struct Network {
     links: Mutex<Links>,
-    /// Wakes whoever waits for a link; the number has no meaning.
+    /// Wakes tasks that are waiting for a link to change. The value is meaningless.
     changed: watch::Sender<u64>,
-    /// When the network was made, for nodes that share one clock.
+    /// The network's creation time, for nodes that share one clock.
     origin: Instant,
 }
 
 struct Links {
     nodes: BTreeMap<NodeId, Joined>,
     joined: u64,
-    /// From whom to whom nothing passes.
+    /// The blocked links, as (sender, receiver).
     cut: BTreeSet<(NodeId, NodeId)>,
     connections: BTreeMap<(NodeId, NodeId), Arc<Connection>>,
     weather: Option<Weather>,
 }
 
-/// A node that is there.
+/// A node that is currently on the network.
 struct Joined {
     end: End,
     clock: Clock,
     switch: Arc<Switch>,
     memories: Arc<Memories>,
-    /// Delivers later, when there is weather.
+    /// The queue for delayed delivery. Only present with simulated link conditions.
     post: Option<Post>,
 }
 
-/// A node's clock, and the network's.
+/// Maps between a node's clock and network time.
 #[derive(Clone, Copy, Debug)]
 struct Clock {
     began: Instant,
-    /// The network's time when the node's clock said `began`.
+    /// The network time that corresponds to `began` on the node's clock.
     at: Duration,
 }
 
@@ -112,13 +113,14 @@ impl fmt::Debug for MemoryNetwork {
 }
 
 impl MemoryNetwork {
-    /// A network without nodes, on which everything passes at once.
+    /// Creates an empty network that delivers everything immediately.
     #[must_use]
     pub fn new() -> Self {
         Self::make(None)
     }
 
-    /// A network without nodes, with weather. Nodes join it on a runtime, which carries their post.
+    /// Creates an empty network with simulated link conditions. Nodes must join from within a runtime, which
+    /// runs their delivery task.
     #[must_use]
     pub fn with_weather(weather: Weather) -> Self {
         Self::make(Some(weather))
@@ -136,22 +138,22 @@ impl MemoryNetwork {
         Self(Arc::new(Network { links: Mutex::new(links), changed, origin: Instant::now() }))
     }
 
-    /// Connects a node; a node of the same number that was there before is gone.
+    /// Adds a node, replacing any earlier node with the same id.
     #[must_use]
     pub fn join(&self, node: NodeId, switch: Arc<Switch>) -> Arc<MemoryTransport> {
         let clock = Clock { began: self.0.origin, at: Duration::ZERO };
         self.join_by(node, switch, clock, (None, Starts::new(BTreeMap::new())))
     }
 
-    /// Connects a node whose runtime has a clock of its own: it is this much time since the
-    /// network's beginning, by the one clock that all of them stand for.
+    /// Adds a node whose runtime has its own clock. `at` is the current network time, measured from the
+    /// network's creation.
     #[must_use]
     pub fn join_at(&self, node: NodeId, switch: Arc<Switch>, at: Duration) -> Arc<MemoryTransport> {
         let clock = Clock { began: Instant::now(), at };
         self.join_by(node, switch, clock, (None, Starts::new(BTreeMap::new())))
     }
 
-    /// The same, for a node that says in which start it is, and that has met its peers before.
+    /// Like `join_at`, for a node that announces its start and remembers its peers' starts.
     #[must_use]
     pub fn join_knowing(
         &self,
@@ -183,31 +185,31 @@ impl MemoryNetwork {
         Arc::new(MemoryTransport { end, clock, memories, network: self.clone() })
     }
 
-    /// Disconnects a node: from then on nothing of it is heard, and nothing reaches it.
+    /// Removes a node without notifying its peers. It can no longer send or receive.
     pub fn leave(&self, node: NodeId) {
         self.0.links.lock().nodes.remove(&node);
         self.tell();
     }
 
-    /// Lets nothing pass from one node to another any more; the other way stays as it is.
+    /// Blocks traffic from one node to another. The opposite direction is unaffected.
     pub fn cut(&self, from: NodeId, to: NodeId) {
         self.0.links.lock().cut.insert((from, to));
         self.tell();
     }
 
-    /// Lets everything pass from one node to another again.
+    /// Unblocks traffic from one node to another.
     pub fn mend(&self, from: NodeId, to: NodeId) {
         self.0.links.lock().cut.remove(&(from, to));
         self.tell();
     }
 
-    /// Lets everything pass between all nodes.
+    /// Unblocks all links.
     pub fn heal(&self) {
         self.0.links.lock().cut.clear();
         self.tell();
     }
 
-    /// Changes the weather, if there is any.
+    /// Changes the simulated link conditions, if the network has any.
     pub fn change_weather(&self, change: impl FnOnce(&mut Weather)) {
         if let Some(weather) = &mut self.0.links.lock().weather {
             change(weather);
@@ -218,13 +220,13 @@ impl MemoryNetwork {
         self.0.changed.send_modify(|turn| *turn = turn.wrapping_add(1));
     }
 
-    /// When what is sent now arrives; nothing when there is no weather, and it arrives at once.
+    /// Returns the arrival time of a frame sent now, or `None` if the network delivers immediately.
     fn frame_arrives(&self, from: NodeId, to: NodeId, bytes: usize, now: Duration) -> Option<Duration> {
         let weather = &mut self.0.links.lock().weather;
         weather.as_mut().map(|weather| weather.frame(from, to, bytes, now))
     }
 
-    /// Gives a node what is for it: at once, or when it is due.
+    /// Delivers a parcel to a node, immediately or at `due`.
     fn deliver(&self, from: End, to: NodeId, parcel: Parcel, due: Option<Duration>) {
         let links = self.0.links.lock();
         let Some(joined) = links.nodes.get(&to) else { return };
@@ -251,7 +253,7 @@ impl Links {
     }
 }
 
-/// A node's end of a [`MemoryNetwork`].
+/// A node's transport on a [`MemoryNetwork`].
 pub struct MemoryTransport {
     end: End,
     clock: Clock,
@@ -260,13 +262,13 @@ pub struct MemoryTransport {
 }
 
 impl MemoryTransport {
-    /// What it knows of its peers' starts.
+    /// Returns this node's record of its peers' starts.
     #[must_use]
     pub fn starts(&self) -> &Starts {
         &self.memories.starts
     }
 
-    /// Whether the peers still take this node.
+    /// Returns a watch that is set when a peer rejects this node.
     #[must_use]
     pub fn barred(&self) -> watch::Receiver<Option<Barred>> {
         self.memories.barred.subscribe()

@@ -1,4 +1,4 @@
-//! The post of a node: what is on its way to it, in the order in which it arrives.
+//! Delayed delivery to a node, in order of arrival time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::stream::Ends;
 use super::{Clock, MemoryNetwork};
 use crate::identity::NodeId;
 
-/// Something for a node.
+/// A datagram, message or new stream in transit to a node.
 pub(super) enum Parcel {
     Datagram { kind: Kind, payload: Bytes },
     Message { kind: Kind, payload: Bytes, connection: Arc<Connection> },
@@ -31,7 +31,7 @@ impl Parcel {
     }
 }
 
-/// Where parcels for a node are left.
+/// The delivery queue of a node.
 pub(super) struct Post(mpsc::UnboundedSender<(End, Parcel, Duration)>);
 
 impl Post {
@@ -42,7 +42,7 @@ impl Post {
     }
 
     pub(super) fn take(&self, from: End, parcel: Parcel, due: Duration) {
-        // A node whose runtime is gone takes nothing.
+        // An error means that the node's runtime has shut down.
         let _ = self.0.send((from, parcel, due));
     }
 }
@@ -90,7 +90,7 @@ impl Carrier {
             }
         };
         let Some(connection) = connection else {
-            // A datagram that is on its way when the link is cut is lost; its sender may be gone.
+            // A datagram in flight is lost if the link is cut. Its sender may have left by now.
             let links = self.network.0.links.lock();
             let passes = !links.cut.contains(&(from.node, self.end.node)) && links.meet(from, self.end);
             drop(links);
@@ -103,7 +103,7 @@ impl Carrier {
             parcel.hand_over(from.node, &self.switch);
             return;
         }
-        // It is sent again until the link is there, or the connection breaks.
+        // Simulate retransmission until the link is restored or the connection breaks.
         let (network, clock, switch) = (self.network.clone(), self.clock, Arc::clone(&self.switch));
         tokio::spawn(async move {
             if connection.passes(&network, clock, from).await.is_ok() {

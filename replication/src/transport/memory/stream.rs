@@ -1,4 +1,4 @@
-//! The two directions of a stream between nodes.
+//! Simulated bidirectional streams.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,10 +13,10 @@ use super::super::error::TransportError;
 use super::connection::{Broke, Connection, End};
 use super::{Clock, MemoryNetwork, check};
 
-/// How many frames a stream holds before its sender waits.
+/// The number of frames that a stream buffers before its sender waits.
 const FRAMES_IN_FLIGHT_MAX: usize = 64;
 
-/// What passes.
+/// An item sent on a stream.
 enum Passing {
     Frame(Bytes),
     Finish,
@@ -24,23 +24,23 @@ enum Passing {
     Reset,
 }
 
-/// Something that passes, and when it arrives; at once when there is no weather.
+/// An item with its arrival time, which is `None` if the network delivers immediately.
 type Sent = (Passing, Option<Duration>);
 
-/// One end of a stream that is on its way to the node that will have it.
+/// The remote end of a stream, in transit to the node that accepts it.
 pub(super) struct Ends {
     sender: Sender,
     receiver: Receiver,
 }
 
 impl Ends {
-    /// The ends, on the runtime of the node that has them.
+    /// Converts the halves into a `Duplex`, on the accepting node's runtime.
     pub(super) fn into_duplex(self) -> Duplex {
         Duplex { sender: Box::new(self.sender), receiver: Box::new(self.receiver) }
     }
 }
 
-/// A stream that `from` opens: its own end, and the other's.
+/// Creates a stream opened by `from`. Returns the local end and the remote end.
 pub(super) fn pair(
     network: &MemoryNetwork,
     connection: &Arc<Connection>,
@@ -93,7 +93,7 @@ impl Way {
         Broke.with(self.peer())
     }
 
-    /// Whether the node that has this end is still the one that it was.
+    /// Returns whether the node incarnation that owns this end is still on the network.
     fn is_alive(&self) -> bool {
         self.network.0.links.lock().is_there(self.here)
     }
@@ -102,7 +102,7 @@ impl Way {
 struct Sender {
     way: Way,
     frames: Option<mpsc::Sender<Sent>>,
-    /// Frames do not overtake each other.
+    /// The arrival time of the last frame, which keeps frames in order.
     last_due: Duration,
 }
 
@@ -114,17 +114,17 @@ impl Sender {
         Some(self.last_due)
     }
 
-    /// Sends the last word, without waiting for a place.
+    /// Sends the final item without waiting for buffer space.
     fn end(&mut self, last: Passing) {
         let Some(frames) = self.frames.take() else { return };
         let due = self.due(0);
         match frames.try_send((last, due)) {
             Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => {}
             Err(mpsc::error::TrySendError::Full(last)) => {
-                // Only while a runtime is torn down there is none; then nobody waits either.
+                // There is no runtime only during shutdown, when no receiver is waiting either.
                 if let Ok(runtime) = tokio::runtime::Handle::try_current() {
                     runtime.spawn(async move {
-                        // The receiver may have gone.
+                        // The receiver may have been dropped.
                         let _ = frames.send(last).await;
                     });
                 }
@@ -150,7 +150,7 @@ impl FrameSender for Sender {
             if sent.is_ok() {
                 return Ok(());
             }
-            // The receiver was dropped: by a node that is there, which says so, or with its node.
+            // The receiver was dropped. A live peer reports that immediately; a crashed one stays silent.
             if self.way.network.0.links.lock().is_there(self.way.to) {
                 return Err(self.way.broken("the peer is gone"));
             }
@@ -167,7 +167,7 @@ impl FrameSender for Sender {
 
 impl Drop for Sender {
     fn drop(&mut self) {
-        // A node that crashes says nothing.
+        // A crashed node sends no reset.
         if self.way.is_alive() {
             self.end(Passing::Reset);
         }
@@ -177,7 +177,7 @@ impl Drop for Sender {
 struct Receiver {
     way: Way,
     frames: mpsc::Receiver<Sent>,
-    /// What was taken and has not arrived: the wait for it may be given up and begun again.
+    /// An item that was dequeued but has not arrived yet. Storing it makes `receive` cancel-safe.
     next: Option<Sent>,
     ended: Option<Ended>,
 }
@@ -218,7 +218,7 @@ impl Receiver {
             };
         }
         let Some((_passing, due)) = &self.next else {
-            // Its sender went with its node, in silence; or its node is there and took it back.
+            // The sender is gone: either its node crashed silently, or its node is alive and dropped it.
             if self.way.network.0.links.lock().is_there(self.way.from) {
                 return Err(self.way.broken("the peer is gone"));
             }

@@ -1,28 +1,28 @@
-//! What the links of a network in memory do to what travels, by a seed.
+//! Seeded simulation of link conditions ("weather"): delay, jitter, loss, duplication and bandwidth.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::identity::NodeId;
 
-/// What a link does to what travels on it, in one direction.
+/// The conditions of a link in one direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// How long everything takes at least.
+    /// The minimum one-way delay.
     pub delay: Duration,
-    /// How much longer it takes at most, by chance: packets overtake each other.
+    /// The maximum additional random delay. It causes packets to be reordered.
     pub jitter: Duration,
-    /// How many packets of a thousand are lost. Datagrams are gone; of streams they are sent again,
-    /// which takes time.
+    /// The packet loss rate, per thousand. Lost datagrams are gone; lost stream data is retransmitted, which
+    /// adds delay.
     pub loss_per_mille: u16,
-    /// How many datagrams of a thousand arrive two times.
+    /// The datagram duplication rate, per thousand.
     pub doubled_per_mille: u16,
-    /// How many bytes pass in a second; 0 when there is no limit.
+    /// The bandwidth in bytes per second, or 0 for unlimited.
     pub bytes_per_second: u64,
 }
 
 impl Default for Link {
-    /// Everything passes at once.
+    /// Returns a perfect link without delay.
     fn default() -> Self {
         Self {
             delay: Duration::ZERO,
@@ -34,49 +34,49 @@ impl Default for Link {
     }
 }
 
-/// A packet that is lost on a stream is sent again after so many delays: until its absence is noticed,
-/// and once more the way.
+/// The retransmission delay, as a multiple of the link delay: the time to detect the loss, plus one more
+/// trip.
 const DELAYS_UNTIL_SENT_AGAIN: u32 = 3;
-/// And not before this has passed.
+/// The minimum retransmission delay.
 const SENT_AGAIN_MIN: Duration = Duration::from_millis(10);
-/// A link that loses everything is a cut, not weather.
+/// The maximum number of consecutive losses. Total loss is modeled by cutting the link instead.
 const LOST_IN_A_ROW_MAX: u32 = 8;
 
-/// The links of a network, and the chance that rules them.
+/// The link conditions of a network, and the random number generator that applies them.
 #[derive(Debug)]
 pub struct Weather {
     dice: Dice,
     link: Link,
     links: BTreeMap<(NodeId, NodeId), Link>,
-    /// Until when a link is busy with what was sent before.
+    /// The time until which each link is busy transmitting earlier data.
     busy_until: BTreeMap<(NodeId, NodeId), Duration>,
 }
 
 impl Weather {
-    /// All links are like this one. The seed decides whatever is left to chance.
+    /// Creates conditions in which every link is like `link`. The seed determines all random outcomes.
     #[must_use]
     pub fn new(seed: u64, link: Link) -> Self {
         Self { dice: Dice::new(seed), link, links: BTreeMap::new(), busy_until: BTreeMap::new() }
     }
 
-    /// Changes all links.
+    /// Sets the conditions of all links.
     pub fn set_all(&mut self, link: Link) {
         self.link = link;
         self.links.clear();
     }
 
-    /// Changes one link, in one direction.
+    /// Sets the conditions of one link, in one direction.
     pub fn set(&mut self, from: NodeId, to: NodeId, link: Link) {
         self.links.insert((from, to), link);
     }
 
-    /// What a link is like.
+    /// Returns the conditions of a link.
     #[must_use]
     pub fn link(&self, from: NodeId, to: NodeId) -> Link {
         self.links.get(&(from, to)).copied().unwrap_or(self.link)
     }
 
-    /// When the copies of a datagram arrive that is sent now: none, one or two.
+    /// Returns the arrival times of the zero, one or two copies of a datagram sent now.
     pub(super) fn datagram(
         &mut self,
         from: NodeId,
@@ -94,7 +94,7 @@ impl Weather {
         [Some(first), second]
     }
 
-    /// When a frame of a stream arrives that is sent now.
+    /// Returns the arrival time of a stream frame sent now.
     pub(super) fn frame(&mut self, from: NodeId, to: NodeId, bytes: usize, now: Duration) -> Duration {
         let link = self.link(from, to);
         let mut arrives = self.through(from, to, bytes, now, link) + self.dice.delay(link);
@@ -109,7 +109,7 @@ impl Weather {
         arrives
     }
 
-    /// When the last byte is on the link: what was sent before goes first.
+    /// Returns when the last byte has been transmitted, after all earlier data on the link.
     fn through(&mut self, from: NodeId, to: NodeId, bytes: usize, now: Duration, link: Link) -> Duration {
         if link.bytes_per_second == 0 {
             return now;
@@ -121,7 +121,7 @@ impl Weather {
     }
 }
 
-/// Small, fast and repeatable (xorshift64*).
+/// A small, fast, deterministic random number generator (xorshift64*).
 #[derive(Debug)]
 struct Dice(u64);
 
@@ -142,7 +142,7 @@ impl Dice {
     }
 
     fn delay(&mut self, link: Link) -> Duration {
-        // A jitter of more than a few minutes is none.
+        // Saturate on implausibly large jitter.
         let jitter_us = u64::try_from(link.jitter.as_micros()).unwrap_or(u64::MAX - 1);
         link.delay + Duration::from_micros(self.roll(jitter_us + 1))
     }

@@ -1,4 +1,4 @@
-//! Answering: connections, and what arrives on them.
+//! Accepts incoming connections and dispatches their streams, messages and datagrams.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,12 +20,12 @@ use crate::transport::duplex::{Duplex, FrameReceiver};
 use crate::transport::kind::Kind;
 use crate::trust::tls::{self, node_named_by};
 
-/// The longest frame that a newcomer may send: a secret, a name, an address.
+/// The maximum frame size for a joining node, which only sends a secret, a name and a socket address.
 const NEWCOMER_FRAME_BYTES_MAX: usize = 64 << 10;
-/// Who has no certificate is nobody.
+/// The node id used for peers without a certificate.
 const NOBODY: NodeId = NodeId(0);
 
-/// Answers connections until the endpoint is closed.
+/// Accepts connections until the endpoint is closed.
 pub(super) async fn accept(inner: Arc<Inner>) {
     while let Some(incoming) = inner.endpoint.accept().await {
         let from = incoming.remote_address();
@@ -41,7 +41,7 @@ pub(super) async fn accept(inner: Arc<Inner>) {
         };
         let is_busy = inner.handshakes.available_permits() < inner.options.handshakes_max / 2;
         if is_busy && !incoming.remote_address_validated() && incoming.may_retry() {
-            // Fails only for what may not be told to retry.
+            // This only fails if the connection may not be retried, which was checked above.
             let _ = incoming.retry();
             continue;
         }
@@ -79,20 +79,20 @@ async fn handshake(inner: Arc<Inner>, incoming: Incoming, permit: OwnedSemaphore
     }
 }
 
-/// Whom the peer's certificate names, which the handshake has checked, and which of its starts; none without a certificate.
+/// Returns the node id and start in the peer's verified certificate, or `None` if it presented none.
 pub(super) fn caller(connection: &Connection) -> Option<(NodeId, Option<Start>)> {
     let chain = connection.peer_identity()?.downcast::<Vec<CertificateDer<'static>>>().ok()?;
     node_named_by(chain.first()?).ok()
 }
 
-/// Whether the peer's certificate is that of a confined node.
+/// Returns whether the peer's certificate is that of a confined node.
 pub(super) fn is_confined(connection: &Connection) -> bool {
     let chain =
         connection.peer_identity().and_then(|chain| chain.downcast::<Vec<CertificateDer<'static>>>().ok());
     chain.is_some_and(|chain| chain.first().is_some_and(tls::is_confined))
 }
 
-/// Takes what arrives on a peer's connection, until it ends.
+/// Spawns the tasks that receive on a peer's connection until it closes.
 pub(super) fn serve(inner: &Arc<Inner>, link: &Arc<Link>) {
     let (streams, messages, datagrams) = (take_streams, take_messages, take_datagrams);
     inner.spawn(streams(Arc::clone(inner), Arc::clone(link)));
@@ -125,7 +125,8 @@ async fn take_datagrams(inner: Arc<Inner>, link: Arc<Link>) {
     }
 }
 
-/// Runs a task; without making one if it need not wait, which is the rule: a stream's kind came with its first packet.
+/// Polls a future once and spawns it only if it is pending. It usually completes, because a stream's kind
+/// arrives in its first packet.
 fn run(inner: &Arc<Inner>, mut task: Pin<Box<impl Future<Output = ()> + Send + 'static>>) {
     if task.as_mut().now_or_never().is_none() {
         inner.spawn(task);
@@ -162,7 +163,7 @@ async fn take_message(inner: Arc<Inner>, link: Arc<Link>, receive: RecvStream) {
     }
 }
 
-/// Reads what a stream begins with; none if that is not to be spoken with.
+/// Reads a stream's version and kind. Returns `None` if they are unsupported, missing or late.
 async fn kind(inner: &Inner, receiver: &mut super::frames::Receiver) -> Option<Kind> {
     match tokio::time::timeout(inner.options.arrival_timeout, receiver.begin()).await {
         Ok(Ok(Some((VERSION, number)))) => {
@@ -185,11 +186,11 @@ async fn kind(inner: &Inner, receiver: &mut super::frames::Receiver) -> Option<K
 }
 
 fn refuse_answer(mut send: SendStream) {
-    // quinn would finish it. Fails when it has ended otherwise.
+    // Reset explicitly, because quinn would finish the stream on drop. This fails if it has already ended.
     let _ = send.reset(code::DROPPED);
 }
 
-/// Lets a newcomer ask to join, and nothing else, for a short while.
+/// Serves a connection without a certificate. It may only send join requests, and only for a limited time.
 fn newcomer(inner: &Arc<Inner>, connection: Connection) {
     let Ok(permit) = Arc::clone(&inner.newcomers).try_acquire_owned() else {
         inner.refuse(Refusal::Connections, &connection.remote_address());

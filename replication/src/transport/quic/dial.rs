@@ -1,4 +1,4 @@
-//! Making a connection.
+//! Outgoing connections.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,8 +9,8 @@ use super::link::Link;
 use super::refusal::Counters;
 use crate::identity::NodeId;
 
-/// Dials a peer and takes the connection into use. Runs by itself: who asked for it may have given up, the next one
-/// profits.
+/// Connects to a peer and installs the connection. Runs as its own task, so that later callers benefit even
+/// if the first one gives up.
 pub(super) async fn dial(inner: Arc<Inner>, peer: NodeId, address: SocketAddr) {
     Counters::add(&inner.counters.dials);
     match handshake(&inner, peer, address).await {
@@ -28,7 +28,7 @@ pub(super) async fn dial(inner: Arc<Inner>, peer: NodeId, address: SocketAddr) {
 }
 
 async fn handshake(inner: &Inner, peer: NodeId, address: SocketAddr) -> Result<quinn::Connection, String> {
-    // The handshake succeeds only with a certificate of this name.
+    // The handshake succeeds only if the peer's certificate has this name.
     let name = inner.identity.name_of(peer);
     let connecting = inner.endpoint.connect_with(inner.client.clone(), address, &name);
     let connecting = connecting.map_err(|error| error.to_string())?;

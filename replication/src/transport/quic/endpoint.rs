@@ -1,4 +1,5 @@
-//! The endpoint: a UDP socket that counts what belongs to nobody, and names of connections that outlive a restart.
+//! The QUIC endpoint: a UDP socket that counts stray datagrams, and connection ids that stay recognizable
+//! after a restart.
 
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
@@ -18,14 +19,15 @@ use zeroize::Zeroizing;
 use super::refusal::{Counters, Refusal};
 use crate::trust::NodeIdentity;
 
-/// A name is a nonce of four bytes and as many bytes that follow from it.
+/// A connection id is a four-byte nonce followed by a four-byte checksum of it.
 const NONCE_BYTES: usize = 4;
 const NAME_BYTES: usize = 8;
-/// First byte, name, packet number and the seal of the shortest payload: nothing shorter is a packet.
+/// The minimum size of a packet: first byte, connection id, packet number, and the shortest authenticated
+/// payload.
 const PACKET_BYTES_MIN: usize = 21;
 const QUIC_1: [u8; 4] = [0, 0, 0, 1];
 
-/// Opens the socket and the endpoint on it.
+/// Binds the socket and creates the endpoint on it.
 pub(super) fn open(
     listen: SocketAddr,
     identity: &NodeIdentity,
@@ -33,8 +35,8 @@ pub(super) fn open(
     counters: &Arc<Counters>,
 ) -> io::Result<Endpoint> {
     let ids = ConnectionIds::of(identity);
-    // With a key that is the node's own, a node that was started again can tell its peers that their connections with
-    // it are over; they need not wait for silence.
+    // Derive the stateless reset key from the node's key. A restarted node can then reset its peers' old
+    // connections, so they need not wait for the idle timeout.
     let mut config =
         EndpointConfig::new(Arc::new(ResetKey(identity.derived_key("marquee 2026 QUIC resets"))));
     config.cid_generator(move || Box::new(ids));
@@ -44,8 +46,8 @@ pub(super) fn open(
     Endpoint::new_with_abstract_socket(config, Some(server), socket, runtime)
 }
 
-/// Names connections so that this node recognises what it named. That keeps nobody out, TLS does; it tells garbage
-/// from packets at the cost of a checksum.
+/// Generates connection ids that this node can recognize. This is a cheap way to distinguish garbage from
+/// packets, not a security measure; TLS provides that.
 #[derive(Clone, Copy, Debug)]
 struct ConnectionIds {
     key: u32,
@@ -61,7 +63,7 @@ impl ConnectionIds {
         crc32c::crc32c_append(self.key, nonce).to_be_bytes()
     }
 
-    /// Whether a datagram may be a packet of QUIC for this node.
+    /// Returns whether a datagram could be a QUIC packet for this node.
     fn know(self, datagram: &[u8]) -> bool {
         let Some((first, rest)) = datagram.split_first() else {
             return false;
@@ -81,7 +83,7 @@ impl ConnectionIdGenerator for ConnectionIds {
     fn generate_cid(&mut self) -> ConnectionId {
         let mut name = [0; NAME_BYTES];
         let (nonce, tail) = name.split_at_mut(NONCE_BYTES);
-        // Names must differ, no more: without randomness quinn sees that one is taken and asks again.
+        // Ids only have to be unique. If randomness fails, quinn detects the collision and requests another.
         let _ = getrandom::fill(nonce);
         tail.copy_from_slice(&self.tail(nonce));
         ConnectionId::new(&name)
@@ -108,12 +110,12 @@ impl HmacKey for ResetKey {
     }
 
     fn verify(&self, data: &[u8], signature: &[u8]) -> Result<(), CryptoError> {
-        // Compares in constant time.
+        // This comparison is constant-time.
         if blake3::keyed_hash(&self.0, data) == *signature { Ok(()) } else { Err(CryptoError) }
     }
 }
 
-/// The socket. What is no packet goes on to quinn all the same, which drops it.
+/// A socket wrapper that counts stray datagrams. They are still passed to quinn, which drops them.
 #[derive(Debug)]
 struct CountingSocket {
     socket: Arc<dyn AsyncUdpSocket>,

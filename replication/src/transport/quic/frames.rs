@@ -1,7 +1,7 @@
-//! Frames on a QUIC stream: a length of four bytes, big-endian, and the bytes.
+//! Framing on a QUIC stream: a four-byte big-endian length, followed by the payload.
 //!
-//! What a length announces is neither trusted nor allocated: a frame grows as its bytes arrive, and what all half
-//! received frames hold together is bounded.
+//! The declared length is not trusted or allocated up front. A frame's buffer grows as its bytes arrive, and
+//! the total size of all partially received frames is limited.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,17 +19,18 @@ use crate::transport::duplex::{FrameReceiver, FrameSender};
 use crate::transport::error::TransportError;
 use crate::transport::kind::Kind;
 
-/// What every stream begins with, before its kind.
+/// The first byte of every stream, followed by its kind.
 pub(super) const VERSION: u8 = 1;
 const LENGTH_BYTES: usize = 4;
-/// Up to here a frame is copied behind its length, so that the stream keeps one piece and not two.
+/// Frames up to this size are copied into one buffer with their length, so that the stream queues one chunk
+/// instead of two.
 const COPIED_BYTES_MAX: usize = 2 << 10;
-/// How much a frame grows by, and up to where it counts for nothing.
+/// The minimum growth step of a frame's buffer. The first step does not count toward the memory budget.
 const STEP_BYTES: usize = 64 << 10;
-/// How many packets are taken off a stream at once.
+/// The number of chunks read from a stream at once.
 const PIECES: usize = 16;
 
-/// How many bytes half received frames may hold together.
+/// The remaining memory budget for partially received frames, in bytes.
 #[derive(Debug)]
 pub(super) struct Assembly(AtomicUsize);
 
@@ -39,7 +40,7 @@ impl Assembly {
     }
 }
 
-/// What one frame has of an [`Assembly`].
+/// One frame's reservation from an [`Assembly`] budget.
 struct Share {
     assembly: Arc<Assembly>,
     bytes: usize,
@@ -80,19 +81,19 @@ pub(super) struct Sender {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sending {
     Whole,
-    /// A frame was begun; if its sender gave up, nothing may follow.
+    /// A frame is partially written. If that send was cancelled, nothing more may be sent.
     Amid,
     Finished,
 }
 
 impl Sender {
     pub(super) fn new(stream: SendStream, half: Half, kind: Kind) -> Self {
-        // Fails only for a stream that has ended, which the first frame tells.
+        // This only fails if the stream has ended, which the first write will report.
         let _ = stream.set_priority(kind.priority());
         Self { stream, half, state: Sending::Whole }
     }
 
-    /// Says version and kind.
+    /// Writes the stream header: version and kind.
     pub(super) async fn begin(&mut self, kind: Kind) -> Result<(), TransportError> {
         self.state = Sending::Amid;
         let written = self.stream.write_all(&[VERSION, kind.number()]).await;
@@ -107,7 +108,7 @@ impl Sender {
             return Err(self.refused("it was finished, or a frame was given up amid"));
         }
         self.state = Sending::Amid;
-        // Checked above to be less than four bytes hold.
+        // The length check above ensures that this fits in a `u32`.
         let length = frame.len() as u32;
         let written = if frame.len() <= COPIED_BYTES_MAX {
             let mut whole = BytesMut::with_capacity(LENGTH_BYTES + frame.len());
@@ -157,7 +158,8 @@ impl FrameSender for Sender {
 impl Drop for Sender {
     fn drop(&mut self) {
         if self.state != Sending::Finished {
-            // quinn would finish it. Fails when it has ended otherwise.
+            // Reset explicitly, because quinn would finish the stream on drop. This fails if it has already
+            // ended.
             let _ = self.stream.reset(code::DROPPED);
         }
     }
@@ -172,13 +174,13 @@ pub(super) fn check_length(frame: &Bytes) -> Result<(), TransportError> {
     }
 }
 
-/// Receives frames. Giving up amid a frame loses nothing: the next call goes on.
+/// Receives frames. Cancel-safe: the next call resumes a partially received frame.
 pub(super) struct Receiver {
     stream: RecvStream,
     half: Half,
     counters: Arc<Counters>,
     frame_bytes_max: usize,
-    /// Packets' worth of the stream that are not looked at yet, from `next` to `end`.
+    /// Chunks read from the stream. Those in `next..end` are not consumed yet.
     pieces: [Bytes; PIECES],
     next: usize,
     end: usize,
@@ -221,7 +223,7 @@ impl Receiver {
         self.half.link().peer
     }
 
-    /// Version and kind; none when the stream ended before it had said them.
+    /// Reads the stream header: version and kind. Returns `None` if the stream ends first.
     pub(super) async fn begin(&mut self) -> Result<Option<(u8, u8)>, TransportError> {
         let mut said = [0; 2];
         for byte in &mut said {
@@ -233,13 +235,13 @@ impl Receiver {
         Ok(Some(said.into()))
     }
 
-    /// Refuses the rest of the stream.
+    /// Rejects the rest of the stream.
     pub(super) fn refuse(&mut self, refusal: Refusal) -> TransportError {
         let peer = self.peer();
         self.counters.refuse(refusal);
         tracing::debug!(%peer, refusal = refusal.name(), "a stream was refused");
         self.state = Receiving::Ended;
-        // Fails when it has ended otherwise.
+        // This fails if the stream has already ended.
         let _ = self.stream.stop(refusal.code());
         TransportError::Broken { peer, reason: refusal.name().to_owned() }
     }
@@ -276,13 +278,13 @@ impl Receiver {
         }
     }
 
-    /// The frame, if it lies in one piece.
+    /// Returns the frame if it lies entirely within the current chunk.
     fn whole(&mut self, length: usize) -> Option<Bytes> {
         if length == 0 {
             return Some(Bytes::new());
         }
         let piece = self.pieces[self.next..self.end].first_mut().filter(|piece| piece.len() >= length)?;
-        // A small part would hold the whole packet in memory.
+        // Copy small frames, because a slice would keep the whole packet in memory.
         let is_most = length > piece.len() / 2;
         Some(if is_most { piece.split_to(length) } else { piece.copy_to_bytes_anew(length) })
     }
@@ -312,7 +314,7 @@ impl Receiver {
         Ok(())
     }
 
-    /// Sees to it that a piece is there to be looked at; false at the end of the stream.
+    /// Ensures that a nonempty chunk is available. Returns `false` at the end of the stream.
     async fn fill(&mut self) -> Result<bool, TransportError> {
         loop {
             while self.next < self.end {
@@ -362,8 +364,8 @@ impl FrameReceiver for Receiver {
 
 impl Drop for Receiver {
     fn drop(&mut self) {
-        // Whoever has all frames seldom waits for the end. It came with the last frame as a rule; once it is seen, the
-        // peer need not be told to stop.
+        // Callers rarely read the end of the stream after their last frame, although it usually arrived with
+        // that frame. Consuming it here avoids sending the peer a stop request.
         let is_done = self.next >= self.end && matches!(self.state, Receiving::Length { count: 0, .. });
         if is_done {
             let _ = self.stream.read_chunk(1, true).now_or_never();

@@ -1,4 +1,4 @@
-//! What the tasks of a transport share.
+//! The state shared by a QUIC transport's tasks.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -41,18 +41,18 @@ pub(super) struct Inner {
     pub(super) is_closed: AtomicBool,
     pub(super) starts: Arc<Starts>,
     pub(super) barred: watch::Sender<Option<Barred>>,
-    /// The peers whose certificates say that they are confined.
+    /// The peers whose certificates mark them as confined.
     pub(super) confined: parking_lot::RwLock<BTreeSet<NodeId>>,
-    /// Whether it was told that a certificate is of another time.
+    /// Whether an expired or not yet valid certificate has been logged.
     pub(super) is_time_told: AtomicBool,
 }
 
-/// The peers do not take this node any more.
+/// A notice that the cluster no longer accepts this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Barred {
-    /// Who says so.
+    /// The peer that rejected it.
     pub by: NodeId,
-    /// Why.
+    /// The reason for the rejection.
     pub why: Refusal,
 }
 
@@ -78,7 +78,7 @@ impl Inner {
         Receiver::new(stream, Half::of(link), &self.counters, &self.assembly, frame_bytes_max)
     }
 
-    /// A connection with the peer, made if need be. Waits as long as making it takes.
+    /// Returns a connection to the peer, establishing one if needed. Has no timeout of its own.
     pub(super) async fn link(self: &Arc<Self>, peer: NodeId) -> Result<Arc<Link>, TransportError> {
         loop {
             if self.is_closed() {
@@ -93,12 +93,12 @@ impl Inner {
                     ended
                 }
             };
-            // An error says that the sender is gone: the dial has ended.
+            // An error means that the sender was dropped, so the connection attempt has ended.
             let _ = ended.changed().await;
         }
     }
 
-    /// Opens a stream and says its kind, by the deadline.
+    /// Opens a stream and writes its header before the deadline.
     pub(super) async fn open(
         self: &Arc<Self>,
         to: NodeId,
@@ -113,7 +113,7 @@ impl Inner {
         Ok(Duplex { sender: Box::new(sender), receiver: Box::new(receiver) })
     }
 
-    /// Sends a frame on a stream of its own, by the deadline.
+    /// Sends one frame on its own stream before the deadline.
     pub(super) async fn message(
         self: &Arc<Self>,
         to: NodeId,
@@ -132,7 +132,7 @@ impl Inner {
         tokio::time::timeout_at(ends_at, sending).await.unwrap_or(Err(TransportError::Late { peer: to }))
     }
 
-    /// A connection with the peer, and a stream on it, on which nothing was sent yet.
+    /// Connects to the peer if needed and opens a new stream, without writing to it.
     async fn stream<S, F>(
         self: &Arc<Self>,
         to: NodeId,
@@ -144,7 +144,7 @@ impl Inner {
     {
         loop {
             let link = within(to, ends_at, self.link(to)).await?;
-            // An error says that the connection broke just now.
+            // An error means that the connection just broke, so retry.
             let opened = within(to, ends_at, async { Ok(open(Arc::clone(&link)).await.ok()) }).await?;
             if let Some(stream) = opened {
                 return Ok((link, stream));
@@ -158,7 +158,7 @@ impl Inner {
         }
     }
 
-    /// Begins to use a connection whose peer is known, unless it is another one than it was.
+    /// Installs an authenticated connection, unless the peer is an outdated or duplicate copy of its node.
     pub(super) fn install(self: &Arc<Self>, link: Arc<Link>) {
         if super::accept::is_confined(&link.connection) {
             self.confined.write().insert(link.peer);
@@ -198,7 +198,7 @@ impl Inner {
     }
 
     fn take_into_use(self: &Arc<Self>, link: &Arc<Link>) {
-        // First, so that another connection with the same start is known for one.
+        // Record the start first, so that another connection with the same start is recognized.
         self.starts.meet(link.peer, link.start);
         let Some(waiting) = self.peers.install(link) else {
             self.refuse(Refusal::Forgotten, &link.peer);
@@ -219,10 +219,10 @@ impl Inner {
         });
     }
 
-    /// Notes when a peer closed a connection since it does not take this node any more.
+    /// Records that a peer closed the connection because it no longer accepts this node.
     fn note_barred(&self, by: NodeId, error: &ConnectionError) {
         let ConnectionError::ApplicationClosed(closed) = error else { return };
-        // A stolen machine must not stop the nodes that it speaks to.
+        // Ignore confined peers: a stolen machine must not be able to stop other nodes.
         if self.confined.read().contains(&by) {
             return;
         }
@@ -232,7 +232,7 @@ impl Inner {
         }
     }
 
-    /// Tells refused handshakes from broken ones.
+    /// Logs a failed handshake, and counts it if it was rejected rather than interrupted.
     pub(super) fn handshake_failed(&self, error: &ConnectionError, whom: &dyn std::fmt::Display) {
         match error {
             ConnectionError::TransportError(_)
@@ -255,7 +255,7 @@ impl Inner {
     }
 }
 
-/// As long as nothing was sent, being late is not having reached the peer.
+/// Runs a step that sends no payload. A timeout is therefore reported as `Unreachable`.
 async fn within<T>(
     peer: NodeId,
     ends_at: Instant,

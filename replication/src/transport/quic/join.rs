@@ -1,4 +1,4 @@
-//! How a newcomer speaks to a member.
+//! The client side of a join request, sent by a node that has no certificate yet.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
@@ -19,15 +19,16 @@ use crate::transport::error::TransportError;
 use crate::transport::kind::Kind;
 use crate::trust::{Fingerprint, tls};
 
-/// Whom the newcomer asks; it does not know the number.
+/// The placeholder id of the contacted member, whose real id the joining node does not know.
 const MEMBER: NodeId = NodeId(0);
 
-/// Asks a member of the cluster, without belonging to it yet, and waits for the answer, for no longer than the deadline
-/// in all. The member must have a certificate of the authority with this fingerprint; it sees the question on
-/// [`Kind::Join`] from node 0.
+/// Sends a request to a cluster member from a node that has not joined yet, and waits for the response.
+/// `deadline` limits the whole call. The member must present a certificate from the authority with this
+/// fingerprint. It receives the request as [`Kind::Join`] from node 0.
 ///
 /// # Errors
-/// [`TransportError::may_have_arrived`] says whether the member may have acted. The peer in errors is node 0.
+/// Use [`TransportError::may_have_arrived`] to check whether the member may have acted on the request. Errors
+/// name the peer as node 0.
 pub async fn join_call(
     address: SocketAddr,
     authority: Fingerprint,
@@ -56,7 +57,7 @@ pub async fn join_call(
     };
     let answer = tokio::time::timeout(deadline, exchange).await;
     endpoint.close(code::CLOSING, b"done");
-    // So that the member hears of it; it may be gone.
+    // Wait briefly for the close to reach the member, which may already be gone.
     let _ = tokio::time::timeout(Duration::from_millis(200), endpoint.wait_idle()).await;
     answer.unwrap_or(Err(TransportError::Late { peer: MEMBER }))
 }

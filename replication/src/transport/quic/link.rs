@@ -1,4 +1,4 @@
-//! One connection with one peer.
+//! A single connection to a peer.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,25 +10,26 @@ use tokio::time::Instant;
 use super::refusal::code;
 use crate::identity::{NodeId, Start};
 
-/// A connection younger than this, when the peer dials too, was dialled at the same time; an older one the peer has
-/// lost. Longer than a handshake, as long as one may take to be noticed as dead.
+/// If a peer connects while our connection to it is younger than this, both sides dialed simultaneously. If
+/// ours is older, the peer has lost it. This is longer than a handshake, and as long as detecting a dead
+/// connection may take.
 const SAME_TIME: Duration = Duration::from_secs(3);
-/// How often a connection that is no longer wanted is looked at.
+/// The interval at which a retired connection is checked for open streams.
 const RETIRED_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A connection with a peer that has proved who it is.
+/// A connection to an authenticated peer.
 pub(super) struct Link {
     pub(super) peer: NodeId,
-    /// Which of the peer's starts, if it says so.
+    /// The peer's start counter and nonce, if its certificate has them.
     pub(super) start: Option<Start>,
     pub(super) connection: quinn::Connection,
-    /// Whether this node dialled.
+    /// Whether this node initiated the connection.
     pub(super) is_dialled: bool,
     since: Instant,
     is_retired: AtomicBool,
-    /// Halves of streams that are in use here.
+    /// The number of stream halves in use on this side.
     halves: AtomicUsize,
-    /// Whether the peer ever sent a stream or answered one.
+    /// Whether the peer has ever sent data on this connection.
     is_proved: AtomicBool,
 }
 
@@ -54,10 +55,10 @@ impl Link {
         !self.is_retired.load(Ordering::Acquire) && self.connection.close_reason().is_none()
     }
 
-    /// Waits until the connection ends, which it does at the first packet if the peer was started again at its address; `false`
-    /// when the peer still answers on it: it was not started again.
+    /// Waits for the connection to close, which happens at the next packet if the peer restarted at the same
+    /// socket address. Returns `false` if the peer still responds on it, and so has not restarted.
     pub(super) async fn ends(&self, keep_alive: Duration) -> bool {
-        // What was on its way when the other connection came says nothing.
+        // Ignore packets that were already in flight when the new connection arrived.
         if tokio::time::timeout(keep_alive, self.connection.closed()).await.is_ok() {
             return true;
         }
@@ -85,14 +86,14 @@ impl Link {
         self.is_proved.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the peer took the connection only to drop it: a server that does not like our certificate says so only
-    /// after the client believes to be connected.
+    /// Returns whether the peer dropped the connection right after the handshake. A server that rejects our
+    /// certificate does so only after the client considers itself connected.
     pub(super) fn was_turned_away(&self) -> bool {
         self.is_dialled && !self.is_proved.load(Ordering::Relaxed) && self.age() < RETIRED_INTERVAL
     }
 
-    /// Which of two connections with the same peer is kept. Both sides come to the same end: of two that were dialled
-    /// at the same time, the one that the lower node dialled.
+    /// Returns whether `newer` should replace this connection to the same peer. Both sides reach the same
+    /// decision: after a simultaneous dial, they keep the connection dialed by the lower node id.
     pub(super) fn is_replaced_by(&self, newer: &Self, node: NodeId) -> bool {
         if self.is_dialled == newer.is_dialled || self.age() > SAME_TIME {
             return true;
@@ -100,7 +101,8 @@ impl Link {
         newer.is_dialled == (node < self.peer)
     }
 
-    /// Opens nothing on this connection any more. Who dialled it closes it when its streams are done.
+    /// Stops opening streams on this connection. The side that dialed it closes it once its streams have
+    /// finished.
     pub(super) fn retire(self: &Arc<Self>) {
         if self.is_retired.swap(true, Ordering::AcqRel) || !self.is_dialled {
             return;
@@ -110,7 +112,7 @@ impl Link {
             let ended = link.connection.closed();
             tokio::pin!(ended);
             loop {
-                // Longer than the peer takes to see the other connection and to open its streams there.
+                // This gives the peer enough time to see the other connection and open its streams there.
                 if tokio::time::timeout(RETIRED_INTERVAL, &mut ended).await.is_ok() {
                     return;
                 }
@@ -129,7 +131,7 @@ impl fmt::Debug for Link {
     }
 }
 
-/// Half a stream in use.
+/// A guard that counts one stream half as in use.
 pub(super) struct Half(Arc<Link>);
 
 impl Half {

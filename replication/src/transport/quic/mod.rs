@@ -1,21 +1,26 @@
-//! Nodes over QUIC: one endpoint a node, one connection for each peer, mutual TLS.
+//! The QUIC transport: one endpoint per node, one connection per peer, and mutual TLS.
 //!
-//! # On the wire
-//! * A stream begins with a version byte (1) and the number of its [`Kind`]. Frames follow,
-//!   each a length of four bytes, big-endian, and so many bytes. A message is a one-way stream with one frame.
-//! * A datagram begins with the number of its kind.
-//! * The handshake settles who is who: see [`trust`](crate::trust).
+//! # Wire format
+//!
+//! * A stream starts with a version byte (1) and the number of its [`Kind`]. Frames follow, each a four-byte
+//!   big-endian length and a payload. A message is a unidirectional stream with one frame.
+//! * A datagram starts with the number of its kind.
+//! * The handshake authenticates both nodes; see [`trust`](crate::trust).
 //!
 //! # Connections
-//! A connection is made when something is to be sent and none stands, whoever dials first; callers share the dial. If
-//! both sides dial at once, the connection that the lower node dialled is kept, and the other ends when its streams
-//! have. A peer that could not be reached is left alone for a moment, and who calls meanwhile is told so at once. A
-//! silent peer is given up after [`idle_timeout`](QuicOptions::idle_timeout); one that was started again at the same
-//! address says so itself.
+//!
+//! Either side connects when it has something to send and there is no connection. Concurrent callers share
+//! one attempt. If both sides dial simultaneously, the connection dialed by the lower node id is kept, and
+//! the other closes once its streams have finished. After a failed attempt there is a short backoff, during
+//! which calls fail immediately. A silent peer is disconnected after
+//! [`idle_timeout`](QuicOptions::idle_timeout). A peer that restarted at the same socket address resets its
+//! old connections itself.
 //!
 //! # Limits
-//! Everything that a peer or a stranger may take is bounded by [`QuicOptions`]; whatever is beyond is refused, logged
-//! at debug and counted as a [`Refusal`]. A stream that nobody reads stops its sender after 1 MiB.
+//!
+//! [`QuicOptions`] limits every resource that a peer or an unauthenticated client can use. Anything beyond a
+//! limit is rejected, logged at debug level and counted as a [`Refusal`]. An unread stream blocks its sender
+//! after 1 MiB.
 
 mod accept;
 mod dial;
@@ -60,41 +65,42 @@ use super::{DATAGRAM_BYTES_MAX, Transport};
 use crate::identity::NodeId;
 use crate::trust::{IdentityStore, TrustError, tls};
 
-/// How long the end of the connections may take.
+/// The timeout for closing all connections.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Why a transport could not start.
+/// An error starting a QUIC transport.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BindError {
-    /// The address cannot be listened at.
+    /// The socket address cannot be bound.
     #[error("cannot listen at {address} (UDP); is it free, and this machine's?")]
     Listen {
-        /// Which.
+        /// The requested socket address.
         address: SocketAddr,
-        /// Why.
+        /// The underlying I/O error.
         #[source]
         source: std::io::Error,
     },
     /// The node's certificate cannot be used.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// The cryptography at hand does not suffice for QUIC.
+    /// The TLS provider lacks the cipher suite that QUIC requires.
     #[error("the cryptography at hand does not suffice for QUIC")]
     Cipher(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
 }
 
-/// A node's way to its peers over QUIC.
+/// The QUIC implementation of [`Transport`].
 pub struct QuicTransport {
     inner: Arc<Inner>,
     address: SocketAddr,
 }
 
 impl QuicTransport {
-    /// Listens, and answers as the switch says. Must be called within a tokio runtime.
+    /// Binds the socket and starts dispatching incoming traffic to `switch`. Must be called within a tokio
+    /// runtime.
     ///
     /// # Errors
-    /// When the address is taken or the identity cannot be used.
+    /// Fails if the socket address is in use or the identity is unusable.
     pub fn bind(
         options: QuicOptions,
         switch: Arc<Switch>,
@@ -103,10 +109,10 @@ impl QuicTransport {
         Self::bind_knowing(options, switch, identity, Starts::new(BTreeMap::new()))
     }
 
-    /// The same, for a node that has met its peers before.
+    /// Like `bind`, for a node that remembers its peers' starts.
     ///
     /// # Errors
-    /// As [`bind`](Self::bind).
+    /// Same as [`bind`](Self::bind).
     pub fn bind_knowing(
         options: QuicOptions,
         switch: Arc<Switch>,
@@ -117,7 +123,7 @@ impl QuicTransport {
             tls::server_config(&identity)?,
         )?));
         server.transport_config(options.answered());
-        // What waits to be answered, and what it may have sent already.
+        // Limit the number of pending connections, and the data buffered for each.
         server.max_incoming(options.handshakes_max).incoming_buffer_size(64 << 10);
         let mut client =
             quinn::ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls::client_config(&identity)?)?));
@@ -151,30 +157,31 @@ impl QuicTransport {
         Ok(Arc::new(Self { inner, address }))
     }
 
-    /// Where it listens.
+    /// Returns the socket address that it listens on.
     #[must_use]
     pub const fn local_addr(&self) -> SocketAddr {
         self.address
     }
 
-    /// What it knows of its peers' starts.
+    /// Returns this node's record of its peers' starts.
     #[must_use]
     pub fn starts(&self) -> &Starts {
         &self.inner.starts
     }
 
-    /// Whether the peers still take this node.
+    /// Returns a watch that is set when a peer no longer accepts this node.
     #[must_use]
     pub fn barred(&self) -> watch::Receiver<Option<Barred>> {
         self.inner.barred.subscribe()
     }
 
-    /// Notes that a peer said by other means than a closed connection that it does not take this node any more.
+    /// Records that a peer no longer accepts this node, when that was reported other than by closing a
+    /// connection.
     pub fn bar(&self, barred: Barred) {
         self.inner.barred.send_replace(Some(barred));
     }
 
-    /// What it did since its start.
+    /// Returns the current counters.
     #[must_use]
     pub fn metrics(&self) -> QuicMetrics {
         self.inner.counters.metrics(self.inner.endpoint.open_connections())
@@ -271,7 +278,7 @@ impl Transport for QuicTransport {
 
 impl Drop for QuicTransport {
     fn drop(&mut self) {
-        // Ends the tasks, which hold the rest.
+        // Closing the endpoint ends the tasks, which hold the remaining references.
         self.inner.is_closed.store(true, Ordering::Release);
         self.inner.endpoint.close(code::CLOSING, b"the node closes");
     }

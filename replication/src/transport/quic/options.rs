@@ -1,4 +1,4 @@
-//! What a QUIC transport allows, and how its connections are tuned.
+//! Limits and connection tuning of the QUIC transport.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -7,47 +7,49 @@ use std::time::Duration;
 use quinn::congestion::CubicConfig;
 use quinn::{AckFrequencyConfig, IdleTimeout, TransportConfig, VarInt};
 
-/// How much of a stream may be on its way, or wait unread. With one round trip of 200 ms: 5 MB/s for each stream.
+/// The flow control window of one stream. At a round-trip time of 200 ms, it allows 5 MB/s per stream.
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
-/// How much of all streams of a member may wait unread. More than 64 streams that nobody reads are needed to fill it.
+/// The flow control window of a member's connection. It takes at least 64 unread streams to fill it.
 pub(super) const MEMBER_WINDOW_BYTES: u32 = 64 << 20;
-/// How much a peer may have sent before it has shown who it is.
+/// The flow control window of a connection before the peer is authenticated.
 const STRANGER_WINDOW_BYTES: u32 = 1 << 20;
-/// How many streams a peer may have opened before it has shown who it is, and a newcomer at all.
+/// The maximum number of streams of an unauthenticated peer, including a joining node.
 pub(super) const STRANGER_STREAMS_MAX: u32 = 4;
 
-/// What a QUIC transport allows. Whatever is beyond is refused and counted.
+/// The limits and timeouts of a QUIC transport. Anything beyond a limit is rejected and counted.
 #[derive(Clone, Debug)]
 pub struct QuicOptions {
-    /// Where to listen; port 0 lets the system choose.
+    /// The socket address to listen on. With port 0, the system picks a port.
     pub listen: SocketAddr,
-    /// How long a peer may be silent before its connection is given up. Silence is noticed after this time and at
-    /// most one `keep_alive` more.
+    /// How long a peer may be silent before its connection is closed. Detection takes up to one `keep_alive`
+    /// interval longer.
     pub idle_timeout: Duration,
-    /// How often an idle connection is shown to be alive.
+    /// The interval between keep-alive packets on an idle connection.
     pub keep_alive: Duration,
-    /// How long a handshake may take, dialled or answered.
+    /// The timeout for incoming and outgoing handshakes.
     pub handshake_timeout: Duration,
-    /// How many handshakes are answered at once. From half of it on, callers must first prove their address.
+    /// The maximum number of concurrent incoming handshakes. Above half of it, clients must first validate
+    /// their IP address with a QUIC retry.
     pub handshakes_max: usize,
-    /// How many connections there may be.
+    /// The maximum number of connections.
     pub connections_max: usize,
-    /// How many newcomers, who have no certificate, may be connected.
+    /// The maximum number of connections from joining nodes, which have no certificate.
     pub newcomers_max: usize,
-    /// How many two-way streams a peer may have open.
+    /// The maximum number of bidirectional streams that a peer may have open.
     pub streams_per_peer_max: u32,
-    /// How many messages of a peer may be on their way.
+    /// The maximum number of messages in flight from one peer.
     pub messages_per_peer_max: u32,
-    /// How long a stream may take to say its kind, and a message to arrive.
+    /// The timeout for receiving a stream's header, and for receiving a message.
     pub arrival_timeout: Duration,
-    /// How many bytes of frames above 64 KiB may be half received, of all peers together.
+    /// The memory budget for partially received frames larger than 64 KiB, in bytes, across all peers.
     pub assembly_bytes_max: usize,
-    /// How long a peer that could not be reached is left alone: the first time, doubling to the second.
+    /// The initial and maximum delay before reconnecting to an unreachable peer. It doubles after each
+    /// failure.
     pub backoff: (Duration, Duration),
 }
 
 impl QuicOptions {
-    /// What suits a cluster, at this address.
+    /// Returns the default options for listening on this socket address.
     #[must_use]
     pub const fn new(listen: SocketAddr) -> Self {
         Self {
@@ -66,7 +68,8 @@ impl QuicOptions {
         }
     }
 
-    /// For connections that this node dials: the peer has proved itself before it may send anything.
+    /// Returns the configuration for outgoing connections. The peer is authenticated before it can send
+    /// anything.
     pub(super) fn dialled(&self) -> Arc<TransportConfig> {
         let mut config = self.transport();
         config
@@ -76,7 +79,8 @@ impl QuicOptions {
         Arc::new(config)
     }
 
-    /// For connections that are answered: small until the peer has shown a certificate.
+    /// Returns the configuration for incoming connections. Limits stay low until the peer has presented a
+    /// certificate.
     pub(super) fn answered(&self) -> Arc<TransportConfig> {
         let mut config = self.transport();
         config
@@ -87,10 +91,11 @@ impl QuicOptions {
     }
 
     fn transport(&self) -> TransportConfig {
-        // Above what QUIC can say, about 146 million years, there is no timeout.
+        // A timeout above QUIC's maximum of about 146 million years disables it.
         let idle = IdleTimeout::try_from(self.idle_timeout).ok();
         let mut cubic = CubicConfig::default();
-        // A link between data centres takes more than the ten packets that the open Internet is asked for.
+        // Links between data centers can take a larger initial window than the ten packets recommended for
+        // the public Internet.
         cubic.initial_window(64 << 10);
         let mut acknowledgements = AckFrequencyConfig::default();
         acknowledgements.ack_eliciting_threshold(VarInt::from_u32(8));
@@ -99,11 +104,11 @@ impl QuicOptions {
             .max_idle_timeout(idle)
             .keep_alive_interval(Some(self.keep_alive))
             .stream_receive_window(VarInt::from_u32(STREAM_WINDOW_BYTES))
-            // So much that bulk streams, at their windows, leave room for consensus.
+            // Large enough that bulk streams with full windows leave room for consensus traffic.
             .send_window(u64::from(MEMBER_WINDOW_BYTES))
-            // Streams of one priority go in the order in which they were written: small calls stay whole.
+            // Send streams of equal priority in write order, so that small calls are not interleaved.
             .send_fairness(false)
-            // A lost first packet is sent again after 300 ms, not after a second.
+            // Retransmit a lost first packet after 300 ms instead of a second.
             .initial_rtt(Duration::from_millis(100))
             .ack_frequency_config(Some(acknowledgements))
             .congestion_controller_factory(Arc::new(cubic));

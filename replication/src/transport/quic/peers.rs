@@ -1,4 +1,4 @@
-//! Who is where, and which connection leads there.
+//! The socket addresses and connections of peers.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -14,10 +14,10 @@ use tokio::time::Instant;
 use super::link::Link;
 use crate::identity::NodeId;
 
-/// How many datagrams wait for a connection that is being made.
+/// The maximum number of datagrams queued while a connection is being established.
 const DATAGRAMS_WAITING_MAX: usize = 16;
 
-/// The address book and the connections.
+/// The table of peers, with their socket addresses and connections.
 #[derive(Debug)]
 pub(super) struct Peers {
     node: NodeId,
@@ -30,7 +30,7 @@ struct Peer {
     address: Option<SocketAddr>,
     is_forgotten: bool,
     links: Vec<Arc<Link>>,
-    /// Dropped when the dial has ended.
+    /// Dropped when the connection attempt ends.
     dialling: Option<watch::Sender<()>>,
     failures: u32,
     not_before: Option<Instant>,
@@ -38,15 +38,15 @@ struct Peer {
     datagrams: Vec<Bytes>,
 }
 
-/// How to get to a peer.
+/// How to reach a peer.
 pub(super) enum Way {
-    /// By this connection.
+    /// Use this connection.
     Link(Arc<Link>),
-    /// By one that is being made; the receiver hears of its end.
+    /// Wait for the connection attempt in progress. The receiver resolves when it ends.
     Wait(watch::Receiver<()>),
-    /// By one that the caller is to make.
+    /// The caller must start a connection attempt.
     Dial(SocketAddr, watch::Receiver<()>),
-    /// Not, and why.
+    /// The peer is unreachable, for this reason.
     None(String),
 }
 
@@ -99,7 +99,7 @@ impl Peers {
         let peer = table.entry(peer).or_default();
         if !peer.is_forgotten && peer.address.replace(address) != Some(address) {
             peer.forgive();
-            // What leads to the old address leads to nobody, or to somebody else.
+            // The old socket address no longer belongs to this peer, so retire connections to it.
             for link in peer.links.iter().filter(|link| link.is_dialled) {
                 if link.connection.remote_address() != address {
                     link.retire();
@@ -112,7 +112,7 @@ impl Peers {
         self.table.lock().get(&peer)?.address
     }
 
-    /// The connections that are to be closed.
+    /// Marks a peer as permanently removed, and returns its connections for the caller to close.
     pub(super) fn forget(&self, peer: NodeId) -> Vec<Arc<Link>> {
         let mut table = self.table.lock();
         let peer = table.entry(peer).or_default();
@@ -137,7 +137,7 @@ impl Peers {
         }
     }
 
-    /// As [`way`](Self::way), for a datagram, which waits a while for a connection that is being made.
+    /// Like [`way`](Self::way), but queues the datagram if a connection is being established.
     pub(super) fn way_of_datagram(&self, peer: NodeId, datagram: &Bytes) -> Way {
         let mut table = self.table.lock();
         let Some(peer) = table.get_mut(&peer).filter(|_known| peer != self.node) else {
@@ -153,7 +153,7 @@ impl Peers {
         way
     }
 
-    /// The connections with an earlier start of a connection's peer.
+    /// Returns the open connections to an earlier start of this connection's peer.
     pub(super) fn earlier(&self, link: &Link) -> Vec<Arc<Link>> {
         let table = self.table.lock();
         let links = table.get(&link.peer).into_iter().flat_map(|peer| &peer.links);
@@ -161,7 +161,8 @@ impl Peers {
         links.filter(|other| other.start != link.start).filter(is_open).cloned().collect()
     }
 
-    /// Takes a connection into use; gives back the datagrams that waited for it. None for a peer that was forgotten.
+    /// Registers a connection and returns the datagrams queued for it. Returns `None` if the peer was
+    /// permanently removed.
     pub(super) fn install(&self, link: &Arc<Link>) -> Option<Vec<Bytes>> {
         let mut table = self.table.lock();
         let peer = table.entry(link.peer).or_default();
@@ -183,18 +184,18 @@ impl Peers {
         Some(std::mem::take(&mut peer.datagrams))
     }
 
-    /// A dial ended without a connection.
+    /// Records a failed connection attempt.
     pub(super) fn dial_failed(&self, peer: NodeId, address: SocketAddr, reason: String) {
         if let Some(peer) = self.table.lock().get_mut(&peer) {
             peer.dialling = None;
-            // What was said of an address that is no longer the peer's does not count.
+            // Ignore the failure if the peer's socket address has changed since.
             if peer.address == Some(address) {
                 peer.fail(reason, self.backoff);
             }
         }
     }
 
-    /// A connection ended.
+    /// Records that a connection has closed.
     pub(super) fn lost(&self, link: &Arc<Link>, reason: String) {
         if let Some(peer) = self.table.lock().get_mut(&link.peer) {
             peer.links.retain(|other| !Arc::ptr_eq(other, link));

@@ -1,49 +1,51 @@
-//! What is refused, and how often it was.
+//! Rejection reasons and counters of the QUIC transport.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use quinn::VarInt;
 
-/// Why something that a peer, or a stranger, sent was refused. Numbers stay for ever: peers see them as error codes.
+/// The reason for rejecting incoming traffic. The numbers must never change, because peers see them as error
+/// codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Refusal {
-    /// A handshake failed: no common protocol, or a certificate of another cluster, of another node than was dialled,
-    /// or one that has ended.
+    /// A handshake failed: there is no common protocol, or the certificate has expired, belongs to another
+    /// cluster, or names a different node than the one dialed.
     Handshake = 1,
-    /// A handshake took too long.
+    /// A handshake timed out.
     HandshakeLate = 2,
-    /// There are too many handshakes.
+    /// Too many handshakes are in progress.
     Handshakes = 3,
-    /// There are too many connections, or too many newcomers.
+    /// There are too many connections, or too many joining nodes.
     Connections = 4,
-    /// The peer has this node's own name.
+    /// The peer has this node's own id.
     OwnName = 5,
-    /// The peer has left the cluster for good.
+    /// The peer was permanently removed from the cluster.
     Forgotten = 6,
-    /// The peer has no certificate and wanted more than to join.
+    /// The peer has no certificate and sent something other than a join request.
     NoCertificate = 7,
-    /// A stream begins with a version that this node does not speak.
+    /// A stream has a version that this node does not support.
     Version = 8,
-    /// A stream, a message or a datagram is of a kind that this node does not know.
+    /// A stream, message or datagram has a kind that this node does not know.
     Kind = 9,
-    /// A frame announced more than frames may have.
+    /// A frame declared a length above the limit.
     FrameLength = 10,
-    /// Too many long frames were on their way at once.
+    /// The memory budget for partially received frames is exhausted.
     FrameMemory = 11,
-    /// A stream did not say its kind, or a message did not arrive, in time.
+    /// A stream header or a message did not arrive in time.
     Late = 12,
-    /// A datagram that belongs to no connection.
+    /// A datagram belongs to no connection.
     StrayDatagram = 13,
-    /// The peer was started since from another copy of its files: it has forgotten what it promised.
+    /// The peer's node has since been started from another copy of its files, so this copy lacks votes and
+    /// entries that the node acknowledged.
     Outdated = 14,
-    /// The peer runs elsewhere already.
+    /// Another instance of the peer is already running.
     Twin = 15,
 }
 
 impl Refusal {
-    /// All of them.
+    /// All rejection reasons.
     pub const ALL: [Self; 15] = [
         Self::Handshake,
         Self::HandshakeLate,
@@ -62,13 +64,13 @@ impl Refusal {
         Self::Twin,
     ];
 
-    /// The refusal's number.
+    /// Returns the reason's error code.
     #[must_use]
     pub const fn number(self) -> u8 {
         self as u8
     }
 
-    /// The refusal's name in metrics and logs.
+    /// Returns the reason's name in metrics and logs.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -95,19 +97,19 @@ impl Refusal {
     }
 }
 
-/// Codes that are no refusals.
+/// Error codes that are not rejections.
 pub(super) mod code {
     use quinn::VarInt;
 
-    /// The node closes.
+    /// The node is shutting down.
     pub(in crate::transport::quic) const CLOSING: VarInt = VarInt::from_u32(0);
-    /// A half was dropped before it was finished.
+    /// A stream half was dropped before it was finished.
     pub(in crate::transport::quic) const DROPPED: VarInt = VarInt::from_u32(64);
-    /// Another connection with the same peer is kept.
+    /// The connection is a duplicate; another one to the same peer is kept.
     pub(in crate::transport::quic) const DOUBLE: VarInt = VarInt::from_u32(65);
 }
 
-/// Counts since the start.
+/// The transport's counters since it started.
 #[derive(Debug, Default)]
 pub(super) struct Counters {
     refused: [AtomicU64; Refusal::ALL.len()],
@@ -124,7 +126,7 @@ impl Counters {
     }
 
     pub(super) fn refuse_many(&self, refusal: Refusal, count: u64) {
-        // Numbers begin at 1 and leave none out.
+        // Numbers start at 1 and are contiguous.
         self.refused[usize::from(refusal.number()) - 1].fetch_add(count, Ordering::Relaxed);
     }
 
@@ -146,27 +148,27 @@ impl Counters {
     }
 }
 
-/// What a QUIC transport did since its start.
+/// A QUIC transport's counters since it started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuicMetrics {
-    /// Connections that stand, newcomers' included.
+    /// Currently open connections, including those of joining nodes.
     pub connections: usize,
-    /// Connections tried.
+    /// Outgoing connection attempts.
     pub dials: u64,
-    /// Connections tried in vain.
+    /// Outgoing connection attempts that failed.
     pub dials_failed: u64,
-    /// Connections of members that were answered.
+    /// Incoming connections accepted from members.
     pub accepted: u64,
-    /// Connections that ended, for whatever reason.
+    /// Connections that closed, for any reason.
     pub lost: u64,
-    /// Datagrams that were not sent: too long, or no connection.
+    /// Datagrams dropped because they were too large or there was no connection.
     pub datagrams_dropped: u64,
-    /// What was refused, by reason.
+    /// Rejections, by reason.
     pub refused: BTreeMap<Refusal, u64>,
 }
 
 impl QuicMetrics {
-    /// How often something was refused for this reason.
+    /// Returns the number of rejections for this reason.
     #[must_use]
     pub fn refused(&self, refusal: Refusal) -> u64 {
         self.refused.get(&refusal).copied().unwrap_or(0)
