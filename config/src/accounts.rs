@@ -1,4 +1,4 @@
-//! How customers and organizers sign in.
+//! Authentication settings.
 
 use std::time::Duration;
 
@@ -7,35 +7,36 @@ use serde::Deserialize;
 use crate::mistake::{Rule, rule};
 use crate::{ByteSize, DomainName};
 
-/// How customers and organizers sign in.
+/// Authentication settings for customers and organizers.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Accounts {
-    /// How long an access token is good for; it is checked without asking anyone, so keep it short: 15 min by default.
+    /// Lifetime of an access token. Tokens are verified locally, without a lookup, so keep this short.
+    /// Default: 15 min.
     #[serde(with = "crate::duration")]
     pub access_token_lifetime: Duration,
-    /// How long a customer stays signed in without a visit: 30 days by default.
+    /// How long an inactive customer stays signed in. Default: 30 days.
     #[serde(with = "crate::duration")]
     pub refresh_token_lifetime: Duration,
-    /// The domain that the nodes' public addresses have in common (`tickets.example.com` of `ny.tickets.example.com` and
-    /// `london.tickets.example.com`). Browsers then show their session to every node, so that a customer whose node dies
-    /// stays signed in, and keeps the seats they hold, at the next one. Without it, which is the default, a session is good at
-    /// the host that began it.
+    /// The parent domain shared by the nodes' public URLs (`tickets.example.com` for `ny.tickets.example.com`
+    /// and `london.tickets.example.com`). Browsers then send the session cookie to every node, so customers
+    /// stay signed in and keep their holds if their node fails. Default: unset, so a session is valid only on
+    /// the host that created it.
     pub cookie_domain: Option<DomainName>,
-    /// What it costs to check a password.
+    /// Password hashing cost.
     pub password: PasswordCost,
 }
 
-/// What argon2id costs: more keeps a stolen table of passwords useless for longer, and makes each sign-in slower. The
-/// defaults are the first recommendation of OWASP's Password Storage Cheat Sheet for 19 MiB.
+/// Argon2id parameters. Higher values make stolen password hashes harder to crack, but slow down each
+/// sign-in. The defaults are the 19 MiB recommendation of the OWASP Password Storage Cheat Sheet.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PasswordCost {
-    /// Memory: 19 MiB by default.
+    /// Memory per hash. Default: 19 MiB.
     pub memory: ByteSize,
-    /// Passes over it: 2 by default.
+    /// Number of passes over the memory. Default: 2.
     pub iterations: u32,
-    /// Lanes: 1 by default.
+    /// Number of lanes. Default: 1.
     pub parallelism: u32,
 }
 

@@ -10,37 +10,37 @@ use serde::Deserialize;
 #[serde(try_from = "String")]
 pub struct ByteSize(u64);
 
-/// Text that is no size.
+/// Error returned when a string is not a valid size.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a size; write a whole number and a unit (B, KiB, MiB, GiB), such as 1MiB")]
 pub struct NotAByteSize(String);
 
 impl ByteSize {
-    /// So many bytes.
+    /// Creates a size of `count` bytes.
     #[must_use]
     pub const fn bytes(count: u64) -> Self {
         Self(count)
     }
 
-    /// So many times 1,024 bytes.
+    /// Creates a size of `count` KiB (1,024 bytes each).
     #[must_use]
     pub const fn kib(count: u64) -> Self {
         Self(count << 10)
     }
 
-    /// So many times 1,048,576 bytes.
+    /// Creates a size of `count` MiB (1,048,576 bytes each).
     #[must_use]
     pub const fn mib(count: u64) -> Self {
         Self(count << 20)
     }
 
-    /// The number of bytes.
+    /// Returns the size in bytes.
     #[must_use]
     pub const fn as_u64(self) -> u64 {
         self.0
     }
 
-    /// The number of bytes; more than memory can hold reads as all of it.
+    /// Returns the size in bytes, saturating at `usize::MAX`.
     #[must_use]
     pub fn as_usize(self) -> usize {
         usize::try_from(self.0).unwrap_or(usize::MAX)

@@ -1,4 +1,4 @@
-//! How the cluster's name is answered.
+//! Settings for the built-in DNS server.
 
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -9,34 +9,37 @@ use serde::Deserialize;
 use crate::mistake::{Rule, rule};
 use crate::{ListenAddress, RateLimit};
 
-/// How the cluster's name is answered: with the healthy nodes nearest to who asks. The parent zone hands the name over
-/// with NS records that lead to nodes which have this section.
+/// Settings for the built-in DNS server, which resolves the cluster's domain name to the healthy nodes
+/// nearest to the client. The parent zone must delegate the name, with NS records, to nodes that have this
+/// section.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Dns {
-    /// The zone that the node answers for, which is the name that customers type. Without it, which is the default, the
-    /// node answers no DNS.
+    /// The zone to serve: the domain name that customers type. Default: unset, which disables the DNS server.
     pub zone: Option<DomainName>,
-    /// Where, by UDP and by TCP: `0.0.0.0:53` by default.
+    /// Listen address for UDP and TCP. Default: `0.0.0.0:53`.
     pub listen: ListenAddress,
-    /// How long resolvers may keep an answer, and so how long customers may be sent to a node that died: 30 s by default.
+    /// How long resolvers may cache a response, and therefore how long customers may be sent to a failed
+    /// node. Default: 30 s.
     #[serde(with = "crate::duration")]
     pub ttl: Duration,
-    /// How many nodes an answer names at the most, so that a browser can try another: 3 by default.
+    /// Maximum number of nodes in a response. Several nodes let a browser try another one. Default: 3.
     pub answers_max: u8,
-    /// Whether answers that the nearest region cannot fill are filled up with nodes of the next ones: off by default.
-    /// A browser then has another node to try if a region has but one, but resolvers shuffle what they hand on, so that
-    /// customers land far away as often as nearby.
+    /// Whether to add nodes from the next nearest regions when the nearest region has too few. This gives
+    /// browsers a fallback if a region has only one node. However, resolvers shuffle records, so customers
+    /// reach a distant node as often as a nearby one. Default: off.
     pub fill_from_other_regions: bool,
-    /// The zone's name servers, as the parent zone names them. Without them, which is the default, this node under its own
-    /// name in the zone (`new-york-1.tickets.example.com`). A name in the zone that is no node's leads to whichever node is asked.
+    /// The zone's name servers, as listed in the parent zone. Default: this node, under its own name in the
+    /// zone (`new-york-1.tickets.example.com`). A name server within the zone that is not a node's name
+    /// resolves to the node that receives the query.
     pub name_servers: Vec<DomainName>,
-    /// Whom to write to about the zone, the `@` written as a dot. `hostmaster.` and the zone unless it is said.
+    /// Contact e-mail address for the zone, with the `@` written as a dot. Default: `hostmaster.` followed by
+    /// the zone.
     pub contact: Option<DomainName>,
-    /// Questions by one IP address (of IPv6: by one /64); more are not answered, so that nobody is flooded with answers to
-    /// questions that were asked in their name: 3,000 a minute and 500 at once by default.
+    /// Query rate limit per IP address (per /64 for IPv6). Excess queries are dropped, so that spoofed
+    /// queries cannot flood a third party with responses. Default: 3,000 per minute, burst 500.
     pub per_address: RateLimit,
-    /// Questions by everybody together, per second; more are not answered: 20,000 by default.
+    /// Total queries per second from all clients. Excess queries are dropped. Default: 20,000.
     pub per_second: u32,
 }
 
@@ -73,24 +76,24 @@ impl Dns {
     }
 }
 
-/// A name of the DNS in lower case, without the dot at its end.
+/// A domain name, in lowercase and without a trailing dot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "String")]
 pub struct DomainName(String);
 
-/// Text that is no name of the DNS.
+/// Error returned when a string is not a valid domain name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a domain name; write letters, digits, hyphens and dots, such as tickets.example.com")]
 pub struct NotADomainName(String);
 
 impl DomainName {
-    /// The name as text.
+    /// Returns the name as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether `host` is this name or one below it.
+    /// Returns whether `host` is this domain or one of its subdomains.
     #[must_use]
     pub fn has(&self, host: &str) -> bool {
         let above = host.len().checked_sub(self.0.len()).and_then(|at| host.split_at_checked(at));
@@ -111,7 +114,7 @@ impl TryFrom<String> for DomainName {
                 && !label.starts_with('-')
                 && !label.ends_with('-')
         };
-        // 253 is what RFC 1035's 255 octets leave for the text.
+        // The 255-octet limit of RFC 1035 leaves 253 characters in text form.
         if name.len() <= 253 && name.split('.').all(is_label) {
             Ok(Self(name))
         } else {

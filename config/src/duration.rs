@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, Unexpected, Visitor};
 
-/// The names of each unit, and its milliseconds.
+/// Accepted names of each unit, and its length in milliseconds.
 const UNITS: [(&str, u64); 5] = [
     ("ms millisecond milliseconds", 1),
     ("s sec secs second seconds", 1_000),
@@ -16,7 +16,7 @@ const UNITS: [(&str, u64); 5] = [
     ("d day days", 86_400_000),
 ];
 
-/// Reads a duration from text.
+/// Deserializes a duration from a string.
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     struct Text;
     impl Visitor<'_> for Text {
@@ -33,7 +33,7 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     deserializer.deserialize_str(Text)
 }
 
-/// Reads durations under names. Use as `#[serde(deserialize_with = "crate::duration::by_name")]`.
+/// Deserializes a map of durations. Use as `#[serde(deserialize_with = "crate::duration::by_name")]`.
 pub(crate) fn by_name<'de, D, K>(deserializer: D) -> Result<BTreeMap<K, Duration>, D::Error>
 where
     D: Deserializer<'de>,
@@ -50,7 +50,7 @@ fn parse(text: &str) -> Option<Duration> {
     let text = text.trim();
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let (number, unit) = text.split_at(digits);
-    // A capital M is a month to some.
+    // Reject a capital M: it could mean months.
     let unit = Some(unit.trim_start()).filter(|unit| *unit != "M")?;
     let (_, unit_ms) =
         UNITS.iter().find(|(names, _)| names.split(' ').any(|name| name.eq_ignore_ascii_case(unit)))?;

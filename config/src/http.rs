@@ -1,4 +1,4 @@
-//! Where a node listens, and who stands in front of it.
+//! HTTP listener and proxy settings.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -10,35 +10,36 @@ use serde::{Deserialize, Deserializer, de};
 
 use crate::mistake::{Rule, rule};
 
-/// Where a node listens, and who stands in front of it.
+/// HTTP listener and proxy settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Http {
-    /// The address that pages and the API are served on: `127.0.0.1:8080` by default. Port 0 lets the system choose.
+    /// Listen address for the web pages and the API. Port 0 lets the operating system choose. Default:
+    /// `127.0.0.1:8080`.
     pub listen: ListenAddress,
-    /// The certificate, if the node speaks TLS (and with it HTTP/2) itself.
+    /// Certificate and key, if the node terminates TLS itself. This also enables HTTP/2.
     pub tls: Option<Tls>,
-    /// The address that customers know the node by; used in links and tickets. Without it, the address it listens on.
+    /// The node's public URL, used in links and tickets. Default: the listen address.
     pub public_url: Option<PublicUrl>,
-    /// The IP addresses that customers reach the node at, which the cluster's name is answered with (see `dns`). Without them,
-    /// the address it listens on, if that is a particular one.
+    /// The node's public IP addresses, returned by the built-in DNS server (see `dns`). Default: the listen
+    /// address, unless it is a wildcard.
     pub public_addresses: Vec<IpAddr>,
-    /// Proxies whose `X-Forwarded-For` is believed. Others' are ignored.
+    /// Proxies whose `X-Forwarded-For` header is trusted. The header is ignored from all other clients.
     pub trusted_proxies: Vec<Network>,
-    /// The address that `/metrics`, `/healthz` and `/readyz` are served on, for who watches over the node; without it, they are not.
-    /// Nobody is asked who they are there, so customers must not reach it.
+    /// Listen address for `/metrics`, `/healthz` and `/readyz`. It has no authentication, so do not expose it
+    /// publicly. Default: unset, which disables this listener.
     pub monitor: Option<ListenAddress>,
-    /// Whether `/styleguide` shows what pages are made of, for who works on them: not by default.
+    /// Whether to serve `/styleguide`, a catalog of page components for developers. Default: off.
     pub style_guide: bool,
 }
 
-/// A certificate chain and its private key, both PEM.
+/// A certificate chain and its private key, both in PEM format.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tls {
-    /// The file with the certificate and its intermediates.
+    /// Path of the certificate, followed by its intermediates.
     pub cert: PathBuf,
-    /// The file with the private key.
+    /// Path of the private key.
     pub key: PathBuf,
 }
 
@@ -56,24 +57,25 @@ impl Http {
         ]
     }
 
-    /// Whether customers reach the node by https, so that cookies can be marked secure.
+    /// Returns whether customers connect over HTTPS, in which case cookies can be marked `Secure`.
     #[must_use]
     pub fn is_https(&self) -> bool {
         self.tls.is_some() || self.public_url.as_ref().is_some_and(PublicUrl::is_https)
     }
 }
 
-/// An IP address and a port. `localhost:8080` and `8080` are `127.0.0.1:8080`: nothing is opened to the network unasked.
+/// An IP address and a port. `localhost:8080` and `8080` both mean `127.0.0.1:8080`, so a port is only
+/// exposed to the network explicitly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ListenAddress(SocketAddr);
 
-/// Text that is no address to listen on.
+/// Error returned when a string is not a valid listen address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not an address; write an IP address and a port, such as 0.0.0.0:8080")]
 pub struct NotAListenAddress(String);
 
 impl ListenAddress {
-    /// The address for the system's calls.
+    /// Returns the socket address.
     #[must_use]
     pub fn socket_addr(self) -> SocketAddr {
         self.0
@@ -143,12 +145,12 @@ impl fmt::Display for ListenAddress {
     }
 }
 
-/// The address that customers know a node by: a scheme and a host, perhaps a port; no path.
+/// A public base URL: scheme, host and optional port, without a path.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct PublicUrl(String);
 
-/// Text that is no public address.
+/// Error returned when a string is not a valid public URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{0:?} is not a public address; write http:// or https:// and a host, such as https://tickets.example.com"
@@ -156,13 +158,13 @@ pub struct PublicUrl(String);
 pub struct NotAPublicUrl(String);
 
 impl PublicUrl {
-    /// The address without a slash at its end, so that a path can be appended.
+    /// Returns the URL without a trailing slash, so that a path can be appended.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Its host, without scheme and port.
+    /// Returns the host, without scheme and port.
     #[must_use]
     pub fn host(&self) -> &str {
         let authority = self.0.split_once("://").map_or(self.0.as_str(), |(_scheme, rest)| rest);
@@ -172,7 +174,7 @@ impl PublicUrl {
         }
     }
 
-    /// Whether its scheme is https.
+    /// Returns whether the scheme is `https`.
     #[must_use]
     pub fn is_https(&self) -> bool {
         self.0.starts_with("https://")
@@ -199,10 +201,10 @@ impl fmt::Display for PublicUrl {
     }
 }
 
-/// Whether `text` is a host with an optional port, without user, path, query or fragment.
+/// Returns whether `text` is a host with an optional port, and no user, path, query or fragment.
 pub(crate) fn is_authority(text: &str) -> bool {
     let (host, port) = match text.rsplit_once(':') {
-        // The colons of an IPv6 address stand within brackets.
+        // Colons inside brackets belong to an IPv6 address.
         Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
         Some(_) | None => (text, None),
     };
@@ -217,35 +219,35 @@ pub(crate) fn is_authority(text: &str) -> bool {
     host_is_fine && port.is_none_or(|port| port.parse::<u16>().is_ok_and(|port| port != 0))
 }
 
-/// A range of addresses: `10.0.0.0/8`, `::1/128`, or one address.
+/// An IP address range (`10.0.0.0/8`, `::1/128`) or a single IP address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Network(IpNet);
 
-/// Text that is no network.
+/// Error returned when a string is not a valid IP address range.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a network; write an address and a prefix length, such as 10.0.0.0/8")]
 pub struct NotANetwork(String);
 
 impl Network {
-    /// An address of the range; the bits behind its prefix do not count.
+    /// Returns an IP address in the range. The bits after the prefix are not significant.
     #[must_use]
     pub fn address(self) -> IpAddr {
         self.0.addr()
     }
 
-    /// How many of the address's bits are fixed: the more, the narrower the range.
+    /// Returns the prefix length in bits. A longer prefix means a narrower range.
     #[must_use]
     pub fn prefix_bits(self) -> u8 {
         self.0.prefix_len()
     }
 
-    /// Whether `other` is the same range, though it may be written otherwise.
+    /// Returns whether `other` is the same range, ignoring the bits after the prefix.
     pub(crate) fn is_same_range(self, other: Self) -> bool {
         self.0.trunc() == other.0.trunc()
     }
 
-    /// Whether `address` is in the range. An IPv4 address that came mapped into IPv6 counts as the IPv4 address it is.
+    /// Returns whether `address` is in the range. An IPv4-mapped IPv6 address is treated as IPv4.
     #[must_use]
     pub fn contains(&self, address: IpAddr) -> bool {
         self.0.contains(&address.to_canonical())

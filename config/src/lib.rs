@@ -1,34 +1,33 @@
-//! What a node is told before it starts: one TOML file, read once, typed and checked as a whole.
+//! Node configuration: one TOML file, read once at startup, parsed into types and validated as a whole.
 //!
-//! Every setting has a default that is right for a small production node, so a file says only what differs. The
-//! commented samples beside this crate (`config/node.toml`, `config/demo.toml`) name every setting and its default, and a
-//! test holds them to it.
+//! Every setting has a default suited to a small production node, so a file only needs the settings that
+//! differ. The commented samples in this crate (`config/node.toml`, `config/demo.toml`) list every setting
+//! and its default; a test keeps them accurate.
 //!
-//! Settings come in two kinds, and the file keeps them apart:
+//! There are two kinds of settings:
 //!
-//! - A node's **own**: [`Node`] (its name and place), [`Http`], [`NodeNetwork`], [`Dns`], [`Storage`], [`Limits`],
-//!   [`Logging`]. They may differ from
-//!   node to node.
-//! - The **cluster's**, under `[cluster.…]`: [`Selling`], [`Accounts`], [`Payments`], [`Mail`], [`Relay`],
-//!   [`Wallets`], [`Webhooks`], [`Replication`], [`Region`]s, [`Trust`]. A venue's home moves between nodes, so
-//!   these must read the same on all of them, or a customer's rights would change with a failover.
+//! - **Node** settings: [`Node`] (name and location), [`Http`], [`NodeNetwork`], [`Dns`], [`Storage`],
+//!   [`Limits`], [`Logging`]. They may differ between nodes.
+//! - **Cluster** settings, under `[cluster.…]`: [`Selling`], [`Accounts`], [`Payments`], [`Mail`], [`Relay`],
+//!   [`Wallets`], [`Webhooks`], [`Replication`], [`Region`]s, [`Trust`]. They must be identical on all nodes.
+//!   A venue's home node can change, and a failover must not change the rules for customers.
 //!
-//! # What is refused
+//! # Validation
 //!
-//! A key that nobody reads is a mistake, not a comment: it is refused, as is a value out of its range. A [`Mistake`]
-//! names the file, the line, the column and the key, and says what would be accepted:
+//! Unknown keys and out-of-range values are rejected. A [`Mistake`] gives the file, line, column and key, and
+//! describes the accepted values:
 //!
 //! ```text
 //! config/node.toml:12:10: http.listen: "localhost" is not an address; write an IP address and a port, such as 0.0.0.0:8080
 //! ```
 //!
-//! Values are parsed into types that cannot hold a wrong one ([`ListenAddress`], [`PublicUrl`], [`Network`],
-//! [`NodeName`]), durations are [`std::time::Duration`] written as `"10m"` or `"250ms"`, sizes are [`ByteSize`] written as
-//! `"1MiB"`. Secrets ([`Secret`]) never show in a log: a file names where one is found ([`SecretSource`]) and the node
-//! reads it when it starts.
+//! Values are parsed into types that cannot hold an invalid value ([`ListenAddress`], [`PublicUrl`],
+//! [`Network`], [`NodeName`]). Durations are [`std::time::Duration`], written as `"10m"` or `"250ms"`. Sizes
+//! are [`ByteSize`], written as `"1MiB"`. Secrets ([`Secret`]) never appear in logs: the file specifies where
+//! to find each one ([`SecretSource`]), and the node reads it at startup.
 //!
-//! Nothing here reads the clock, the network or the command line, and nothing is read again later: a changed file takes
-//! effect with a restart.
+//! This crate does not read the clock, the network or the command line. There is no reload: changes to the
+//! file take effect after a restart.
 
 mod settings;
 

@@ -1,4 +1,4 @@
-//! What a node refuses to do too much of, so that one customer's excess is not another's outage.
+//! Resource limits that keep one client from causing an outage for others.
 
 use std::time::Duration;
 
@@ -7,46 +7,48 @@ use serde::Deserialize;
 use crate::ByteSize;
 use crate::mistake::{Rule, rule};
 
-/// What a node refuses to do too much of. Who is over a limit gets 408, 413, 429 or 503, never silence.
+/// Resource limits. A request over a limit always gets a response: 408, 413, 429 or 503.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// The largest body of a request: 1 MiB by default.
+    /// Maximum request body size. Default: 1 MiB.
     pub body: ByteSize,
-    /// The largest body of a seat map or a batch: 16 MiB by default.
+    /// Maximum body size for a seat map or a batch. Default: 16 MiB.
     pub upload: ByteSize,
-    /// How many connections may be open; more wait in the system's backlog: 20,000 by default.
+    /// Maximum open connections. Further connections wait in the listen backlog. Default: 20,000.
     pub connections: u32,
-    /// How many of them one IP address (of IPv6, one /64) may have open, and never more than a quarter: 2,000 by default. Those
-    /// of trusted proxies are not counted.
+    /// Maximum open connections per IP address (per /64 for IPv6), capped at a quarter of `connections`.
+    /// Trusted proxies are exempt. Default: 2,000.
     pub connections_per_address: u32,
-    /// How many live seat maps (server-sent events) may be open: 10,000 by default.
+    /// Maximum open live seat map streams (server-sent events). Default: 10,000.
     pub streams: u32,
-    /// How many of them one IP address may watch, and never more than a quarter: 1,000 by default.
+    /// Maximum open streams per IP address, capped at a quarter of `streams`. Default: 1,000.
     pub streams_per_address: u32,
-    /// How many commands may wait for the log; more are answered 503: 65,536 by default.
+    /// Maximum commands queued for the log. Further requests get 503. Default: 65,536.
     pub commands_waiting: u32,
-    /// How many passwords may wait to be hashed; more are answered 503: 64 by default.
+    /// Maximum passwords queued for hashing. Further requests get 503. Default: 64.
     pub passwords_waiting: u32,
-    /// How long the head of a request may take to arrive: 10 s by default.
+    /// Timeout for receiving the request headers. Default: 10 s.
     #[serde(with = "crate::duration")]
     pub header_timeout: Duration,
-    /// How long a request may take as a whole, live seat maps excepted: 60 s by default.
+    /// Timeout for a whole request, except live seat map streams. Default: 60 s.
     #[serde(with = "crate::duration")]
     pub request_timeout: Duration,
-    /// How long requests in flight may take to finish when the node stops: 30 s by default.
+    /// Time allowed for in-flight requests to finish at shutdown. Default: 30 s.
     #[serde(with = "crate::duration")]
     pub shutdown_timeout: Duration,
-    /// Requests by one IP address (of IPv6: by one /64): 600 a minute and 200 at once by default.
+    /// Request rate limit per IP address (per /64 for IPv6). Default: 600 per minute, burst 200.
     pub per_address: RateLimit,
-    /// Requests by one account: 600 a minute and 200 at once by default.
+    /// Request rate limit per account. Default: 600 per minute, burst 200.
     pub per_account: RateLimit,
-    /// Wrong attempts to sign in with one e-mail address from one IP address (of IPv6, one /64): 10 a minute and 10 at once by
-    /// default. Five times as many may be wrong from one IP address with any e-mail address, and with one e-mail address from
-    /// anywhere; a browser that was signed in with it before is not counted there. Sign-ups from one IP address are limited to
-    /// five times as many too.
+    /// Rate limit for failed sign-ins per e-mail address and IP address (per /64 for IPv6). Default: 10 per
+    /// minute, burst 10.
+    ///
+    /// Five times this limit applies to failed sign-ins per IP address, to failed sign-ins per e-mail
+    /// address, and to sign-ups per IP address. A browser that has signed in to the account before is exempt
+    /// from the limit per e-mail address.
     pub sign_in: RateLimit,
-    /// Whether this machine itself is exempt from what is limited by address: it is not by default.
+    /// Whether loopback clients are exempt from the limits per IP address. Default: off.
     pub loopback_exempt: bool,
 }
 
@@ -72,13 +74,13 @@ impl Default for Limits {
     }
 }
 
-/// A token bucket: `burst` requests at once, refilled by `per_minute`.
+/// A token bucket that holds `burst` tokens and refills at `per_minute`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RateLimit {
-    /// How many in a minute, in the long run.
+    /// Sustained rate, in requests per minute.
     pub per_minute: u32,
-    /// How many at once.
+    /// Number of requests allowed in a burst.
     pub burst: u32,
 }
 

@@ -1,8 +1,8 @@
-//! Where on earth something stands.
+//! Geographic coordinates.
 
 use serde::Deserialize;
 
-/// A point on the earth. In TOML: `{ lat = 40.7, lon = -74.0 }`, in degrees.
+/// Geographic coordinates in degrees. In TOML: `{ lat = 40.7, lon = -74.0 }`.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 #[serde(try_from = "Degrees")]
 pub struct Location {
@@ -10,12 +10,12 @@ pub struct Location {
     lon_deg: f64,
 }
 
-/// Two numbers that are no point on the earth.
+/// Error returned when the latitude or longitude is out of range.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
 #[error("there is no such place; lat goes from -90 to 90 and lon from -180 to 180, in degrees")]
 pub struct NotALocation;
 
-/// A location as it is written.
+/// The TOML form of a location, before validation.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Degrees {
@@ -24,10 +24,10 @@ struct Degrees {
 }
 
 impl Location {
-    /// The point at a latitude and a longitude, in degrees.
+    /// Creates a location from a latitude and a longitude, in degrees.
     ///
     /// # Errors
-    /// [`NotALocation`] if they are out of range.
+    /// [`NotALocation`] if either is out of range.
     pub fn new(lat_deg: f64, lon_deg: f64) -> Result<Self, NotALocation> {
         let valid = (-90.0..=90.0).contains(&lat_deg) && (-180.0..=180.0).contains(&lon_deg);
         if valid { Ok(Self { lat_deg, lon_deg }) } else { Err(NotALocation) }

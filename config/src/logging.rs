@@ -1,26 +1,26 @@
-//! What a node tells its operator.
+//! Logging settings.
 
 use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// What a node tells its operator.
+/// Logging settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Logging {
-    /// What is logged: a level, and exceptions by module, as in `info,marquee_node::http=debug`. `info` by default.
+    /// Log level, with optional overrides per module, as in `info,marquee_node::http=debug`. Default: `info`.
     pub filter: String,
-    /// How it is written: as text by default.
+    /// Log format. Default: text.
     pub format: LogFormat,
 }
 
-/// How log lines are written, to standard error.
+/// Format of log lines, which are written to standard error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object a line, for machines.
+    /// One JSON object per line.
     Json,
 }
 

@@ -1,4 +1,4 @@
-//! Who delivers e-mail.
+//! E-mail delivery settings.
 
 use std::time::Duration;
 
@@ -8,56 +8,58 @@ use crate::mistake::{Rule, rule};
 use crate::payments::is_local;
 use crate::secret::SecretSource;
 
-/// Who delivers e-mail, and from whom it comes.
+/// E-mail sender and SMTP settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mail {
     /// The sender: `Marquee <tickets@example.com>`.
     pub from: String,
-    /// The mail servers, in the order in which they are tried. Without any, nobody is written to.
+    /// SMTP servers, tried in order. If the list is empty, no e-mail is sent.
     pub servers: Vec<MailServer>,
-    /// How long a server may take with a letter: 30 s by default.
+    /// Timeout for sending one e-mail to a server. Default: 30 s.
     #[serde(with = "crate::duration")]
     pub timeout: Duration,
-    /// How many letters a server gets at a time: 8 by default.
+    /// Maximum concurrent deliveries per server. Default: 8.
     pub connections: u32,
-    /// With what letters are signed (DKIM). Without it, a server has to.
+    /// DKIM signing key. If unset, the SMTP server must sign e-mails.
     pub dkim: Option<Dkim>,
-    /// Where letters come back that are not delivered: `bounces@example.com`. Each has an address of its own, with a `+` and its name
-    /// before the `@`. Without it, they come back to the sender, and nothing is known of it.
+    /// Mailbox for bounces, such as `bounces@example.com`. Each e-mail gets its own return path, with a `+`
+    /// and its id before the `@`. If unset, bounces go to the sender and are not tracked.
     pub returns: Option<String>,
-    /// The password with which `/v1/webhooks/mail` is told what came back.
+    /// Password that authenticates bounce reports sent to `/v1/webhooks/mail`.
     pub webhook_secret: Option<SecretSource>,
 }
 
-/// With what letters are signed (RFC 6376).
+/// DKIM signing settings (RFC 6376).
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Dkim {
-    /// Under which name the public key stands in the DNS: `SELECTOR._domainkey.` and the sender's domain.
+    /// The DKIM selector. The public key is published in DNS at `SELECTOR._domainkey.` followed by the
+    /// sender's domain.
     pub selector: String,
-    /// The private key as PEM, RSA or Ed25519.
+    /// The RSA or Ed25519 private key, in PEM format.
     pub key: SecretSource,
 }
 
-/// A mail server.
+/// An SMTP server.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MailServer {
-    /// Its address: `smtps://smtp.example.com`, or `smtp://smtp.example.com?tls=required` for STARTTLS.
+    /// Server URL: `smtps://smtp.example.com`, or `smtp://smtp.example.com?tls=required` for STARTTLS.
     pub url: String,
-    /// The name that it knows us by.
+    /// User name for SMTP authentication.
     #[serde(default)]
     pub user: Option<String>,
-    /// The password that goes with it.
+    /// Password for SMTP authentication.
     #[serde(default)]
     pub password: Option<SecretSource>,
-    /// How many letters it takes in a second; without it, as many as there are.
+    /// Maximum e-mails per second. Default: unlimited.
     #[serde(default)]
     pub per_second: Option<u32>,
 }
 
-/// The longest name of the mailbox that letters come back to: each has 41 characters of its own there, and 64 are allowed.
+/// Maximum length of the bounce mailbox's local part. A local part may have 64 characters, and each e-mail
+/// appends 41.
 const RETURNS_NAME_MAX: usize = 23;
 
 impl Default for Mail {
@@ -75,7 +77,7 @@ impl Default for Mail {
 }
 
 impl Mail {
-    /// Whether people are written to.
+    /// Returns whether e-mail is enabled, meaning that at least one server is configured.
     #[must_use]
     pub const fn is_sent(&self) -> bool {
         !self.servers.is_empty()
@@ -126,7 +128,7 @@ impl Mail {
 }
 
 impl MailServer {
-    /// Whether what is sent cannot be read on its way.
+    /// Returns whether the connection is encrypted or stays on this machine.
     fn is_safe(&self) -> bool {
         match self.url.split_once("://") {
             Some(("smtps", _server)) => true,
@@ -139,7 +141,7 @@ impl MailServer {
     }
 }
 
-/// Whether letters can come back to an address: plain enough for every server on their way.
+/// Returns whether `address` can receive bounces: short and simple enough for any mail server.
 fn is_mailbox(address: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_');
     address.split_once('@').is_some_and(|(name, domain)| {

@@ -1,4 +1,4 @@
-//! What is wrong with a file of settings, and where.
+//! Configuration errors and their positions in the file.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -8,40 +8,40 @@ use serde::de::DeserializeOwned;
 use serde_path_to_error::{Path, Segment};
 use toml::de::{DeTable, DeValue};
 
-/// Why settings could not be loaded.
+/// Error returned when the configuration cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The file could not be read.
     #[error("cannot read {file}")]
     Unreadable {
-        /// Its name.
+        /// Path of the file.
         file: String,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// There is nothing in the file.
+    /// The file is empty.
     #[error("{file} is empty: perhaps the disk was full when it was saved; `marquee demo` needs no settings")]
     Empty {
-        /// Its name.
+        /// Path of the file.
         file: String,
     },
-    /// The file says something wrong.
+    /// The file has an invalid setting or is not valid TOML.
     #[error(transparent)]
     Mistaken(#[from] Mistake),
 }
 
-/// A mistake in a file of settings.
+/// An error at a specific position in a configuration file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct Mistake {
-    /// The file, as it was named to [`Settings::load`](crate::Settings::load).
+    /// The file name, as passed to [`Settings::load`](crate::Settings::load).
     pub file: String,
-    /// The line, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// The column, from 1, in characters.
+    /// Column in characters, starting at 1.
     pub column: usize,
-    /// The key with its tables, such as `http.listen`. Empty where the text is no setting at all.
+    /// The full dotted key, such as `http.listen`. Empty if the error is not inside a setting.
     pub key: String,
-    /// What is wrong, and what is allowed.
+    /// Description of the problem and of the accepted values.
     pub detail: String,
 }
 
@@ -56,22 +56,22 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// A condition on settings that have been read, and the words for its breach.
+/// A validation rule on parsed settings, with its error message.
 pub(crate) struct Rule {
-    /// Whether the settings keep it.
+    /// Whether the settings satisfy the rule.
     pub(crate) holds: bool,
-    /// The key that is to blame if not, such as `http.listen` or `http.trusted_proxies[1]`.
+    /// The key to report on failure, such as `http.listen` or `http.trusted_proxies[1]`.
     pub(crate) key: Cow<'static, str>,
-    /// What is allowed.
+    /// Error message that describes the accepted values.
     pub(crate) detail: &'static str,
 }
 
-/// A rule that `key` must be in a range, which `detail` words.
+/// Creates a rule that reports `detail` for `key` unless `holds` is true.
 pub(crate) fn rule(key: impl Into<Cow<'static, str>>, holds: bool, detail: &'static str) -> Rule {
     Rule { holds, key: key.into(), detail }
 }
 
-/// A file that is TOML, and where its values stand.
+/// A parsed TOML file with the position of each value.
 pub(crate) struct Document<'a> {
     text: &'a str,
     file: &'a str,
@@ -85,7 +85,7 @@ impl<'a> Document<'a> {
             Err(error) => {
                 let offset = error.span().map_or(0, |span| span.start);
                 let (line, column) = position(text, offset);
-                // What can be read in spite of the error tells which setting it is in.
+                // Parse as much as possible to find the setting that contains the error.
                 let (readable, _errors) = DeTable::parse_recoverable(text);
                 let key = key_at(readable.get_ref(), offset).unwrap_or_default();
                 let detail = format!("this is not TOML ({}); text stands in quotes", error.message());
@@ -94,14 +94,15 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// The settings in the file.
+    /// Deserializes the settings.
     pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T, Mistake> {
-        // The text has been parsed once already, so that this can only fail for its meaning.
+        // The syntax was already checked, so only deserialization can fail.
         let reader = toml::Deserializer::parse(self.text)
             .map_err(|error| self.at(error.span(), "", error.message()))?;
         serde_path_to_error::deserialize(reader).map_err(|error| {
             let inner = error.inner();
-            // TOML's span of a wrong element is that of its whole array; the path leads closer.
+            // For an invalid array element, `toml` reports the span of the whole array. The path is more
+            // precise.
             let closer = self.span_of(error.path()).filter(|span| {
                 inner.span().is_none_or(|wide| wide.start <= span.start && span.end <= wide.end)
             });
@@ -109,7 +110,7 @@ impl<'a> Document<'a> {
         })
     }
 
-    /// The mistake of breaking `rule`.
+    /// Returns the error for a violation of `rule`.
     pub(crate) fn mistake(&self, rule: &Rule) -> Mistake {
         self.at(self.span(&rule.key), &rule.key, rule.detail)
     }
@@ -119,7 +120,7 @@ impl<'a> Document<'a> {
         Mistake { file: self.file.to_owned(), line, column, key: key.to_owned(), detail: reworded(message) }
     }
 
-    /// Where the value that `path` leads to stands, if all of it is in the file.
+    /// Returns the span of the value at `path`, if the whole path exists in the file.
     fn span_of(&self, path: &Path) -> Option<Range<usize>> {
         let mut segments = path.iter();
         let Segment::Map { key } = segments.next()? else { return None };
@@ -136,7 +137,7 @@ impl<'a> Document<'a> {
         Some(value.span())
     }
 
-    /// Where the value of `key` stands, or else the table that it is missing from.
+    /// Returns the span of the value of `key`, or of the enclosing table if the key is missing.
     fn span(&self, key: &str) -> Option<Range<usize>> {
         let mut table = &self.root;
         let mut found = None;
@@ -160,7 +161,7 @@ impl<'a> Document<'a> {
     }
 }
 
-/// The key whose value stands at the byte `offset`.
+/// Returns the key of the setting at byte `offset`.
 fn key_at(table: &DeTable<'_>, offset: usize) -> Option<String> {
     table.iter().find_map(|(name, value)| {
         let within = match value.get_ref() {
@@ -180,14 +181,14 @@ fn key_at(table: &DeTable<'_>, offset: usize) -> Option<String> {
     })
 }
 
-/// Line and column, from 1, of the byte at `offset`.
+/// Returns the line and column, both starting at 1, of the byte at `offset`.
 fn position(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..text.floor_char_boundary(offset)];
     let line_start = before.rfind('\n').map_or(0, |at| at + 1);
     (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1)
 }
 
-/// A path as it is written in TOML: `http.trusted_proxies[1]`.
+/// Formats a path as a TOML key, such as `http.trusted_proxies[1]`.
 fn dotted(path: &Path) -> String {
     let mut text = String::new();
     for segment in path {
@@ -199,14 +200,15 @@ fn dotted(path: &Path) -> String {
                 }
                 text.push_str(key);
             }
-            // The variants of an enum (`{ file = … }`) are keys in the file, and the error's place shows them.
+            // Enum variants (`{ file = … }`) are keys in the file; the error's position already points to
+            // them.
             Segment::Enum { .. } | Segment::Unknown => {}
         }
     }
     text
 }
 
-/// Serde's words for an unknown key, in the words of someone who edits a file.
+/// Rewords serde's "unknown field" error for someone editing a configuration file.
 fn reworded(message: &str) -> String {
     let Some(rest) = message.strip_prefix("unknown field `") else { return message.to_owned() };
     let Some((_, known)) = rest.split_once("`, expected ") else { return message.to_owned() };

@@ -1,4 +1,4 @@
-//! How a node reaches the other nodes of its cluster.
+//! Settings for traffic between nodes.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -9,19 +9,20 @@ use serde::Deserialize;
 use crate::mistake::{Rule, rule};
 use crate::{ListenAddress, RegionName};
 
-/// How a node reaches the other nodes of its cluster. Without this section the node is alone: it opens no port for others
-/// and loses nothing else.
+/// Settings for traffic between nodes. Without this section the node runs standalone: it opens no cluster
+/// port, and all other features still work.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct NodeNetwork {
-    /// The address of the cluster's port (UDP, for QUIC): `0.0.0.0:7400` by default. Port 0 lets the system choose.
+    /// Listen address of the cluster port (QUIC over UDP). Port 0 lets the operating system choose. Default:
+    /// `0.0.0.0:7400`.
     pub listen: ListenAddress,
-    /// The address that other nodes reach it at, if that is another one: behind a NAT, or when the node listens on every
-    /// address of a machine that has several. Without it, the address it listens on, or, if that is no particular one, the
-    /// address that it reaches its peers from.
+    /// The IP address and port that other nodes connect to. Set it behind a NAT, or when listening on all
+    /// interfaces of a machine that has several. Default: the listen address or, if that is a wildcard, the
+    /// local IP address used to reach peers.
     pub advertise: Option<ListenAddress>,
-    /// How long what is sent to the nodes of a region is kept back, to try a wide network out on one machine. Not for
-    /// production: nothing is faster for it. Empty by default.
+    /// Artificial delay for packets sent to each region, to simulate a WAN on one machine. Not for
+    /// production. Default: none.
     #[serde(deserialize_with = "crate::duration::by_name")]
     pub delay: BTreeMap<RegionName, Duration>,
 }

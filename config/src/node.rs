@@ -1,4 +1,4 @@
-//! Who a node is.
+//! Node identity and location.
 
 use std::fmt;
 
@@ -6,32 +6,33 @@ use serde::Deserialize;
 
 use crate::Location;
 
-/// Who this node is.
+/// This node's name and location.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Node {
-    /// Its name, unique in its cluster: `node-1` by default.
+    /// Node name, unique within the cluster. Default: `node-1`.
     pub name: NodeName,
-    /// The region that it serves; customers land on a node of the region nearest to them. `local` by default.
+    /// The region that the node serves. Customers are routed to a node in their nearest region. Default:
+    /// `local`.
     pub region: RegionName,
-    /// The part of the region that fails as one: a data centre, a rack. Copies go to different zones where they can. `a`
-    /// by default.
+    /// Failure domain within the region, such as a data center or a rack. Replicas are placed in different
+    /// zones where possible. Default: `a`.
     pub zone: ZoneName,
-    /// Where on earth it stands. Without it, where its region is.
+    /// The node's coordinates. Default: those of its region.
     pub location: Option<Location>,
-    /// Who may take over what it is home of: any node with a copy, or nobody by itself, as for a box office that must sell
-    /// with the line cut. Only read when the node joins a cluster; `shared` by default.
+    /// Failover mode of the node's own group. Use `solo` for a box office that must keep selling while
+    /// offline. Read only when the node joins a cluster. Default: `shared`.
     pub group: NodeGroup,
 }
 
-/// Who may take over what a node is home of.
+/// Failover mode of a node's own group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum NodeGroup {
-    /// Any node that has a copy, as soon as this one is lost.
+    /// Any node with a replica takes over automatically when this node fails.
     #[default]
     Shared,
-    /// Nobody, until an operator says so. It sells while it hears nobody.
+    /// No node takes over without an operator command. The node keeps selling while disconnected.
     Solo,
 }
 
@@ -47,31 +48,32 @@ impl Default for Node {
     }
 }
 
-/// A node's name: 1 to 63 lower-case letters, digits and hyphens, as in a host name.
+/// A node name: 1 to 63 lowercase letters, digits and hyphens, as in a host name.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
 #[serde(try_from = "String")]
 pub struct NodeName(String);
 
-/// A region's name, written like a [`NodeName`].
+/// A region name, with the same syntax as a [`NodeName`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
 #[serde(try_from = "String")]
 pub struct RegionName(String);
 
-/// A zone's name, written like a [`NodeName`]; zones of different regions are different ones, whatever their names.
+/// A zone name, with the same syntax as a [`NodeName`]. Zones in different regions are distinct even if their
+/// names match.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ZoneName(String);
 
-/// Text that cannot name a node, a region or a zone.
+/// Error returned when a string is not a valid node, region or zone name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a name; write 1 to 63 lower-case letters, digits and hyphens, beginning with a letter")]
 pub struct NameRefused(String);
 
-/// What all kinds of names share.
+/// Implements the methods and traits common to all name types.
 macro_rules! name {
     ($name:ident) => {
         impl $name {
-            /// The name as text.
+            /// Returns the name as a string.
             #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0

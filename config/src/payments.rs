@@ -1,4 +1,4 @@
-//! Who takes the money. Card data never touches a node: the gateway has it.
+//! Payment gateway settings. Card data goes directly to the gateway and never reaches a node.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
@@ -10,37 +10,38 @@ use crate::http::PublicUrl;
 use crate::mistake::{Rule, rule};
 use crate::secret::SecretSource;
 
-/// Who takes the money. All nodes must name the same account of the same gateway: an order that one node charged may be
-/// refunded by another.
+/// Payment gateway settings. All nodes must use the same gateway account, because one node may refund an
+/// order that another charged.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Payments {
-    /// Which gateway: the sandbox by default.
+    /// The gateway to use. Default: the sandbox.
     pub gateway: GatewayKind,
-    /// Its address. Without it, that of the sandbox on this machine (`http://127.0.0.1:8081`), or Stripe's own.
+    /// The gateway's API URL. Default: `http://127.0.0.1:8081` for the sandbox, or Stripe's own URL.
     pub url: Option<PublicUrl>,
-    /// The sandbox's address for browsers, if it is another one.
+    /// The sandbox URL for browsers, if it differs from `url`.
     pub public_url: Option<PublicUrl>,
-    /// The key that the gateway knows us by.
+    /// The gateway's secret API key.
     pub api_key: Option<SecretSource>,
-    /// The key that browsers know Stripe by (`pk_…`), for its form within the checkout. Without it, buyers pay on a page of Stripe's.
+    /// Stripe publishable key (`pk_…`), which enables the payment form embedded in the checkout. If unset,
+    /// buyers pay on a page hosted by Stripe.
     pub publishable_key: Option<String>,
-    /// The file by which Apple knows that a domain may show Apple Pay, as the gateway gives it.
+    /// Path of the Apple Pay domain verification file supplied by the gateway.
     pub apple_pay_file: Option<PathBuf>,
     /// The secret that the gateway signs its webhooks with.
     pub webhook_secret: Option<SecretSource>,
-    /// How long to wait for an answer of the gateway before it is asked again: 10 s by default.
+    /// Timeout for a gateway call, after which the call is retried. Default: 10 s.
     #[serde(with = "crate::duration")]
     pub timeout: Duration,
-    /// How many calls may be in flight to it: 256 by default.
+    /// Maximum concurrent gateway calls. Default: 256.
     pub calls_in_flight: u32,
 }
 
-/// The gateways that there are adapters for.
+/// The supported payment gateways.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GatewayKind {
-    /// The gateway in this binary, with test cards. It moves no money.
+    /// The built-in test gateway. It accepts test cards and moves no money.
     Sandbox,
     /// Stripe.
     Stripe,
@@ -91,7 +92,7 @@ impl Payments {
     }
 }
 
-/// Whether a host, perhaps with its port, is this machine.
+/// Returns whether a host, with an optional port, is a loopback host.
 pub(crate) fn is_local(authority: &str) -> bool {
     let address =
         authority.parse::<SocketAddr>().map(|address| address.ip()).or_else(|_no_port| authority.parse());

@@ -1,4 +1,4 @@
-//! The regions of a cluster, and which customers belong to them.
+//! Cluster regions, and the client IP ranges assigned to them.
 
 use std::collections::BTreeMap;
 
@@ -11,15 +11,14 @@ use crate::{Location, Network, RegionName};
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Region {
-    /// Where it is: its middle, for nodes and customers of it whose own place is not known.
+    /// The region's center, used for nodes and customers whose own location is unknown.
     pub location: Location,
-    /// Clients with addresses in these ranges belong to it; of several ranges that an address is in, the narrowest counts.
-    /// None by default.
+    /// Client IP ranges assigned to this region. If several ranges match, the narrowest wins. Default: none.
     #[serde(default)]
     pub addresses: Vec<Network>,
 }
 
-/// The rules for all regions, and for the one that the node is in.
+/// Returns the validation rules for all regions and for the node's `own` region.
 pub(crate) fn rules(regions: &BTreeMap<RegionName, Region>, own: &RegionName) -> Vec<Rule> {
     let mut rules = vec![rule(
         "node.region",
@@ -50,7 +49,7 @@ mod tests {
                     addresses = [\"10.0.0.0/8\", \"2001:db8::/32\"]\n\n\
                     [cluster.regions.b]\nlocation = { lat = 1, lon = 1 }\naddresses = [\"10.1.0.0/16\", ";
         assert!(Settings::parse(&format!("{text}\"10.0.0.0/9\"]"), "x").is_ok());
-        // 10.9.9.9/8 is 10.0.0.0/8, sloppily written.
+        // 10.9.9.9/8 is a non-canonical form of 10.0.0.0/8.
         for again in ["10.9.9.9/8", "2001:db8:7::/32", "10.1.0.0/16"] {
             let found = Settings::parse(&format!("{text}\"{again}\"]"), "x.toml").unwrap_err();
             assert_eq!(

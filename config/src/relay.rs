@@ -1,4 +1,4 @@
-//! Who delivers SMS and push messages.
+//! SMS and push delivery settings.
 
 use std::time::Duration;
 
@@ -9,19 +9,21 @@ use crate::mistake::{Rule, rule};
 use crate::payments::is_local;
 use crate::secret::SecretSource;
 
-/// A program of the operator's that takes short messages as signed webhooks, and hands them to a provider.
+/// The relay: a service run by the operator that receives SMS and push messages as signed webhooks and
+/// forwards them to a provider.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Relay {
-    /// Its address. Without one, people are offered neither SMS nor push.
+    /// The relay's URL. If unset, neither SMS nor push is offered.
     pub url: Option<String>,
-    /// What signs for it: `whsec_`, and base64 of at least 24 bytes.
+    /// Webhook signing secret: `whsec_` followed by at least 24 bytes in base64.
     pub secret: Option<SecretSource>,
-    /// How the numbers begin that get SMS, such as `+49`. Without any, SMS is not offered: strangers earn by messages to dear numbers.
+    /// Phone number prefixes that may receive SMS, such as `+49`. This guards against fraud with premium-rate
+    /// numbers. If the list is empty, SMS is not offered.
     pub sms: Vec<String>,
-    /// Whether it knows accounts' devices, so that push is offered.
+    /// Whether to offer push notifications. The relay must know each account's devices.
     pub push: bool,
-    /// How long it may take to answer: 10 s by default.
+    /// Timeout for a request to the relay. Default: 10 s.
     #[serde(with = "crate::duration")]
     pub timeout: Duration,
 }
@@ -33,7 +35,7 @@ impl Default for Relay {
 }
 
 impl Relay {
-    /// Whether SMS goes to a number, which is written without blanks.
+    /// Returns whether SMS may be sent to `number`, which must not contain spaces.
     #[must_use]
     pub fn reaches(&self, number: &str) -> bool {
         self.sms.iter().any(|prefix| number.starts_with(prefix))

@@ -1,4 +1,4 @@
-//! On how many nodes each venue's sales are kept, and how nodes trust each other.
+//! Replication and node authentication settings.
 
 use std::time::Duration;
 
@@ -6,15 +6,15 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// On how many nodes each venue's sales are kept.
+/// Replication settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Replication {
-    /// How many nodes keep and vote on each group's log: 3 by default, which lives through the loss of one; 5 live through
-    /// two. A smaller cluster uses the nodes that it has.
+    /// Number of voting replicas in each Raft group. 3 tolerates the loss of one node, and 5 the loss of two.
+    /// A smaller cluster uses all of its nodes. Default: 3.
     pub replicas: u8,
-    /// Whether the cluster spans continents, so that nodes suspect each other later, and groups are patient until round trips
-    /// have been measured: off by default.
+    /// Whether the cluster spans continents. If so, failure detection is slower, and groups use longer
+    /// timeouts until round-trip times have been measured. Default: off.
     pub wan: bool,
 }
 
@@ -34,14 +34,14 @@ impl Replication {
     }
 }
 
-/// How nodes trust each other.
+/// Lifetimes of node certificates and join tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Trust {
-    /// How long a node's certificate is good for: 30 days by default. Nodes renew theirs long before.
+    /// Lifetime of a node certificate. Nodes renew their certificates well before expiry. Default: 30 days.
     #[serde(with = "crate::duration")]
     pub certificate_lifetime: Duration,
-    /// How long a token to join can be used, once: 1 h by default.
+    /// Lifetime of a single-use join token. Default: 1 h.
     #[serde(with = "crate::duration")]
     pub token_lifetime: Duration,
 }

@@ -1,4 +1,4 @@
-//! Secrets, and where they are found.
+//! Secrets and their sources.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -6,19 +6,20 @@ use std::path::PathBuf;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-/// A secret text: an API key, a webhook's signing secret. Never shown, and wiped from memory when dropped.
+/// A secret string, such as an API key or a webhook signing secret. It is redacted in debug output and zeroed
+/// on drop.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 #[serde(from = "String")]
 pub struct Secret(Zeroizing<String>);
 
 impl Secret {
-    /// Makes a secret of a text.
+    /// Wraps a string as a secret.
     #[must_use]
     pub fn new(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
 
-    /// The text itself. The name is long so that it stands out where a secret leaves its wrapping.
+    /// Returns the secret value. The name makes such uses easy to spot in code.
     #[must_use]
     pub fn expose(&self) -> &str {
         &self.0
@@ -37,38 +38,38 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// Where a secret is found. In TOML: `{ file = "/run/secrets/x" }`, `{ env = "X" }` or `{ text = "…" }`.
+/// The source of a secret. In TOML: `{ file = "/run/secrets/x" }`, `{ env = "X" }` or `{ text = "…" }`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecretSource {
-    /// In a file of its own, best readable by the node's user only. Blanks around it do not count.
+    /// A file, ideally readable only by the node's user. Surrounding whitespace is ignored.
     File(PathBuf),
-    /// In an environment variable.
+    /// An environment variable.
     Env(String),
-    /// In the settings themselves: for tests and demos.
+    /// A literal value in the configuration file, for tests and demos.
     Text(Secret),
 }
 
-/// Why a secret could not be read.
+/// Error returned when a secret cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
     /// The file could not be read.
     #[error("cannot read the secret in {}", .file.display())]
     File {
-        /// Its path.
+        /// Path of the file.
         file: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
     /// The environment variable is missing, or is not UTF-8.
     #[error("cannot read the secret in the environment variable {name}")]
     Env {
-        /// Its name.
+        /// Name of the variable.
         name: String,
-        /// Why.
+        /// The underlying error.
         source: std::env::VarError,
     },
-    /// There is nothing in it.
+    /// The secret is empty or only whitespace.
     #[error("the secret is empty")]
     Empty,
 }
@@ -77,7 +78,7 @@ impl SecretSource {
     /// Reads the secret.
     ///
     /// # Errors
-    /// [`SecretError`] if it is not where it should be, or is empty.
+    /// [`SecretError`] if it cannot be read or is empty.
     pub fn read(&self) -> Result<Secret, SecretError> {
         let text = match self {
             Self::File(file) => Zeroizing::new(

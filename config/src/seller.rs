@@ -1,4 +1,4 @@
-//! Who sells: the party that buyers have a contract with.
+//! The seller: the legal party that buyers have a contract with.
 
 use std::path::PathBuf;
 
@@ -6,21 +6,21 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// The longest name, which stands on every order.
+/// Maximum length of the seller's name, which is stored with every order.
 const NAME_CHARS_MAX: usize = 100;
 
-/// Who sells, and what they have to tell their buyers.
+/// The seller's identity and legal pages.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Seller {
-    /// The name of the company or person: at the checkout, and kept with each order.
+    /// Name of the company or person. Shown at checkout and stored with each order.
     pub name: String,
-    /// Their postal address; may have several lines.
+    /// Postal address. May span several lines.
     pub address: String,
     /// The e-mail address for buyers' questions.
     pub email: String,
-    /// A folder with the pages that they write themselves: `terms.md`, `privacy.md` and `imprint.md`, in another language
-    /// `terms.de.md`.
+    /// Directory with the seller's legal pages: `terms.md`, `privacy.md` and `imprint.md`. Translations are
+    /// named like `terms.de.md`.
     pub pages: Option<PathBuf>,
 }
 

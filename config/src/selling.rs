@@ -1,4 +1,4 @@
-//! How seats are sold, unless a performance says otherwise.
+//! Default sales terms, which a performance can override.
 
 use std::time::Duration;
 
@@ -6,31 +6,33 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// How seats are sold, unless a performance says otherwise.
+/// Default sales terms, which a performance can override.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Selling {
-    /// How long seats are kept for a customer who has chosen them: 10 min by default.
+    /// How long selected seats are held for a customer. Default: 10 min.
     #[serde(with = "crate::duration")]
     pub hold: Duration,
-    /// By how much the customer can prolong that, once: 5 min by default, `0s` for not at all.
+    /// Length of the one extension a customer may request for a hold. `0s` disables extensions. Default: 5
+    /// min.
     #[serde(with = "crate::duration")]
     pub extension: Duration,
-    /// The least time that is left for paying once an order is placed: 5 min by default.
+    /// Minimum time left for payment after an order is placed. Default: 5 min.
     #[serde(with = "crate::duration")]
     pub payment: Duration,
-    /// The most tickets one customer may have for one performance, held and bought: 10 by default, 0 for no limit.
+    /// Maximum tickets per customer and performance, counting both held and purchased tickets. 0 means no
+    /// limit. Default: 10.
     pub ticket_limit: u16,
-    /// The most holds a buyer may have at a time, over all performances: 5 by default. Like the next, it is what a cluster
-    /// begins with; from then on it is state of the cluster.
+    /// Maximum concurrent holds per buyer, across all performances. This setting and `places_per_hold` only
+    /// initialize a new cluster; after that they are cluster state. Default: 5.
     pub holds_per_buyer: u16,
-    /// The most places in one hold: 50 by default.
+    /// Maximum seats in one hold. Default: 50.
     pub places_per_hold: u16,
-    /// How many places of one performance a network (an IP address; of IPv6, a /64) may keep without paying, over all
-    /// buyers: 60 by default, 0 for no limit. In a large hall it may keep 2 % of the places if that is more, in a small one at
-    /// most half.
+    /// Maximum unpaid seats per performance and network (an IPv4 address or an IPv6 /64), across all buyers.
+    /// The limit rises to 2 % of capacity in a large hall, and is capped at half of capacity in a small one.
+    /// 0 means no limit. Default: 60.
     pub places_per_address: u32,
-    /// How long before a performance's start its sale ends: `0s` by default.
+    /// How long before the start of a performance its sale ends. Default: `0s`.
     #[serde(with = "crate::duration")]
     pub sale_ends_before: Duration,
 }

@@ -1,4 +1,4 @@
-//! The whole file: its tables, and how it is read.
+//! The top-level configuration and its loader.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,74 +12,74 @@ use crate::{
     Relay, Replication, Seller, Selling, Storage, Trust, Wallets, Webhooks, regions,
 };
 
-/// Everything that a node is told before it starts.
+/// The complete configuration of a node.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
-    /// Who this node is.
+    /// This node's name and location.
     pub node: Node,
-    /// Where it listens and who stands in front of it.
+    /// HTTP listener and proxies.
     pub http: Http,
-    /// How it reaches the other nodes of its cluster; a lone node does without.
+    /// Traffic between nodes. `None` for a standalone node.
     pub network: Option<NodeNetwork>,
-    /// How it answers the cluster's name.
+    /// The built-in DNS server.
     pub dns: Dns,
-    /// Where it keeps its data, and how.
+    /// Data directory, encryption and cache.
     pub storage: Storage,
-    /// Limits of sizes, rates and times.
+    /// Size limits, rate limits and timeouts.
     pub limits: Limits,
-    /// What it tells its operator.
+    /// Log level and format.
     pub logging: Logging,
-    /// The devices of tills that it is home to.
+    /// Devices of the tills whose home node is this node.
     pub tills: Vec<TillDevices>,
-    /// What must read the same on every node of a cluster.
+    /// Settings that must be identical on every node of a cluster.
     pub cluster: Cluster,
 }
 
-/// What must read the same on every node of a cluster.
+/// Settings that must be identical on every node of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cluster {
-    /// How seats are sold.
+    /// Default sales terms.
     pub selling: Selling,
-    /// How customers and organizers sign in.
+    /// Authentication of customers and organizers.
     pub accounts: Accounts,
-    /// Who takes the money.
+    /// The payment gateway.
     pub payments: Payments,
-    /// Who delivers e-mail.
+    /// E-mail delivery.
     pub mail: Mail,
-    /// Who delivers SMS and push messages.
+    /// SMS and push delivery.
     pub relay: Relay,
-    /// Which programs of organizers hear of their sales.
+    /// Webhook delivery to organizers' endpoints.
     pub webhooks: Webhooks,
-    /// Which wallets of phones take tickets.
+    /// Apple Wallet and Google Wallet passes.
     pub wallets: Wallets,
-    /// Who sells.
+    /// The seller's identity and legal pages.
     pub seller: Seller,
-    /// On how many nodes each venue's sales are kept.
+    /// Replica count and WAN mode.
     pub replication: Replication,
-    /// Where customers are, by name.
+    /// Regions, by name.
     pub regions: BTreeMap<RegionName, Region>,
-    /// How nodes trust each other.
+    /// Lifetimes of node certificates and join tokens.
     pub trust: Trust,
 }
 
 impl Settings {
-    /// Reads and checks the file at `path`.
+    /// Reads and validates the file at `path`.
     ///
     /// # Errors
-    /// [`LoadError`] if it cannot be read or is empty, or for the first mistake in it.
+    /// [`LoadError`] if the file is unreadable, empty or invalid. Only the first error is reported.
     pub fn load(path: &Path) -> Result<Self, LoadError> {
         let file = path.display().to_string();
         match std::fs::read_to_string(path) {
-            // A node without any settings would sell for no money, from an empty folder.
+            // With all defaults, the node would use the sandbox gateway and an empty data directory.
             Ok(text) if text.trim().is_empty() => Err(LoadError::Empty { file }),
             Ok(text) => Ok(Self::parse(&text, &file)?),
             Err(source) => Err(LoadError::Unreadable { file, source }),
         }
     }
 
-    /// Reads and checks `text`. `file` is the name that a mistake is reported under.
+    /// Parses and validates `text`. `file` is the file name used in errors.
     ///
     /// # Errors
     /// The first [`Mistake`].
@@ -90,7 +90,7 @@ impl Settings {
         Ok(settings)
     }
 
-    /// What a type alone cannot say: ranges, and settings that must fit each other.
+    /// Returns the rules that types cannot enforce: ranges, and dependencies between settings.
     fn rules(&self) -> impl Iterator<Item = Rule> {
         let cluster = &self.cluster;
         self.http
@@ -117,7 +117,7 @@ impl Settings {
     }
 }
 
-/// A browser takes no cookie for a domain that the node is not in.
+/// Requires the public URL to be within the cookie domain. Browsers reject the cookie otherwise.
 fn cookie_rule(settings: &Settings) -> Rule {
     let domain = settings.cluster.accounts.cookie_domain.as_ref();
     let host = settings.http.public_url.as_ref().map(PublicUrl::host);
@@ -132,7 +132,7 @@ fn cookie_rule(settings: &Settings) -> Rule {
 mod tests {
     use super::*;
 
-    /// The text of the mistake that `text` makes.
+    /// Returns the error message for the invalid configuration `text`.
     fn mistake(text: &str) -> String {
         Settings::parse(text, "x.toml").expect_err("a mistake").to_string()
     }

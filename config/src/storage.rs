@@ -1,4 +1,4 @@
-//! Where a node keeps its data, and how.
+//! Storage settings.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -11,19 +11,21 @@ use crate::ByteSize;
 use crate::mistake::{Rule, rule};
 use crate::secret::{SecretError, SecretSource};
 
-/// Where a node keeps its data, and how.
+/// Storage settings.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Storage {
-    /// The folder of this node alone: its log, state and keys. `data` by default.
+    /// Directory for this node's log, state and keys. Must not be shared with another node. Default: `data`.
     pub data_dir: PathBuf,
-    /// Whether the files are encrypted, and where the key is: off by default, for disks that are encrypted as a whole.
+    /// Encryption at rest and the source of its key. Default: off, which suits hosts with full-disk
+    /// encryption.
     pub encryption: Encryption,
-    /// How often the state is made durable: 1 s by default. The log always is, before a customer is answered, so this
-    /// loses nothing; it bounds how much of the log a restart replays.
+    /// How often the state is synced to disk. This only bounds how much of the log is replayed after a
+    /// restart. It does not affect durability, because the log is always synced before a response is sent.
+    /// Default: 1 s.
     #[serde(with = "crate::duration")]
     pub sync_interval: Duration,
-    /// How much memory the two databases may use as a cache, together: 512 MiB by default.
+    /// Total cache size of the two databases. Default: 512 MiB.
     pub cache: ByteSize,
 }
 
@@ -49,23 +51,24 @@ impl Storage {
     }
 }
 
-/// Whether files are encrypted, and where the key is. In TOML: `"off"`, `{ key_file = "…" }` or `{ key_env = "…" }`.
+/// Encryption at rest and the source of its key. In TOML: `"off"`, `{ key_file = "…" }` or
+/// `{ key_env = "…" }`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Encryption {
-    /// Files are written in the clear.
+    /// Files are not encrypted.
     Off,
     /// The key is in a file: 128 hexadecimal digits (`openssl rand -hex 64`).
     KeyFile(PathBuf),
-    /// The key is in an environment variable, written alike.
+    /// The key is in an environment variable, in the same format.
     KeyEnv(String),
 }
 
 impl Encryption {
-    /// Reads the key; `None` if encryption is off.
+    /// Reads the key. Returns `None` if encryption is off.
     ///
     /// # Errors
-    /// [`KeyError`] if it is not where it should be, or is no key.
+    /// [`KeyError`] if the key cannot be read or is malformed.
     pub fn read_key(&self) -> Result<Option<StorageKey>, KeyError> {
         let source = match self {
             Self::Off => return Ok(None),
@@ -76,23 +79,23 @@ impl Encryption {
     }
 }
 
-/// The key that a node's files are encrypted under: the two keys of AES-256-XTS, 64 bytes. Wiped when dropped.
+/// The 64-byte key that encrypts a node's files: the two keys of AES-256-XTS. Zeroed on drop.
 #[derive(Clone, PartialEq, Eq)]
 pub struct StorageKey(Zeroizing<[u8; 64]>);
 
-/// Why there is no key.
+/// Error returned when the storage key cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// It could not be read.
+    /// The key could not be read.
     #[error("cannot read the storage key")]
     Unreadable(#[from] SecretError),
-    /// It is not 64 bytes in hexadecimal digits.
+    /// The key is not 128 hexadecimal digits.
     #[error("the storage key must be 128 hexadecimal digits; make one with: openssl rand -hex 64")]
     NotAKey,
 }
 
 impl StorageKey {
-    /// The 64 bytes.
+    /// Returns the raw key.
     #[must_use]
     pub fn bytes(&self) -> &[u8; 64] {
         &self.0

@@ -1,4 +1,4 @@
-//! The devices of tills that this node is home to.
+//! Devices of the tills whose home node is this node.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,19 +7,20 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// The devices of one till. A till that is not named prints through its browser, and its clerk confirms card payments.
+/// The devices of one till. A till without an entry prints through the browser, and its clerk confirms card
+/// payments manually.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TillDevices {
-    /// The till's id, as its page shows it.
+    /// The till's id, as shown on its page.
     pub id: String,
-    /// An ESC/POS printer for 80 mm in the node's network, usually at port 9100.
+    /// IP address and port of an 80 mm ESC/POS printer on the node's network. The port is typically 9100.
     pub printer: Option<SocketAddr>,
-    /// The cash drawer at that printer: none by default.
+    /// The cash drawer connected to the printer. Default: none.
     pub drawer: Drawer,
-    /// The card terminal: by default one that stands alone.
+    /// The card terminal. Default: a standalone terminal that the node does not control.
     pub terminal: Option<TerminalKind>,
-    /// The program that asks the country's signing device.
+    /// Path of the executable that talks to the country's fiscal signing device.
     pub signer: Option<PathBuf>,
 }
 
@@ -27,20 +28,20 @@ pub struct TillDevices {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Drawer {
-    /// There is none, or it is opened by hand.
+    /// No drawer, or one that is opened manually.
     #[default]
     None,
-    /// The printer opens it.
+    /// The printer opens the drawer.
     Plain,
-    /// The printer opens it, and its switch tells whether it moved.
+    /// The printer opens the drawer, and a sensor reports whether it opened.
     Sensed,
 }
 
-/// A card terminal that the node speaks to.
+/// A card terminal that the node controls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TerminalKind {
-    /// Moves no money: for training.
+    /// A simulated terminal for training. It moves no money.
     Simulated,
 }
 

@@ -1,4 +1,4 @@
-//! Which wallets of phones take tickets.
+//! Apple Wallet and Google Wallet settings.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::mistake::{Rule, rule};
 use crate::payments::is_local;
 use crate::secret::SecretSource;
 
-/// The wallets; one that is not named is not offered.
+/// Mobile wallet settings. Only configured wallets are offered.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Wallets {
@@ -17,42 +17,43 @@ pub struct Wallets {
     pub apple: Option<AppleWallet>,
     /// Google Wallet.
     pub google: Option<GoogleWallet>,
-    /// At a confined box office, instead of their keys: the wallets that the other nodes offer, so that its pages have the buttons.
+    /// The wallets that other nodes offer. Set this on a confined box office, which has no wallet keys, so
+    /// that its pages still show the buttons.
     pub elsewhere: Vec<WalletKind>,
-    /// How often every pass is compared with its ticket, which reads its order: 10 minutes by default.
+    /// How often each pass is compared with its ticket. Each check reads the order. Default: 10 min.
     #[serde(with = "crate::duration")]
     pub recheck: Duration,
 }
 
-/// What signs passes for Apple Wallet, and how they are updated.
+/// Signing and update settings for Apple Wallet passes.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AppleWallet {
-    /// In PEM: the Pass Type ID certificate, then the intermediate one that issued it.
+    /// The Pass Type ID certificate, followed by the intermediate certificate that issued it, in PEM format.
     pub certificates: SecretSource,
-    /// The first certificate's RSA key, in PEM and without a password.
+    /// The RSA key of the Pass Type ID certificate, in unencrypted PEM format.
     pub key: SecretSource,
-    /// The address of the cluster at which phones ask for updates. It stands in every pass.
+    /// The cluster URL that phones use to fetch pass updates. It is embedded in every pass.
     pub service_url: PublicUrl,
-    /// Another push service than Apple's own.
+    /// Overrides the URL of Apple's push service.
     pub push_url: Option<PublicUrl>,
-    /// In PEM: the authority that vouches for the push service, instead of the public ones.
+    /// CA certificate for the push service, in PEM format. Replaces the public CAs.
     pub push_authority: Option<SecretSource>,
 }
 
-/// The account that passes for Google Wallet are made under.
+/// The issuer account for Google Wallet passes.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct GoogleWallet {
-    /// The issuer's number.
+    /// The numeric issuer id.
     pub issuer: String,
-    /// The JSON key of a service account that may act for the issuer.
+    /// The JSON key of a service account authorized for the issuer.
     pub service_account: SecretSource,
-    /// Another address of the API than Google's own.
+    /// Overrides the URL of the Google Wallet API.
     pub url: Option<PublicUrl>,
 }
 
-/// A wallet.
+/// A mobile wallet provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WalletKind {

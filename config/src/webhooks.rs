@@ -1,4 +1,4 @@
-//! Which programs of organizers hear of their sales.
+//! Settings for webhooks sent to organizers' endpoints.
 
 use std::time::Duration;
 
@@ -6,27 +6,27 @@ use serde::Deserialize;
 
 use crate::mistake::{Rule, rule};
 
-/// Which programs of organizers hear of their sales.
+/// Settings for webhooks sent to organizers' endpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Webhooks {
-    /// Where they may be: at public addresses by default.
+    /// The allowed endpoints. Default: public IP addresses only.
     pub receivers: Receivers,
-    /// How long one may take to answer: 15 s by default.
+    /// Timeout for one delivery. Default: 15 s.
     #[serde(with = "crate::duration")]
     pub timeout: Duration,
 }
 
-/// Where programs may be that are told something.
+/// The webhook endpoints that are allowed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Receivers {
-    /// At public addresses, by `https`.
+    /// Only `https` endpoints at public IP addresses.
     #[default]
     Public,
-    /// Anywhere: also in private networks and on the node's machine, and by plain `http`.
+    /// Any endpoint, including private networks, loopback and plain `http`.
     Any,
-    /// Nowhere: nobody is told anything.
+    /// No endpoints: webhooks are disabled.
     None,
 }
 

@@ -1,4 +1,5 @@
-//! The samples are what operators copy: they parse, they name every setting, and the defaults they tell are the defaults.
+//! Checks the sample configurations that operators copy: they parse, list every setting and show the real
+//! defaults.
 
 use std::path::Path;
 
@@ -10,7 +11,7 @@ fn sample(name: &str) -> String {
     std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).expect("the sample is there")
 }
 
-/// The sample with the settings that it shows at their defaults set to them.
+/// Returns the sample with its commented-out defaults uncommented.
 fn with_defaults_set(text: &str) -> String {
     let is_setting =
         |line: &str| line.starts_with('#') && line[1..].starts_with(|c: char| c.is_ascii_lowercase());
@@ -64,7 +65,7 @@ fn the_production_sample_names_every_setting() {
         "cluster.trust",
     ];
     for table in tables {
-        // An unknown key is answered with the list of the known ones.
+        // The error for an unknown key lists the valid keys.
         let probe = format!("[{table}]\nno_such_setting = 1");
         let answer = Settings::parse(&probe, "probe").expect_err("it is unknown").detail;
         let (_, known) = answer.split_once("known are: ").expect("the list of known settings");

@@ -1,7 +1,7 @@
-//! The socket by which commands on a node's own machine speak to it while it runs.
+//! The control socket, through which local CLI commands reach a running node.
 //!
-//! It is in the data folder, `control/socket`, and speaks HTTP. Whoever may open the folder may ask: who can read a node's keys
-//! needs no other leave.
+//! It is a Unix socket at `control/socket` in the data directory, and speaks HTTP. File permissions are its
+//! only access control: anyone who can open the directory can already read the node's keys.
 
 use std::fs::{self, DirBuilder, File};
 use std::io;
@@ -28,18 +28,18 @@ use tokio_stream::wrappers::ReceiverStream;
 use crate::node::backup_source;
 use crate::{backup, node};
 
-/// Sends a backup.
+/// Path that streams a backup.
 pub const BACKUP: &str = "/backup";
-/// Takes the machine's clock for right.
+/// Path that confirms the system clock.
 pub const CLOCK: &str = "/clock/confirm";
 
 const FOLDER: &str = "control";
 const SOCKET: &str = "socket";
-/// The system takes no longer names for sockets.
+/// Maximum length of a Unix socket path that the operating system accepts.
 const PATH_BYTES_MAX: usize = 100;
 
-/// Where a data folder's socket is, and what must stay open while its name is used: a long one goes by way of the folder's
-/// descriptor.
+/// Returns the socket's path, and a directory handle that must stay open while the path is used. A path that
+/// is too long is replaced by one through that handle.
 fn socket(data_dir: &Path) -> io::Result<(PathBuf, File)> {
     let folder = data_dir.join(FOLDER);
     let open = File::open(&folder)?;
@@ -50,27 +50,27 @@ fn socket(data_dir: &Path) -> io::Result<(PathBuf, File)> {
     Ok((PathBuf::from(format!("/proc/self/fd/{}/{SOCKET}", open.as_raw_fd())), open))
 }
 
-/// The open socket; gone when it is dropped, since there are tools that cannot copy a folder with a socket in it.
+/// Guard that deletes the socket on drop, because some tools cannot copy a directory that contains one.
 pub struct Listening {
     path: PathBuf,
 }
 
 impl Drop for Listening {
     fn drop(&mut self) {
-        // The next start would do it as well.
+        // Ignore errors: the next start removes it too.
         let _ = fs::remove_file(&self.path);
     }
 }
 
-/// Answers commands until the node stops.
+/// Serves the control socket until the node stops.
 ///
 /// # Errors
-/// When there is no such socket to be had.
+/// If the socket cannot be created.
 pub fn listen(app: &App, keeper: &Arc<Timekeeper>) -> io::Result<Listening> {
     let data_dir = &app.settings.storage.data_dir;
     DirBuilder::new().recursive(true).mode(0o700).create(data_dir.join(FOLDER))?;
     let (path, folder) = socket(data_dir)?;
-    // The store is open, so nobody else listens there: it is what a node left that was killed.
+    // This process has the store open, so an existing socket is left over from a killed node.
     match fs::remove_file(&path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         Ok(()) | Err(_) => {}
@@ -108,10 +108,11 @@ async fn back_up(State((app, _keeper)): Asked) -> Response {
     }
 }
 
-/// Asks the node that runs over a data folder; none if none does. `take` gets what it answers, as it comes.
+/// Sends a request to the node running on `data_dir`, and streams the response body to `take`. Returns `None`
+/// if no node is running.
 ///
 /// # Errors
-/// When it does not answer to the end, or `take` says so.
+/// If the request fails, the response is incomplete, or `take` fails.
 pub async fn ask<E: From<io::Error>>(
     data_dir: &Path,
     path: &str,

@@ -1,7 +1,7 @@
-//! The groups of a node: opened when this node is to hold a replica, closed when it is not any more.
+//! Opens this node's replicas as the directory assigns them, and runs their background workers.
 //!
-//! A replica with everything that sells on top of it is a [`GroupServer`]. Its outbox works while this node is the group's
-//! home, and rests while it is not.
+//! A [`GroupServer`] is a replica together with the services built on it. Its outbox runs only while this
+//! node is the group's leader.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -45,40 +45,40 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// How often a home tells what is free.
+/// Interval at which a leader publishes availability.
 const TELL_FREE: Duration = Duration::from_secs(1);
-/// Epochs count above terms: a group has fewer elections than this leaves room for.
+/// Bit position of the epoch when it is combined with a Raft term. Terms stay far below this.
 const EPOCH_SHIFT: u32 = 40;
-/// How long to wait before a group that did not open is tried again.
+/// Retry delay after a group fails to open.
 const OPEN_AGAIN: Duration = Duration::from_secs(2);
 
-/// What the servers of all groups are built with.
+/// The dependencies shared by all group servers.
 pub struct Resources {
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// Its storage.
+    /// The node's storage.
     pub store: Store,
-    /// The way to other replicas.
+    /// The network for Raft traffic.
     pub network: Arc<GroupNetwork>,
-    /// What homes share.
+    /// State shared by the node's replicas.
     pub context: Arc<NodeContext>,
-    /// What apps share.
+    /// State shared by the HTTP apps of all groups.
     pub shared: Arc<Shared>,
-    /// Tells the time, and whether that is right.
+    /// The clock, checked against those of peers.
     pub keeper: Arc<Timekeeper>,
-    /// Who takes money.
+    /// The payment gateways.
     pub gateways: Gateways,
-    /// Who delivers e-mail; none if nobody is written to.
+    /// The e-mail sender, or `None` if e-mail is disabled.
     pub post: Option<Arc<Post>>,
-    /// Tells organizers' programs of their sales; none if nobody does.
+    /// The sender of webhooks to organizers' endpoints, or `None` if they are disabled.
     pub sender: Option<Arc<Sender>>,
-    /// Who delivers SMS and push messages; none if nobody does.
+    /// The SMS and push relay, or `None` if there is none.
     pub relay: Option<Arc<Relay>>,
-    /// Signs tickets.
+    /// The ticket signing keys.
     pub ticket_keys: Arc<TicketKeys>,
 }
 
-/// See the module.
+/// Owns this node's group servers and their background workers.
 pub struct GroupManager {
     resources: Resources,
     servers: Arc<GroupServers>,
@@ -87,50 +87,50 @@ pub struct GroupManager {
     stopping: CancellationToken,
 }
 
-/// Why a group's server is not built.
+/// Error returned when a group's server cannot be built.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// The group does not open.
+    /// The group failed to open.
     #[error(transparent)]
     Group(#[from] GroupError),
-    /// The data is that of a cluster's node, which does not know its peers any more.
+    /// The data belongs to a cluster member, but the membership files are missing.
     #[error(
         "the data folder is that of a node of a cluster ({}), and its folder cluster/ is missing: put that back",
         voters.join(", ")
     )]
     OthersVote {
-        /// Who has a say.
+        /// The group's voters.
         voters: Vec<String>,
     },
-    /// The group opened and answers nothing.
+    /// The group opened, but a command failed.
     #[error(transparent)]
     Failed(#[from] Failure),
-    /// The documentation cannot be written.
+    /// The OpenAPI document cannot be serialized.
     #[error("the documentation cannot be written")]
     Documentation(#[from] serde_json::Error),
 }
 
-/// What rings when a commit leaves work for somebody.
+/// Commit listeners that wake the background workers.
 #[derive(Default)]
 struct Bells {
-    /// Places were sold or came back.
+    /// Availability changed.
     sold: Arc<Dirty>,
-    /// Orders came from another group.
+    /// Orders arrived from another group.
     arrived: Arc<Arrivals>,
-    /// Support has answered.
+    /// A support agent replied.
     answered: Arc<Answers>,
-    /// Programs are to be told.
+    /// Webhooks are queued.
     reported: Arc<delivering::Slot>,
-    /// People are to be written to.
+    /// E-mails are queued.
     written: Arc<Slot>,
-    /// Organizers have something to say.
+    /// Organizer announcements are queued.
     announced: Arc<Slot>,
-    /// Short messages wait.
+    /// SMS or push messages are queued.
     relayed: Arc<Slot>,
 }
 
 impl GroupManager {
-    /// Nothing is built yet.
+    /// Creates a manager with no open groups.
     #[must_use]
     pub fn new(resources: Resources) -> Arc<Self> {
         Arc::new(Self {
@@ -141,16 +141,17 @@ impl GroupManager {
         })
     }
 
-    /// The servers of all groups.
+    /// Returns the servers of all open groups.
     #[must_use]
     pub const fn servers(&self) -> &Arc<GroupServers> {
         &self.servers
     }
 
-    /// Opens a group's replica and builds on it. With `founds`, this node founds the group if it has no members.
+    /// Opens a group's replica, builds its server and starts its workers. With `founds`, this node founds the
+    /// group if it has no members.
     ///
     /// # Errors
-    /// When the group does not open.
+    /// If the group fails to open.
     pub async fn build(
         &self,
         group: GroupId,
@@ -187,7 +188,8 @@ impl GroupManager {
             context: Arc::clone(&resources.context),
         };
         let listeners: Vec<Arc<dyn Listener>> = vec![
-            // Who is told by the next that their order is paid may hold anew at once.
+            // This must come before `door`: a buyer who learns that an order is paid may place a new hold
+            // immediately.
             Arc::clone(&unpaid) as _,
             Arc::clone(&door) as _,
             Arc::clone(&live) as _,
@@ -210,7 +212,8 @@ impl GroupManager {
             }
             resources.keeper.go_alone();
             if !resources.keeper.is_doubted() {
-                // Nobody else has a say, and nothing is sold before.
+                // A standalone node has no peers to wait for, so raise the feature level before the first
+                // sale.
                 replica.raise(replica.first_limits()).await?;
             }
         }
@@ -236,8 +239,8 @@ impl GroupManager {
         Ok(server)
     }
 
-    /// Starts everybody who works for a group as long as its replica is open here. A function of its own: each of them is put together
-    /// on the stack, where there is no room for that below a group that opens.
+    /// Starts a group's background workers. This is a separate function because each future is built on the
+    /// stack, which would overflow if combined with opening the group.
     fn start(
         &self,
         replica: &Replica,
@@ -254,7 +257,8 @@ impl GroupManager {
             self.spawn(migration::takeover::look_after(replica.clone(), resources.node));
             self.spawn(keep_published(replica.clone(), net.feed.clone(), publish_aside));
         }
-        // The rest is the work of a home. A confined box office could make its copy home, and have it pay and write as its log says.
+        // The remaining workers are a leader's. Skip them for a confined box office's group, which could
+        // otherwise make this replica the leader and have it send payments and e-mails from a forged log.
         if app.is_office_elsewhere(replica.id()) {
             return;
         }
@@ -303,11 +307,12 @@ impl GroupManager {
         self.tasks.spawn(self.stopping.clone().run_until_cancelled_owned(Box::pin(service)));
     }
 
-    /// Opens the groups that the directory names this node for, and for those that peers speak of.
+    /// Keeps opening the groups that the directory assigns to this node, or for which peers send Raft
+    /// messages.
     pub fn follow(self: &Arc<Self>, net: &Arc<Net>) {
         let (called, calls) = mpsc::channel::<GroupId>(64);
         self.resources.network.on_unknown_group(move |group, _from| {
-            // When many call, the next call comes soon.
+            // If the queue is full, drop the notification. Peers will send more messages soon.
             let _ = called.try_send(group);
         });
         let servers = Arc::clone(&self.servers);
@@ -371,7 +376,7 @@ impl GroupManager {
         }
     }
 
-    /// Stops what works on the groups, then the groups.
+    /// Stops the workers, then closes the groups.
     pub async fn close(&self) {
         self.resources.context.workers.drain_groups().await;
         self.stopping.cancel();
@@ -384,14 +389,15 @@ impl GroupManager {
         }
     }
 
-    /// The storage.
+    /// Returns the node's storage.
     #[must_use]
     pub const fn store(&self) -> &Store {
         &self.resources.store
     }
 }
 
-/// Says so in the log when the settings name other limits than the group has: editing them changes nothing.
+/// Logs a warning if the configured limits differ from the group's, because editing the configuration has no
+/// effect on them.
 fn tell_other_limits(replica: &Replica) {
     let (group, named) = (replica.status().limits, replica.first_limits());
     let named = Limits { ahead_ms: group.map_or(0, |group| group.ahead_ms), ..named };
@@ -406,16 +412,16 @@ fn tell_other_limits(replica: &Replica) {
     }
 }
 
-/// The groups that a node is to hold: those that the directory names it for, and those in which it had a vote when it started.
-/// The directory itself has no home before its voters have found each other, which they must without its help; and a group's
-/// members may not have become those that were named last.
+/// Returns the groups that a node must open: those that the directory assigns to it, and those in which it
+/// was a voter at startup. The latter matter because the directory's own voters must elect a leader without
+/// consulting it, and because a group's membership may lag behind the directory.
 #[must_use]
 pub fn held(view: &View, votes: &BTreeSet<GroupId>, node: NodeId) -> BTreeSet<GroupId> {
     let groups = view.groups().values().filter(|group| group.replicas.contains(&node));
     groups.map(|group| group.id).chain(votes.iter().copied()).collect()
 }
 
-/// The groups in which a node votes, by its files.
+/// Returns the groups in which a node is a voter, according to its storage.
 #[must_use]
 pub fn votes(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
     votes_of(store, node).unwrap_or_else(|error| {
@@ -424,13 +430,14 @@ pub fn votes(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
     })
 }
 
-/// Whether a group that somebody speaks of is this node's to hold: unless the directory knows better.
+/// Returns whether this node should open a group for which a peer sent a message. True unless the directory
+/// assigns the group only to other nodes.
 #[must_use]
 pub fn is_ours(view: &View, group: GroupId, node: NodeId) -> bool {
     view.groups().get(&group).is_none_or(|known| known.replicas.contains(&node))
 }
 
-/// Follows who is home: works while this node is.
+/// Follows leadership changes: publishes hints, and runs the outbox while this node is the leader.
 pub async fn live_on(
     replica: Replica,
     outbox: Outbox,
@@ -487,7 +494,7 @@ async fn follow_leadership(
     }
 }
 
-/// Performances whose free places changed.
+/// Performances whose availability has changed since it was last published.
 #[derive(Default)]
 pub struct Dirty(Mutex<BTreeSet<PerformanceId>>);
 
@@ -505,8 +512,8 @@ impl Listener for Dirty {
     }
 }
 
-/// Tells all nodes once a second what is free of what changed, while this node is home. For a confined box office, from which
-/// the feed takes nothing, its copies tell.
+/// Publishes changed availability to all nodes once a second, while this node is the leader. The feed accepts
+/// nothing from a confined box office, so the other replicas of its group publish for it.
 pub async fn tell_free(replica: Replica, dirty: Arc<Dirty>) {
     let worker = replica.worker("availability-feed");
     worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
@@ -527,7 +534,8 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Dirty)
         for performance in changed {
             if let Ok(Some(sold)) = ledger.performance(performance) {
                 let free = marquee_services::selling::free_of(&sold);
-                // What a venue's former group told last is older, whatever its term.
+                // Include the epoch, so that updates from the venue's previous group are older regardless of
+                // their term.
                 let standing = ledger.standing(performance.partition()).ok();
                 let epoch = standing.and_then(Standing::owned_at).unwrap_or(0);
                 let term = (epoch << EPOCH_SHIFT) | view.term;
@@ -538,13 +546,13 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Dirty)
     }
 }
 
-/// Tells the feed all that a replica's state has, without holding up the runtime.
+/// Publishes a replica's public state to the feed, on a blocking thread.
 async fn publish_aside(replica: Replica) -> Result<(), Failure> {
     tokio::task::spawn_blocking(move || replica.publish_all()).await.unwrap_or(Err(Failure::Stopping))
 }
 
-/// Tells the feed all that the replica's state has, whenever that was opened or replaced, and when the feed lost it;
-/// `publish` does so.
+/// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the
+/// feed loses its data.
 pub async fn keep_published<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
 where
     P: Future<Output = Result<(), Failure>>,
@@ -565,7 +573,7 @@ where
         if let (Some(opening), _) = wanted
             && published != Some(wanted)
         {
-            // A state that was replaced is told of before it can be read.
+            // A replacement state is announced before it becomes readable.
             let mut applied = replica.group().applied();
             if applied.wait_for(|applied| *applied >= opening.index).await.is_err() {
                 return;

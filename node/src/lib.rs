@@ -1,20 +1,21 @@
-//! One node of Marquee: the HTTP API, the web pages, the commands, and the node that puts everything together.
+//! A Marquee node: wires together the HTTP API, the web pages and the command line.
 //!
-//! The node is a library with a thin binary, so that tests and the simulator run the same services below HTTP. It stands on
-//! crates that each depend on those before them only:
+//! The node is a library with a thin binary, so that tests and the simulator can run the same services below
+//! the HTTP layer. It is built from these crates, each of which depends only on those listed above it:
 //!
-//! | crate | what it has |
+//! | crate | contents |
 //! |---|---|
-//! | `marquee-texts`, [`print`](mod@print) | what people read, in their language; tickets as PDF |
-//! | [`payments`] | how money comes and goes back |
-//! | `marquee-state` | the replicated state of a group: [`machine`], [`catalog`], [`accounts`], [`directory`], [`reviews`] |
-//! | [`cluster`] | how nodes live together; the [`replica`] is how services reach a group |
-//! | `marquee-services` | [`selling`], [`finding`], the [`outbox`] |
-//! | [`formats`] | what organizers write down: [`forms`], [`drawing`]s, whole documents to [`import`] |
-//! | [`http`] | requests on their way to who decides, and the API: only from here on are there paths and status codes |
-//! | `marquee-pages` | what browsers show |
+//! | `marquee-texts`, [`print`](mod@print) | translated texts; PDF tickets |
+//! | [`payments`] | payment gateways: charges and refunds |
+//! | `marquee-state` | a group's replicated state: [`machine`], [`catalog`], [`accounts`], [`directory`], [`reviews`] |
+//! | [`cluster`] | membership, RPC and venue moves; services reach a group through a [`replica`] |
+//! | `marquee-services` | [`selling`], search ([`finding`]), the [`outbox`] |
+//! | [`formats`] | organizers' input: [`forms`], seat map [`drawing`]s, documents to [`import`] |
+//! | [`http`] | request routing and the API; lower layers know no paths or status codes |
+//! | `marquee-pages` | the web pages |
 //!
-//! [`dns`] answers the cluster's name with the nodes that are nearest to who asks; [`backup`] copies a node while it sells.
+//! [`dns`] resolves the cluster's domain name to the nodes nearest to the client. [`backup`] backs up a
+//! running node.
 
 pub mod backup;
 pub mod cli;
@@ -30,35 +31,35 @@ pub use marquee_services::{finding, news, outbox, reminding, selling};
 pub use marquee_state::{directory, keys, levels, machine, messages};
 pub use {marquee_formats as formats, marquee_payments as payments, marquee_print as print};
 
-/// Accounts: their state, and what people do with them.
+/// Account state and services.
 pub mod accounts {
     pub use marquee_services::accounts::{self as service, Service, create_account, finish_deletions};
     pub use marquee_state::accounts::*;
 }
 
-/// The catalog: its state, and how it is written.
+/// Catalog state and services.
 pub mod catalog {
     pub use marquee_services::catalog as service;
     pub use marquee_state::catalog::*;
 }
 
-/// How a node lives with the others.
+/// The cluster layer: replicas, RPC, membership and venue moves.
 pub mod cluster {
     pub use marquee_cluster::*;
     pub use marquee_state::partition;
 }
 
-/// The way from a request to its answer, and everything that answers.
+/// The HTTP server, request routing and API handlers.
 pub mod http {
     pub use marquee_http::*;
 
-    /// The router.
+    /// The router for the API and the web pages.
     pub mod router {
         pub use marquee_pages::router;
     }
 }
 
-/// Reviews: their state, and who may write them.
+/// Review state and services.
 pub mod reviews {
     pub use marquee_services::reviews as service;
     pub use marquee_state::reviews::*;

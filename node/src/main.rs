@@ -1,4 +1,4 @@
-//! The binary `marquee`.
+//! The `marquee` binary.
 
 use std::process::ExitCode;
 

@@ -1,9 +1,9 @@
-//! One node's life: opened over its data folder, served, and stopped without losing anything.
+//! A node's lifecycle: open, serve and shut down without losing data.
 //!
-//! [`Node::open`] brings up everything below HTTP: keys, storage, the group with its state, the outbox. That is a whole
-//! node, which commands of the CLI use as well. [`Node::serve`] answers HTTP until the node is told to stop, or its
-//! storage breaks. [`Node::close`] then goes the other way: first what is in flight is answered, since buyers wait for
-//! payments that the outbox carries out; then the outbox rests; then the log and the state are closed.
+//! [`Node::open`] starts everything below HTTP: keys, storage, replicas and the outbox. CLI commands use it
+//! too. [`Node::serve`] serves HTTP until shutdown is requested or the storage fails. Shutdown runs in
+//! reverse order. In-flight requests finish first, because buyers may be waiting for payments in the outbox.
+//! [`Node::close`] then stops the outbox, and closes the log and the state.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -71,139 +71,140 @@ use crate::groups::{BuildError, GroupManager, Resources};
 use crate::secrets::Secrets;
 use crate::{control, dns};
 
-/// How long to wait before the directory is told again of this node; doubles up to the longest.
+/// Initial retry delay for directory updates. It doubles up to `LONGEST_PAUSE`.
 const RETRY: Backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(5));
-/// How often a node tells of its clock.
+/// Interval at which a node gossips its clock offset.
 const TELL_CLOCK: Duration = Duration::from_secs(1);
-/// Where the sandbox gateway is unless the settings say so.
+/// Default URL of the sandbox gateway.
 const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
-/// A node that is open.
+/// An open node.
 pub struct Node {
     front: GroupServer,
     groups: Arc<GroupManager>,
     net: Option<Arc<Net>>,
     keeper: Arc<Timekeeper>,
-    /// Follows the catalog.
+    /// The task that keeps the search index in sync with the catalog.
     indexing: JoinHandle<()>,
-    /// Fetches and sweeps the files of pictures.
+    /// The task that fetches and garbage-collects image files.
     upkeep: JoinHandle<Option<()>>,
 }
 
-/// Why a node does not open.
+/// Error returned when a node fails to open.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The data folder's keys cannot be used.
+    /// The keys in the data directory are unusable.
     #[error(transparent)]
     Keys(#[from] KeyError),
-    /// Passwords cannot be hashed at the cost that the settings name.
+    /// Password hashing fails with the configured cost.
     #[error("the settings under cluster.accounts.password cannot be used")]
     Passwords(#[from] HashingFailed),
-    /// The storage's key cannot be used.
+    /// The storage key cannot be loaded.
     #[error(transparent)]
     StorageKey(#[from] marquee_config::KeyError),
-    /// The storage's key is of no use.
+    /// The storage key is too weak.
     #[error(transparent)]
     WeakKey(#[from] WeakKey),
-    /// The storage does not open.
+    /// The storage failed to open.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The state does not open.
+    /// The node's own group failed to open.
     #[error(transparent)]
     Build(#[from] BuildError),
-    /// The data folder's place in a cluster cannot be read.
+    /// The cluster membership files are unusable.
     #[error(transparent)]
     Belonging(#[from] BelongingError),
-    /// The node does not connect to its cluster.
+    /// Cluster networking failed to start.
     #[error(transparent)]
     Net(#[from] NetError),
-    /// The settings have a network, and the data folder belongs to no cluster.
+    /// The configuration has a `[network]` section, but the data directory belongs to no cluster.
     #[error(
         "the settings have a [network], and {} belongs to no cluster; begin one with `marquee cluster init`, or join \
          one with `marquee cluster join`",
         folder.display()
     )]
     NotJoined {
-        /// The data folder.
+        /// The data directory.
         folder: PathBuf,
     },
-    /// The data folder belongs to a cluster, and the settings have no network.
+    /// The data directory belongs to a cluster, but the configuration has no `[network]` section.
     #[error("{} belongs to a cluster, and the settings have no [network]; say where peers reach this node", folder.display())]
     NoNetwork {
-        /// The data folder.
+        /// The data directory.
         folder: PathBuf,
     },
-    /// The search index cannot be used.
+    /// The search index is unusable.
     #[error(transparent)]
     Index(#[from] IndexError),
-    /// A secret of the settings cannot be read.
+    /// A configured secret cannot be read.
     #[error(transparent)]
     Secret(#[from] SecretError),
-    /// The settings of e-mail cannot be used.
+    /// The e-mail settings are invalid.
     #[error("the settings under cluster.mail cannot be used")]
     Mail(#[from] InvalidMailbox),
-    /// The relay's settings cannot be used.
+    /// The relay settings are invalid.
     #[error("the settings under cluster.relay cannot be used")]
     Relay(#[from] InvalidRelay),
-    /// A wallet's settings cannot be used.
+    /// The wallet settings are invalid.
     #[error("the settings under cluster.wallets cannot be used")]
     Wallets(#[from] marquee_wallets::SetupError),
-    /// The gateway's settings cannot be used.
+    /// The payment gateway settings are invalid.
     #[error("the settings under cluster.payments cannot be used")]
     Gateway(#[from] InvalidOptions),
 }
 
-/// Why a node does not serve, or stopped.
+/// The reason a node failed to start serving, or stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// The certificate cannot be used.
+    /// The TLS certificate is unusable.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The API's documentation cannot be written.
+    /// The OpenAPI document cannot be serialized.
     #[error("the documentation cannot be written")]
     Documentation(#[from] serde_json::Error),
-    /// The cluster's name cannot be used.
+    /// The DNS zone is invalid.
     #[error(transparent)]
     Zone(#[from] dns::ZoneError),
-    /// The cluster's name cannot be answered.
+    /// The DNS port cannot be bound.
     #[error(transparent)]
     Dns(#[from] dns::BindError),
-    /// Who watches over the node cannot be answered.
+    /// The monitoring port cannot be bound.
     #[error("http.monitor: cannot listen at {address}")]
     Monitor {
-        /// Where.
+        /// The configured listen address.
         address: SocketAddr,
-        /// Why not.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The other nodes do not take this one any more.
+    /// The other nodes permanently reject this one.
     #[error(transparent)]
     Barred(BelongingError),
-    /// It runs twice.
+    /// The same node is already running elsewhere.
     #[error(
         "{by} refuses this node: it runs elsewhere already, from another copy of its data folder. Stop one of the two for good"
     )]
     Twin {
-        /// Who says so.
+        /// The peer that detected the duplicate.
         by: NodeId,
     },
-    /// The storage broke while the node was serving.
+    /// The storage failed while the node was serving.
     #[error("the node stops, since its storage broke; what was answered is safe")]
     Storage(#[from] StoreFailure),
 }
 
 impl Node {
-    /// Opens a node over the data folder of its settings. `address` is where it will be reached if the settings name no
-    /// public address.
+    /// Opens a node on its configured data directory. `address` is used for its public URL if none is
+    /// configured.
     ///
     /// # Errors
-    /// When keys or storage cannot be used; nothing is running then.
+    /// If the keys or the storage are unusable. Nothing is left running.
     pub async fn open(settings: Settings, address: SocketAddr) -> Result<Self, OpenError> {
         let options = store_options(&settings)?;
         Self::open_over(settings, address, options).await
     }
 
-    /// As [`open`](Self::open), over a store with these options, which tell afterwards whether it has rotted.
+    /// Like [`open`](Self::open), but with explicit store options, which afterwards show whether corruption
+    /// was detected.
     pub(crate) async fn open_over(
         settings: Settings,
         address: SocketAddr,
@@ -238,7 +239,7 @@ impl Node {
         if let Some(belonging) = &belonging
             && let Err(error) = check_files(belonging, &store)
         {
-            // Who asks again finds the files free. What the store says is no news then.
+            // Release the files so that a retry can open them. The original error is the one to report.
             let _ = store.close().await;
             return Err(error);
         }
@@ -370,35 +371,36 @@ impl Node {
         Ok(Self { front, groups, net, keeper, indexing, upkeep })
     }
 
-    /// What its handlers reach.
+    /// Returns the application state that request handlers use.
     #[must_use]
     pub const fn app(&self) -> &App {
         &self.front.app
     }
 
-    /// Tells the time.
+    /// Returns the node's clock.
     #[must_use]
     pub const fn keeper(&self) -> &Arc<Timekeeper> {
         &self.keeper
     }
 
-    /// The node's connection to its cluster; none if it is alone.
+    /// Returns the cluster networking, or `None` on a standalone node.
     #[must_use]
     pub const fn net(&self) -> Option<&Arc<Net>> {
         self.net.as_ref()
     }
 
-    /// Answers HTTP, and DNS if the settings name a zone, until the app's `stopping` is cancelled and what was in flight is answered.
+    /// Serves HTTP, and DNS if a zone is configured, until the app's `stopping` token is cancelled and
+    /// in-flight requests have finished.
     ///
     /// # Errors
-    /// When the certificate cannot be used, DNS cannot be answered, or the storage breaks.
+    /// If the certificate is unusable, a port cannot be bound, the storage fails, or peers reject the node.
     pub async fn serve(&self, listener: TcpListener) -> Result<(), ServeError> {
         let app = self.app();
         let http = &app.settings.http;
         let tls = http.tls.as_ref().map(|tls| tls::server_config(&tls.cert, &tls.key)).transpose()?;
         if let Some(zone) = dns::Zone::new(&app.settings)? {
             let responder = dns::Responder::bind(&app.settings.dns, zone, Arc::clone(&app.geo)).await?;
-            // It holds nothing that must be put away: it ends with `stopping`.
+            // The task needs no cleanup and ends with `stopping`.
             tokio::spawn(responder.serve(app.stopping.clone()));
         }
         if let Some(address) = http.monitor.map(ListenAddress::socket_addr) {
@@ -417,7 +419,7 @@ impl Node {
         tokio::select! {
             () = serving.as_mut() => Ok(()),
             failure = self.groups.store().failed() => {
-                // Whoever waits for an answer is told that the node stops.
+                // Waiting requests get a "node is stopping" error.
                 app.stopping.cancel();
                 serving.await;
                 Err(failure.into())
@@ -430,16 +432,16 @@ impl Node {
         }
     }
 
-    /// Stops what is below HTTP; what was answered is durable.
+    /// Shuts down everything below HTTP. Acknowledged writes are durable.
     ///
     /// # Errors
-    /// When the storage broke; the log has what the state lacks then, and the next start finds it.
+    /// If the storage failed. The next start then replays the missing state from the log.
     pub async fn close(self) -> Result<(), StoreError> {
         self.app().stopping.cancel();
         if let Some(net) = &self.net {
             net.stop().await;
         }
-        // Who opens the folder again finds the index free. What a worker that panicked held is healed then.
+        // Wait so that the index is unlocked for the next open, which also repairs it if the worker panicked.
         let _ = self.indexing.await;
         let _ = self.upkeep.await;
         self.groups.close().await;
@@ -460,12 +462,12 @@ where
     async move { worker.run(start).await }
 }
 
-/// Resolves when the other nodes do not take this one any more.
+/// Resolves when the other nodes reject this one.
 async fn barred(net: Option<&Net>) -> ServeError {
     let Some(net) = net else { return std::future::pending().await };
     let mut barred = net.quic.barred();
     let Ok(Some(Barred { by, why })) = barred.wait_for(Option::is_some).await.map(|barred| *barred) else {
-        // The transport is closed, and the node with it.
+        // The transport has closed, so the node is already shutting down.
         return std::future::pending().await;
     };
     if why == Refusal::Twin {
@@ -478,7 +480,7 @@ async fn barred(net: Option<&Net>) -> ServeError {
     ServeError::Barred(net.belonging.barred(why))
 }
 
-/// Writes down, as soon as the directory has a home, that nodes are gone for good which the cluster went on without.
+/// Marks the `lost` nodes as removed, as soon as the directory has a leader.
 async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
     for node in lost {
         let mut delays = RETRY.delays();
@@ -493,7 +495,7 @@ async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
     }
 }
 
-/// What the data folder says of the node's cluster; it must fit the settings.
+/// Loads the cluster membership from the data directory, and checks that it matches the configuration.
 fn belonging(settings: &Settings) -> Result<Option<Arc<Belonging>>, OpenError> {
     let folder = settings.storage.data_dir.clone();
     match (Belonging::read(&folder)?, &settings.network) {
@@ -507,37 +509,37 @@ fn belonging(settings: &Settings) -> Result<Option<Arc<Belonging>>, OpenError> {
     }
 }
 
-/// Whether other nodes have all of this one's state, and can give it when it has rotted.
+/// Returns whether other nodes have all of this node's state and can restore it after corruption.
 pub(crate) fn is_kept_elsewhere(settings: &Settings, belonging: Option<&Belonging>) -> bool {
     settings.node.group != NodeGroup::Solo
         && settings.cluster.replication.replicas >= 2
         && belonging.is_some_and(|belonging| !belonging.is_confined() && !belonging.peers().is_empty())
 }
 
-/// Makes sure that a member's files are those that it has had since its first start.
+/// Checks that a member still has the storage files from its first start.
 fn check_files(belonging: &Belonging, store: &Store) -> Result<(), OpenError> {
     let files = store.files_id(u64::from_be_bytes(marquee_state::keys::random()))?;
     Ok(belonging.check_files(files)?)
 }
 
-/// What became of a group's time when an operator confirmed the clock.
+/// The effect of a clock confirmation on one group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimeSet {
-    /// Which group.
+    /// The group's id.
     pub group: String,
-    /// How far its time was ahead of the clock, in milliseconds.
+    /// How far the group's time was ahead of the clock, in milliseconds.
     pub was_ahead_ms: u64,
 }
 
-/// Takes this machine's clock for right, as an operator says: a node that stands alone sells again, and the time of the groups
-/// that are at home here becomes that of the clock.
+/// Applies an operator's confirmation that this machine's clock is correct. A standalone node resumes sales,
+/// and the groups that this node leads reset their time to the clock.
 ///
 /// # Errors
-/// When a group does not answer.
+/// If a group does not respond.
 pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet>, Failure> {
     keeper.confirm();
     let mut set = Vec::new();
-    // A node that stands alone and has just been opened is home in a moment.
+    // A standalone node that was just opened is about to become the leader.
     let is_home = |replica: &Replica| app.net.is_none() || replica.is_home();
     for replica in app.replica.context().replicas().into_iter().filter(is_home) {
         if app.net.is_none() {
@@ -550,10 +552,10 @@ pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet
     Ok(set)
 }
 
-/// What a backup of a node copies.
+/// Returns the data that a backup of this node copies.
 ///
 /// # Errors
-/// When its keys cannot be read.
+/// If the node's keys cannot be read.
 pub fn backup_source(app: &App) -> Result<Source, KeyError> {
     let context = app.replica.context();
     let view = context.views.now();
@@ -571,7 +573,7 @@ pub fn backup_source(app: &App) -> Result<Source, KeyError> {
     })
 }
 
-/// What a node says of itself.
+/// Builds the node's description for the directory.
 #[must_use]
 pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFacts {
     let own = &settings.node;
@@ -587,7 +589,8 @@ pub fn facts(settings: &Settings, http: SocketAddr, quic: SocketAddr) -> NodeFac
     }
 }
 
-/// Tells the directory of this node, until it knows: a founder makes it, and a member's addresses may have changed.
+/// Registers this node in the directory, retrying until it succeeds. The first node creates the directory;
+/// other members update addresses that may have changed.
 pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
     let mut delays = RETRY.delays();
     loop {
@@ -604,7 +607,7 @@ pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
     }
 }
 
-/// Tells the others when this machine's clock is not theirs.
+/// Gossips this machine's clock offset while it differs from the other nodes.
 async fn tell_clock(keeper: Arc<Timekeeper>, gossip: Gossip) {
     loop {
         match keeper.correction_ms() {
@@ -615,7 +618,7 @@ async fn tell_clock(keeper: Arc<Timekeeper>, gossip: Gossip) {
     }
 }
 
-/// Turns what nodes say of being home into hints.
+/// Turns gossiped leadership claims into leader hints.
 pub async fn follow_hints(gossip: Gossip, home_client: Arc<HomeClient>) {
     let mut told = gossip.nodes();
     loop {
@@ -635,10 +638,10 @@ pub async fn follow_hints(gossip: Gossip, home_client: Arc<HomeClient>) {
     }
 }
 
-/// Where and how the settings keep the store.
+/// Builds the store options from the configuration.
 ///
 /// # Errors
-/// When the storage's key cannot be used.
+/// If the storage key is unusable.
 pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
     let storage = &settings.storage;
     if let Encryption::KeyFile(file) = &storage.encryption
@@ -658,7 +661,7 @@ pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
     })
 }
 
-/// Who delivers e-mail, if anybody does.
+/// Builds the e-mail sender, if e-mail is configured.
 pub(crate) fn post(settings: &Mail) -> Result<Option<Arc<Post>>, OpenError> {
     if !settings.is_sent() {
         return Ok(None);
@@ -678,7 +681,7 @@ pub(crate) fn post(settings: &Mail) -> Result<Option<Arc<Post>>, OpenError> {
     Ok(Some(Arc::new(Post::new(&PostOptions { from, servers, timeout, connections, dkim })?)))
 }
 
-/// Who delivers SMS and push messages, if anybody does.
+/// Builds the SMS and push relay, if one is configured.
 fn relay(settings: &marquee_config::Relay) -> Result<Option<Arc<Relay>>, OpenError> {
     let Some((url, secret)) = settings.url.as_ref().zip(settings.secret.as_ref()) else { return Ok(None) };
     Ok(Some(Arc::new(Relay::new(url, &Secret::new(secret.read()?.expose()), settings.timeout)?)))
@@ -691,7 +694,7 @@ fn system_clock() -> Clock {
     })
 }
 
-/// The configured gateway, guarded, under its name.
+/// Builds the configured gateway, wrapped in its guard and keyed by its name.
 fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
     let read = |source: &Option<SecretSource>, usual: &str| -> Result<Secret, SecretError> {
         source
@@ -711,7 +714,7 @@ fn gateways(payments: &Payments) -> Result<Gateways, OpenError> {
             ("sandbox", Arc::new(client))
         }
         GatewayKind::Stripe => {
-            // The settings' own rules ask for both secrets.
+            // Configuration validation guarantees that both secrets are set.
             let mut options =
                 StripeOptions::new(read(&payments.api_key, "")?, read(&payments.webhook_secret, "")?);
             options.deadline = payments.timeout;

@@ -1,4 +1,5 @@
-//! What a node signs and checks with: the cluster's secrets, or what a confined box office has in their place.
+//! A node's signing and verification keys: the cluster's secrets, or a confined box office's substitutes for
+//! them.
 
 use std::sync::Arc;
 
@@ -13,11 +14,11 @@ use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, SecretKey, form_key};
 
 pub(crate) struct Secrets {
     pub(crate) tokens: Tokens,
-    /// A confined box office makes its own: links that are signed with that are good nowhere else.
+    /// A confined box office generates its own, so links that it signs are not valid on other nodes.
     pub(crate) request_secret: SecretKey,
     pub(crate) form_secret: SecretKey,
     pub(crate) ticket_keys: Arc<TicketKeys>,
-    /// What a confined box office asks for its certificates by.
+    /// The key with which a confined box office signs its certificate renewals.
     pub(crate) office_key: Option<Newcomer>,
 }
 

@@ -1,7 +1,8 @@
-//! What peers take from a confined box office. Whatever is not named here is refused.
+//! Allowlist for requests from a confined box office. Anything not listed here is rejected.
 //!
-//! It is decided before the log, by the directory as this node knows it: a request that comes ahead of the news that allow it
-//! is refused, and the box office's workers ask again. Files of [pictures](crate::pictures) have a stream and a rule of their own.
+//! The check runs before the log, against this node's view of the directory. A request that arrives before
+//! the directory change that permits it is rejected, and the box office's workers retry. Files of
+//! [pictures](crate::pictures) use a separate stream with its own rule.
 
 use std::net::Ipv6Addr;
 
@@ -19,20 +20,21 @@ use marquee_state::{accounts, webhooks};
 use crate::queries::{Found, Query};
 use crate::rpc::{HttpRequest, RpcRequest};
 
-/// What is run of a confined node's request for a group; none if it is refused.
+/// Returns the request to run for a confined node, possibly rewritten, or `None` if it is rejected.
 #[must_use]
 pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> Option<RpcRequest> {
     if let RpcRequest::WhoIsHome | RpcRequest::Query(Query::GroupStatus | Query::CopyStatus) = request {
         return Some(request);
     }
-    // It asks its own copies while it starts: they send it back.
+    // During startup the box office queries other replicas of its own group. They redirect it to the leader.
     if group.0 == from.0 {
         return Some(RpcRequest::WhoIsHome);
     }
     let office = view.offices().get(&from).filter(|office| office.stolen_ms.is_none())?;
     let sender = Sender { view, office, to: group };
     let is_admitted = match request {
-        // It has the rights that its client proves. Whose address it names is not believed, or it would pass all limits.
+        // The request has only the permissions of its client's credentials. The client IP address is
+        // replaced, because a forged one would bypass all rate limits.
         RpcRequest::Http(request) => {
             return Some(RpcRequest::Http(HttpRequest { client: address_of(from).into(), ..request }));
         }
@@ -46,7 +48,8 @@ pub fn admit(view: &View, from: NodeId, group: GroupId, request: RpcRequest) -> 
     is_admitted.then_some(request)
 }
 
-/// Whether a group's answer is taken. The tickets of orders get signed, so those that a box office names must be its venues'.
+/// Returns whether a group's response is accepted. Tickets in returned orders get signed, so a box office may
+/// only return orders of its own venues.
 #[must_use]
 pub fn may_answer(view: &View, group: GroupId, found: &Found) -> bool {
     if let Found::PerformanceOrders(found) = found {
@@ -56,14 +59,16 @@ pub fn may_answer(view: &View, group: GroupId, found: &Found) -> bool {
     orders.iter().all(|(order, _receipt)| may_have(view, group, order))
 }
 
-/// Whether an order is believed that a group's ledger has.
+/// Returns whether an order from a group's ledger is trusted. A box office is trusted only for its own
+/// venues.
 #[must_use]
 pub fn may_have(view: &View, group: GroupId, order: &Order) -> bool {
     view.office_of(group)
         .is_none_or(|office| office.has(order.id.partition()) && office.has(order.performance.partition()))
 }
 
-/// A private network (RFC 4193) for each box office, as which all its clients count.
+/// Returns an IP address in a private network (RFC 4193) unique to the box office. All of its clients count
+/// as that network.
 fn address_of(node: NodeId) -> Ipv6Addr {
     Ipv6Addr::from((0xfd6d << 112) | (u128::from(node.0 as u32) << 80) | 1)
 }
@@ -71,7 +76,7 @@ fn address_of(node: NodeId) -> Ipv6Addr {
 struct Sender<'v> {
     view: &'v View,
     office: &'v Office,
-    /// The group that is asked.
+    /// The group that receives the request.
     to: GroupId,
 }
 
@@ -105,7 +110,7 @@ impl Sender<'_> {
     fn may_tell_ledger(&self, command: &marquee_ledger::Command) -> bool {
         use marquee_ledger::Command as Of;
         match command {
-            // What was under way when a venue left it.
+            // Operations that were in flight when a venue moved away from the box office.
             Of::SettlePayment { .. }
             | Of::SettleRefund { .. }
             | Of::NoteAtGateway { .. }
@@ -115,7 +120,7 @@ impl Sender<'_> {
             Of::Office(_venue, act) => {
                 matches!(**act, OfficeAct::Venue(VenueAct::Claim(branch, ..)) if self.keeps(branch))
             }
-            // What it sold after a venue was taken over from it.
+            // Orders that the box office sold after a takeover of its venue.
             Of::Transfer(step) => {
                 let Act::Adopt(adoption) = &step.act else { return false };
                 let seizure = self.placement(step.venue).and_then(Placement::seized);
@@ -127,7 +132,7 @@ impl Sender<'_> {
         }
     }
 
-    /// Whether a branch is in its group, and of one of its venues.
+    /// Returns whether a branch is in the box office's group and belongs to one of its venues.
     fn keeps(&self, branch: OfficeId) -> bool {
         branch.partition() == Office::number_of(self.office.node) && self.office.has(branch.venue())
     }
@@ -137,7 +142,8 @@ impl Sender<'_> {
         match command {
             Of::Describe { node, .. } => *node == self.office.node,
             Of::PlaceVenue { group } => *group == self.office.group(),
-            // One of an epoch that has begun changes nothing, and tells its sender to stop repeating it.
+            // For an epoch that has already begun, the command is a no-op whose response stops the sender's
+            // retries.
             Of::FinishMove { venue, epoch, .. } | Of::AbortMove { venue, epoch } => {
                 self.placement(*venue).is_some_and(|at| *epoch <= at.epoch || self.hands_over(at, *epoch))
             }
@@ -158,7 +164,7 @@ impl Sender<'_> {
         match command {
             Of::Write { messages, .. } => messages.iter().all(|draft| is_own(&draft.about)),
             Of::Tell { notes, .. } => notes.iter().all(|note| is_own(&note.noted.about)),
-            // A letter is sent again.
+            // Resends an e-mail.
             Of::Return { news: messages::Return::AddressRight, .. } => true,
             Of::Wish { performance, .. } | Of::Unwish { performance, .. } => {
                 self.office.has(performance.partition())
@@ -174,18 +180,19 @@ impl Sender<'_> {
             Query::VenueStanding(venue) => self.office.has(venue.0),
             Query::Orders(orders) => orders.0.iter().all(|order| self.office.has(order.partition())),
             Query::MessagesAbout(asked) => self.office.has(asked.order.partition()),
-            // Of one whom it can name: who buys there, and how buyers and organizers want to be told.
+            // Lookups that need a known account: buyers' details, and the notification preferences of buyers
+            // and organizers.
             Query::Account(_) | Query::WantReminder(_) | Query::KindsWanted(_) | Query::LanguageOf(_) => true,
             _ => false,
         }
     }
 
-    /// Where one of its venues is.
+    /// Returns the placement of a venue, if it belongs to the box office.
     fn placement(&self, venue: u32) -> Option<&Placement> {
         self.view.placements().get(&venue).filter(|_placed| self.office.has(venue))
     }
 
-    /// Whether a venue that leaves at this epoch is the box office's to hand over.
+    /// Returns whether the box office is entitled to hand over the venue at `epoch`.
     fn hands_over(&self, at: &Placement, epoch: u64) -> bool {
         at.group == self.office.group() && epoch == at.epoch + 1 && at.under_seizure().is_none()
     }

@@ -1,4 +1,4 @@
-//! Commands and queries at the homes of this node.
+//! Runs commands and queries on this node's replicas.
 
 use bytes::Bytes;
 use marquee_replication::NodeId;
@@ -7,11 +7,12 @@ use super::queries::{Found, Query};
 use super::rpc::Reply;
 use crate::replica::{Failure, Replica};
 
-/// What a replica answers to [`RpcRequest::Reconcile`](super::rpc::RpcRequest::Reconcile).
+/// A replica's reply to [`RpcRequest::Reconcile`](super::rpc::RpcRequest::Reconcile) when it resolved a
+/// divergence.
 pub(crate) const DECIDED: &[u8] = b"decided";
 const NOTHING_TO_DECIDE: &[u8] = b"nothing to decide";
 
-/// Proposes an encoded command at a replica, if there is one and it is home.
+/// Proposes an encoded command, if the replica exists and is the leader.
 pub async fn command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_home(None) };
     match replica.propose_sent(command).await {
@@ -23,7 +24,7 @@ pub async fn command(replica: Option<&Replica>, command: Bytes) -> Reply {
     }
 }
 
-/// Has a replica take an operator's word for whose state is right.
+/// Applies an operator's decision that node `right` has the correct state after a divergence.
 #[must_use]
 pub fn reconcile(replica: Option<&Replica>, right: NodeId) -> Reply {
     let Some(replica) = replica else { return not_home(None) };
@@ -32,7 +33,7 @@ pub fn reconcile(replica: Option<&Replica>, right: NodeId) -> Reply {
     Reply::Answer(Bytes::from_static(if was_open { DECIDED } else { NOTHING_TO_DECIDE }))
 }
 
-/// Plays the loss of a box office through on a copy of what a replica of its group has of a venue.
+/// Simulates the loss of a box office, using a copy of the replica's data for `venue`.
 pub async fn drill(replica: Option<&Replica>, venue: u32) -> Reply {
     let Some(replica) = replica else { return not_home(None) };
     match crate::migration::drill::play(replica.clone(), venue).await {
@@ -41,11 +42,11 @@ pub async fn drill(replica: Option<&Replica>, venue: u32) -> Reply {
     }
 }
 
-/// Answers a query from a replica, if there is one and it is home.
+/// Answers a query, if the replica exists and is the leader. Any replica answers `CopyStatus`.
 pub async fn query(replica: Option<&Replica>, query: Query) -> Reply {
     let Some(replica) = replica else { return not_home(None) };
     if let Query::GroupStatus = query {
-        // Without a barrier: who looks after a home that lost its quorum wants to know.
+        // No read barrier: operators need the status of a leader that has lost its quorum.
         return if replica.is_home() {
             Reply::Found(Found::GroupStatus(Box::new(replica.status())))
         } else {
@@ -53,7 +54,7 @@ pub async fn query(replica: Option<&Replica>, query: Query) -> Reply {
         };
     }
     if let Query::CopyStatus = query {
-        // Who asks wants to know what there is without the home.
+        // The caller wants this replica's local state, even without a leader.
         return match replica.find(query) {
             Ok(found) => Reply::Found(found),
             Err(failure) => failed(replica, &failure),
@@ -78,8 +79,8 @@ pub async fn query(replica: Option<&Replica>, query: Query) -> Reply {
     }
 }
 
-/// Whether the directory has placed what is asked for in another group. Who asks may not have heard of that, and must not
-/// be told that there is no such thing.
+/// Returns whether the directory places a queried venue in another group. The caller's directory may be
+/// stale, so it must get a redirect rather than "not found".
 fn is_elsewhere(replica: &Replica, query: &Query) -> bool {
     let view = replica.context().views.now();
     let is_away = |venue: &u32| {
@@ -89,14 +90,14 @@ fn is_elsewhere(replica: &Replica, query: &Query) -> bool {
     query.sold().iter().any(is_away)
 }
 
-/// Who is home instead, as far as a replica knows.
+/// Returns a redirect to the leader, as far as the replica knows it.
 #[must_use]
 pub fn not_home(replica: Option<&Replica>) -> Reply {
     let view = replica.map(|replica| *replica.watch().borrow()).unwrap_or_default();
     Reply::NotHome { home: view.home, term: view.term }
 }
 
-/// What a failure at a replica means to who asked.
+/// Converts a replica's failure into the reply for the caller.
 #[must_use]
 pub fn failed(replica: &Replica, failure: &Failure) -> Reply {
     match failure {
@@ -104,7 +105,7 @@ pub fn failed(replica: &Replica, failure: &Failure) -> Reply {
         Failure::Moved { .. } => Reply::Moved,
         Failure::OutcomeUnknown => Reply::Unknown,
         Failure::TooLarge => Reply::TooLarge,
-        // Another one may take over, or it is compared in a moment.
+        // The caller should retry: another replica may take over, or the clock check may finish shortly.
         Failure::Untimed | Failure::Stopping | Failure::NotHome { .. } => not_home(Some(replica)),
         Failure::KeyReused
         | Failure::Confined

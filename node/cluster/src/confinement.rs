@@ -1,11 +1,13 @@
-//! What a confined box office is given in place of the cluster's secrets.
+//! Credentials that a confined box office gets instead of the cluster's secrets.
 //!
-//! When it joins: a certificate for the key that it made itself, a ticket key that is good for its venues only, the key of form
-//! tokens, and the public keys of access tokens and tickets. All of it is on its disk, so that it starts with the line cut.
+//! On joining, it receives a certificate for a key it generated itself, a ticket key valid only for its
+//! venues, the form token key, and the public keys for access tokens and tickets. It stores them on disk so
+//! that it can start offline.
 //!
-//! Afterwards it reports to a full node once a minute and gets its next certificate. It asks as newcomers do, without a
-//! certificate and with a signature, so it comes back also when its last one has ended. The report names its start, which full
-//! nodes write into their own certificates: an older copy of its folder is told so.
+//! It then renews its certificate with a full node once a minute. Like a joining node, it authenticates with
+//! a signature instead of a certificate, so renewal works even after the certificate has expired. The request
+//! includes the box office's current start, the same identifier that full nodes put in their own
+//! certificates. This detects a stale copy of its data directory.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -27,23 +29,23 @@ use crate::net::Net;
 use crate::newcomer::{Newcomer, Proof};
 use crate::rpc;
 
-/// The name of the key of form tokens in a confined box office's folder of keys.
+/// Name of the form token key in a confined box office's key directory.
 pub const FORM_KEY: &str = "forms";
-/// How often a box office reports.
+/// Interval between certificate renewals.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
-/// How soon it tries again when nobody answered, and how long it waits for each.
+/// Retry delay after a failed renewal, and the timeout for each peer.
 const REPORT_AGAIN: Duration = Duration::from_secs(3);
 
 /// The cluster's public keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterKeys {
-    /// Of access tokens.
+    /// Keys that verify access tokens.
     pub access: PublicKeys,
-    /// Of tickets.
+    /// Keys that verify ticket codes.
     pub ticket: PublicKeys,
 }
 
-/// What a box office gets when it joins.
+/// The credentials that a box office receives when it joins.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Outfit {
     issued: Issued,
@@ -51,14 +53,14 @@ pub(crate) struct Outfit {
     peers: Vec<(NodeId, SocketAddr)>,
 }
 
-/// What it gets whenever it reports. Nothing of it is secret.
+/// The result of each renewal. It contains no secrets.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Issued {
     certificates: String,
     keys: ClusterKeys,
 }
 
-/// A box office's report.
+/// A box office's certificate renewal request.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Renewal {
     office: NodeId,
@@ -74,16 +76,17 @@ pub(crate) enum Renewed {
     Refused(String),
 }
 
-/// A full node, as far as it equips others.
+/// Issues credentials on a full node.
 pub(crate) struct Issuer<'n> {
     pub(crate) authority: &'n ClusterAuthority,
     pub(crate) keys: &'n KeyFolder,
-    /// Of the certificates that it issues.
+    /// Lifetime of issued certificates.
     pub(crate) lifetime: Duration,
 }
 
 impl Issuer<'_> {
-    /// What a box office that joins with a token will be known by. The same when it asks again, and never with another token.
+    /// Derives the keys that identify a box office joining with `token`. A retry yields the same keys;
+    /// another token never does.
     pub(crate) fn keys_for(&self, identity: NewcomerKey, token: &TokenHash) -> Result<OfficeKeys, KeyError> {
         let salt = blake3::derive_key("marquee 2026 salt of a box office", token);
         let ticket = SigningKey::from_bytes(&*self.ticket_key(&salt)?).verifying_key().to_bytes();
@@ -140,7 +143,7 @@ impl Issuer<'_> {
 }
 
 impl Outfit {
-    /// Writes it into the newcomer's data folder.
+    /// Writes the credentials to the joining node's data directory.
     pub(crate) fn adopt(self, folder: &Path, newcomer: &Newcomer) -> Result<Belonging, JoinError> {
         let identity = newcomer.identity(&self.issued.certificates).map_err(BelongingError::from)?;
         KeyFolder::open(folder)?.adopt(&self.secrets)?;
@@ -148,7 +151,7 @@ impl Outfit {
     }
 }
 
-/// Keeps a confined box office in certificates. Runs until it is dropped.
+/// Renews a confined box office's certificate periodically. Runs until dropped.
 pub async fn keep_reporting(net: Arc<Net>, views: Arc<Views>, own: Newcomer) {
     renew_certificate(&net, &views, &own).await;
 }
@@ -191,7 +194,7 @@ async fn report(net: &Net, own: &Newcomer, peer: NodeId, address: SocketAddr) ->
 }
 
 fn take(net: &Net, own: &Newcomer, issued: Issued) -> Result<(), BelongingError> {
-    // Each is taken: whether the last one is due would depend on this machine's clock.
+    // Always install the new certificate. Checking whether the old one is due would rely on the local clock.
     let identity = own.identity(&issued.certificates)?;
     net.identity.replace(identity.clone())?;
     net.belonging.keep(&identity)?;

@@ -1,4 +1,5 @@
-//! What the homes of a node share: what every node knows, the way to other homes, and each other.
+//! State shared by a node's replicas: cached public data, the client for other leaders, and the replicas
+//! themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -32,27 +33,27 @@ use crate::following::{self, Asked, follow};
 use crate::replica::{Clock, Failure, Replica};
 use crate::workers::Workers;
 
-/// How long a command or a query may be on its way to another group's home.
+/// Timeout for a command or query sent to another group's leader.
 const REQUEST_MAX: Duration = Duration::from_secs(8);
-/// How long other groups are asked for an account that its address's own group does not have. People who sign up wait for it: a
-/// group without a home must not keep them.
+/// Timeout for looking up an e-mail address in groups other than that of its shard. Sign-ups wait for this
+/// lookup, so a group without a leader must not block them.
 const ELSEWHERE_MAX: Duration = Duration::from_secs(1);
-/// How long this node waits for its own copy of what it had written elsewhere.
+/// How long to wait for a write made on another node to appear in the local cache.
 const COPY_MAX: Duration = Duration::from_secs(3);
 
-/// See the module.
+/// State shared by all replicas and services of a node.
 pub struct NodeContext {
     /// The catalog in memory.
     pub copy: Arc<CatalogCopy>,
     /// The directory in memory.
     pub views: Arc<Views>,
-    /// Sessions that ended.
+    /// Revoked sessions.
     pub revocations: Arc<Revocations>,
-    /// Fills them.
+    /// Keeps the three caches above up to date.
     pub spread: Arc<Spread>,
-    /// The way to other homes.
+    /// Client for requests to group leaders.
     pub home_client: Arc<HomeClient>,
-    /// How far the moves are that this node's homes carry out.
+    /// Progress of the venue moves that this node coordinates.
     pub moves: Moves,
     /// The background workers of this node and its groups.
     pub workers: Workers,
@@ -60,11 +61,12 @@ pub struct NodeContext {
     price_rule: OnceLock<PriceRule>,
 }
 
-/// Whether the gateway takes a price, in minor units of a currency; if not, why.
+/// Checks whether the payment gateway accepts a price, given in minor units of a currency. The error is the
+/// reason.
 pub type PriceRule = fn(i64, &str) -> Result<(), String>;
 
 impl NodeContext {
-    /// Puts them together.
+    /// Creates a context from its components.
     #[must_use]
     pub fn new(
         copy: Arc<CatalogCopy>,
@@ -86,20 +88,20 @@ impl NodeContext {
         })
     }
 
-    /// Says what the gateway takes. Without it, every price is fine.
+    /// Sets the gateway's price check. Until then, every price is accepted.
     pub fn set_price_rule(&self, rule: PriceRule) {
         self.price_rule.get_or_init(|| rule);
     }
 
-    /// Whether tickets can be paid at a price.
+    /// Checks that the payment gateway accepts a price.
     ///
     /// # Errors
-    /// In words, when the gateway would refuse it.
+    /// The reason, if the gateway would reject it.
     pub fn check_price(&self, minor: i64, currency: &str) -> Result<(), String> {
         self.price_rule.get().map_or(Ok(()), |rule| rule(minor, currency))
     }
 
-    /// What a lone node's home has, without anybody to speak to.
+    /// Creates the context of a standalone node.
     #[must_use]
     pub fn alone(clock: Clock) -> Arc<Self> {
         let (copy, views, revocations) = (Arc::default(), Arc::default(), Arc::default());
@@ -108,13 +110,13 @@ impl NodeContext {
         Self::new(copy, views, revocations, spread, home_client)
     }
 
-    /// The replica of a group that this node holds.
+    /// Returns this node's replica of `group`, if it has one.
     #[must_use]
     pub fn replica(&self, group: GroupId) -> Option<Replica> {
         self.homes.read().get(&group).cloned()
     }
 
-    /// The replicas that this node holds.
+    /// Returns all replicas on this node.
     #[must_use]
     pub fn replicas(&self) -> Vec<Replica> {
         self.homes.read().values().cloned().collect()
@@ -124,21 +126,21 @@ impl NodeContext {
         self.homes.write().insert(replica.id(), replica);
     }
 
-    /// Forgets a replica, which holds on to what is here as long as it is known.
+    /// Unregisters a replica. A registered replica keeps this context alive.
     pub fn remove(&self, group: GroupId) {
         self.homes.write().remove(&group);
     }
 
-    /// The group of an owner.
+    /// Returns the group that owns a partition.
     #[must_use]
     pub fn group(&self, owner: Partition, here: GroupId) -> GroupId {
         owner.group(&self.views.now(), here)
     }
 
-    /// Asks another group's home to carry a command out. `again` says that it may be repeated.
+    /// Sends a command to a group's leader. Set `again` if the command is safe to retry.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn command(&self, group: GroupId, command: Bytes, again: bool) -> Result<Answer, Failure> {
         let deadline = Instant::now() + REQUEST_MAX;
         let response = self.home_client.send(group, &RpcRequest::Command(command), deadline, again).await?;
@@ -159,10 +161,10 @@ impl NodeContext {
         }
     }
 
-    /// Reads something at a group's home.
+    /// Runs a query on a group's leader.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn query<Q: Travels>(&self, group: GroupId, query: Q) -> Result<Q::Answer, Failure> {
         let deadline = Instant::now() + REQUEST_MAX;
         let request = RpcRequest::Query(query.into());
@@ -185,8 +187,8 @@ impl NodeContext {
         }
     }
 
-    /// How a group does: as its home says within so long, and whether that answered; else as this node's replica sees it,
-    /// if there is one.
+    /// Returns a group's status and whether it came from the leader. If the leader does not respond within
+    /// `wait`, falls back to the local replica, if there is one.
     pub async fn group_status(&self, group: GroupId, wait: Duration) -> Option<(GroupStatus, bool)> {
         let request = RpcRequest::Query(Query::GroupStatus);
         let asked = self.home_client.send(group, &request, Instant::now() + wait, true);
@@ -198,20 +200,20 @@ impl NodeContext {
         self.replica(group).map(|replica| (replica.status(), false))
     }
 
-    /// An account, from its home.
+    /// Fetches an account from its group's leader.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn account(&self, here: GroupId, id: AccountId) -> Result<Option<Account>, Failure> {
         let group = self.group(Partition::Shard(id.partition()), here);
         let account = self.query(group, AccountById(id)).await?;
         Ok(account.map(|account| *account))
     }
 
-    /// The account that has an e-mail address, from its home.
+    /// Looks up an account by e-mail address.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If a request fails or times out.
     pub async fn account_by_email(
         &self,
         here: GroupId,
@@ -224,11 +226,11 @@ impl NodeContext {
         }
     }
 
-    /// The account that has an address in another group than the address's own: accounts stay where they are when they get another
-    /// address.
+    /// Looks up an e-mail address in all groups except that of its shard. An account stays in its original
+    /// shard when its e-mail address changes.
     ///
     /// # Errors
-    /// When it is in none that answered, and some did not.
+    /// If no group has the account and at least one did not respond.
     pub async fn account_elsewhere(
         &self,
         here: GroupId,
@@ -252,10 +254,10 @@ impl NodeContext {
         unheard.map_or(Ok(None), Err)
     }
 
-    /// The account that is kept under one of these forms of an address ([`EmailAddress::known_as`]).
+    /// Looks up an account by each of these forms of an e-mail address in turn ([`EmailAddress::known_as`]).
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If a request fails or times out.
     pub async fn account_known_as(
         &self,
         here: GroupId,
@@ -269,28 +271,28 @@ impl NodeContext {
         Ok(None)
     }
 
-    /// What an account follows, from its home.
+    /// Fetches everything that an account follows.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn follows(&self, here: GroupId, account: AccountId) -> Result<Vec<Follow>, Failure> {
         let group = self.group(Partition::Shard(account.partition()), here);
         self.query(group, Follows(account)).await
     }
 
-    /// An account's lists of events, from its home.
+    /// Fetches an account's event lists.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn lists(&self, here: GroupId, account: AccountId) -> Result<Vec<EventList>, Failure> {
         let group = self.group(Partition::Shard(account.partition()), here);
         self.query(group, ListsOf(account)).await
     }
 
-    /// An account's reviews of some events, from the home of all reviews.
+    /// Fetches an account's reviews of `events` from the group that stores all reviews.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn reviews_by(
         &self,
         here: GroupId,
@@ -301,10 +303,10 @@ impl NodeContext {
         self.query(group, ReviewsBy { account, events }).await
     }
 
-    /// At most `limit` orders of an account, the latest first, each from its own home.
+    /// Fetches up to `limit` orders of an account, newest first, each from the group that owns it.
     ///
     /// # Errors
-    /// When one of the homes does not answer.
+    /// If any leader does not respond.
     pub async fn orders_of(
         &self,
         here: GroupId,
@@ -317,10 +319,10 @@ impl NodeContext {
         self.orders(here, &ids).await
     }
 
-    /// Orders, the latest first, each from its own home. Those that are unknown are left out.
+    /// Fetches orders, newest first, each from the group that owns it. Unknown ids are skipped.
     ///
     /// # Errors
-    /// When one of the homes does not answer.
+    /// If any leader does not respond.
     pub async fn orders(
         &self,
         here: GroupId,
@@ -331,10 +333,11 @@ impl NodeContext {
         Ok(orders)
     }
 
-    /// Reads something of performances at their home, also when their venue moves meanwhile. All must be of one group.
+    /// Runs a query about performances, following their venue if it moves. All performances must be in the
+    /// same group as `first`.
     ///
     /// # Errors
-    /// When the home does not answer.
+    /// If the leader does not respond.
     pub async fn query_performances<Q: Travels + Clone>(
         &self,
         here: GroupId,
@@ -344,10 +347,10 @@ impl NodeContext {
         self.query_venue(here, first.partition(), query).await
     }
 
-    /// Asks a venue's home, also when the venue moves meanwhile.
+    /// Runs a query on a venue's home node, following the venue if it moves.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the request fails or times out.
     pub async fn query_venue<Q: Travels + Clone>(
         &self,
         here: GroupId,
@@ -358,7 +361,7 @@ impl NodeContext {
         self.follow(ask).await
     }
 
-    /// Reads something of venues, also when one of them moves meanwhile.
+    /// Runs `ask`, and retries it while a venue is moving.
     async fn follow<T, F: Future<Output = Result<T, Failure>>>(
         &self,
         ask: impl Fn() -> F,
@@ -385,10 +388,10 @@ impl NodeContext {
         Ok(futures_util::future::try_join_all(asked).await?.into_iter().flatten().collect())
     }
 
-    /// Waits until this node knows where a venue is.
+    /// Waits until this node's directory has the venue's placement.
     ///
     /// # Errors
-    /// When the directory's news do not come; nothing was done with the venue then.
+    /// If the placement does not arrive in time. Nothing has been done with the venue in that case.
     pub async fn await_placement(&self, venue: u32) -> Result<(), Failure> {
         let mut changes = self.views.changes();
         let known = async {
@@ -404,8 +407,8 @@ impl NodeContext {
             .map_err(|_elapsed| Failure::NotHome { group: DIRECTORY, home })
     }
 
-    /// Waits until this node's copy of the catalog has what was written elsewhere; for a moment only, since the feed may
-    /// be cut off.
+    /// Waits until the local catalog contains the entities created on another node. Gives up after a short
+    /// time, because the feed may be disconnected.
     pub async fn await_copy(&self, outcome: &Outcome) {
         let Outcome::Created(made) = outcome else { return };
         let mut changes = self.spread.changes();
@@ -440,7 +443,7 @@ fn failed(group: GroupId, reply: Reply) -> Failure {
         Reply::Moved => Failure::Moved { group },
         Reply::Failed(why) if why == Failure::Confined.to_string() => Failure::Confined,
         Reply::Failed(why) => {
-            // Nodes of every version say this in words.
+            // Every version sends this failure as text, so its wording is part of the protocol.
             let mut too_new =
                 (0..=levels::LATEST.0).map(|level| Failure::TooNew { group, level: Level(level) });
             too_new.find(|failure| failure.to_string() == why).unwrap_or_else(|| {

@@ -1,34 +1,34 @@
-//! Following a venue that moves: whoever asks for it meanwhile waits, and asks again where it is sold next.
+//! Retries requests for a venue while it moves, until they reach its new group.
 
 use std::time::Duration;
 
 use marquee_state::directory::Views;
 use tokio::time::Instant;
 
-/// How long who asks for a venue waits while it moves, unless they have a deadline of their own.
+/// How long a request waits for a moving venue, unless it has its own deadline.
 const MOVE_MAX: Duration = Duration::from_secs(6);
-/// How long to wait for news of a venue that moves before its group is asked again: news may be late.
+/// How long to wait for a directory change before retrying anyway, since change events may be late.
 const MOVE_LOOK: Duration = Duration::from_millis(50);
 
-/// What came of asking once.
+/// The outcome of one attempt.
 #[derive(Debug)]
 pub enum Asked<T> {
-    /// There is an answer, or none and no use in asking again.
+    /// A final result: a response, or an error that a retry would not fix.
     Answered(T),
-    /// The venue is on its way to another group, or there already. This is the answer if the time is over.
+    /// The venue is moving or has moved. The value is returned if the deadline has passed.
     Moved(T),
-    /// Nobody answered for a while, and another group may be to be asked by now.
+    /// There was no response for a while. Retry, because the venue may be in another group by now.
     Again,
 }
 
-/// Until when who asks for a venue waits while it moves.
+/// Returns the default deadline for waiting on a moving venue.
 #[must_use]
 pub fn deadline() -> Instant {
     Instant::now() + MOVE_MAX
 }
 
-/// Asks until there is an answer, or the deadline has come for a venue that moves. `ask` looks up each time which group is to be
-/// asked.
+/// Calls `ask` until it has a final result, or until the deadline passes while the venue is moving. `ask`
+/// must look up the venue's group on every call.
 pub async fn follow<T, F: Future<Output = Asked<T>>>(
     views: &Views,
     deadline: Instant,
@@ -36,7 +36,7 @@ pub async fn follow<T, F: Future<Output = Asked<T>>>(
 ) -> T {
     let mut changes = views.changes();
     loop {
-        // Before it is looked up who is to be asked, so that no news is missed after it.
+        // Do this before `ask` looks up the group, so that no later change is missed.
         changes.mark_unchanged();
         match ask().await {
             Asked::Answered(answer) => return answer,

@@ -1,13 +1,13 @@
-//! Brings requests to a group's home, wherever that is just now.
+//! Sends requests to a group's current leader.
 //!
-//! It goes to whom the hints name, follows who says "not me, but them", and goes on to the other replicas when
-//! nobody answers. A hint is a home with its term: the higher term is right. Nodes gossip
-//! of what they are home, and this node's own replicas know. When a newer hint comes while an answer is
-//! awaited, the old home is given up at once and the new one asked: that is what makes a failover short. A home that was
-//! just elected is waited for, here or elsewhere, until it has taken over.
+//! The client first tries the hinted leader and follows redirects. If a node does not respond, it tries the
+//! other replicas. A hint is a leader and its term, and the higher term wins. Hints come from gossip and from
+//! this node's own replicas. If a newer hint arrives while a request is in flight, the client abandons the
+//! old leader immediately and tries the new one, which keeps failovers short. It waits for a newly elected
+//! leader, local or remote, to become ready.
 //!
-//! Requests that may be repeated (they carry a key, or only read) are, until the deadline. The others are not, once they
-//! may have arrived: their fate is unknown then, and that is what the caller is told.
+//! Idempotent requests (reads, and commands with a key) are retried until the deadline. Other requests are
+//! not retried once they may have arrived; the caller gets an "outcome unknown" error instead.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -28,33 +28,34 @@ use marquee_state::directory::Views;
 
 use super::rpc::{self, Envelope, Reply, RpcRequest};
 
-/// How long to wait before the next replica is asked, when one says that it is not home and does not know who is.
+/// Pause before the next attempt when a replica is not the leader and knows of none.
 const HOMELESS_PAUSE: Duration = Duration::from_millis(10);
-/// How long to wait before a node is tried again that cannot be reached.
+/// Pause after a failed attempt to reach a node.
 const UNREACHABLE_PAUSE: Duration = Duration::from_millis(20);
-/// After so long without an answer the other replicas are asked who is home.
+/// Time without a response after which the other replicas are probed for the current leader.
 const PROBE_AFTER: Duration = Duration::from_millis(120);
-/// How long a probe may take.
+/// Timeout for a probe.
 const PROBE_MAX: Duration = Duration::from_millis(500);
-/// After so long the next replica is asked, if the one that was asked is not known to be home.
+/// Time after which the next replica is tried, if the current target is not known to be the leader.
 const GUESS_MAX: Duration = Duration::from_millis(300);
-/// How often it is looked whether this node has taken over, before others are asked.
+/// Number of times to check whether this node is ready as leader before trying other nodes.
 const TAKING_OVER_MAX: u32 = 30;
 
-/// Runs requests on this node, for groups that it is home of.
+/// Runs requests on this node, for the groups that it leads.
 pub trait Local: Send + Sync {
-    /// Whether this node is the group's home.
+    /// Returns whether this node is the group's leader.
     fn is_home(&self, group: GroupId) -> bool;
 
-    /// Runs a request; [`Reply::NotHome`] if this node is not home, or was not to the end.
+    /// Runs a request. Returns [`Reply::NotHome`] if this node is not the leader or loses leadership
+    /// meanwhile.
     fn run(&self, group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse>;
 }
 
-/// An answer, and the rest of its body if that follows.
+/// A reply and, if it is streamed, the rest of its body.
 pub struct RpcResponse {
-    /// The answer.
+    /// The reply.
     pub reply: Reply,
-    /// The frames that follow.
+    /// The remaining frames of a streamed reply.
     pub rest: Option<Box<dyn FrameReceiver>>,
 }
 
@@ -64,28 +65,28 @@ impl From<Reply> for RpcResponse {
     }
 }
 
-/// Why there is no answer.
+/// Error returned when a request gets no definite reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
-    /// Nobody was home until the deadline. Nothing was done.
+    /// No leader was reached before the deadline. The request had no effect.
     #[error("no home of group {0} could be reached in time; nothing was done")]
     NobodyHome(GroupId),
-    /// It may have been done, or be done yet.
+    /// The request may have taken effect, or may still do so.
     #[error("it is not known whether it was done")]
     Unknown,
-    /// The same, and the home said so itself: too few replicas answer it.
+    /// The outcome is unknown, and the leader itself reported that because it lacks a quorum.
     #[error("the home of group {0} hears too few of its replicas; it is not known whether it was done")]
     Undecided(GroupId),
 }
 
-/// The home of a group, as somebody said.
+/// A group's reported leader and its term.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Hint {
     term: u64,
     home: NodeId,
 }
 
-/// See the module.
+/// Client that routes requests to group leaders. See the module documentation.
 pub struct HomeClient {
     node: NodeId,
     transport: Option<Arc<dyn Transport>>,
@@ -94,7 +95,7 @@ pub struct HomeClient {
     hints: Arc<Hints>,
 }
 
-/// Who is said to be home.
+/// The newest leader hint for each group.
 struct Hints {
     by_group: Mutex<BTreeMap<GroupId, Hint>>,
     changed: watch::Sender<u64>,
@@ -112,7 +113,7 @@ impl Hints {
 }
 
 impl HomeClient {
-    /// A client of this node; without a transport it reaches nobody.
+    /// Creates a client for `node`. Without a transport, it can only run requests locally.
     #[must_use]
     pub fn new(node: NodeId, transport: Option<Arc<dyn Transport>>, views: Arc<Views>) -> Arc<Self> {
         Arc::new(Self {
@@ -124,52 +125,53 @@ impl HomeClient {
         })
     }
 
-    /// Whether there are no other nodes to go to.
+    /// Returns whether this is a standalone node.
     #[must_use]
     pub const fn is_lone(&self) -> bool {
         self.transport.is_none()
     }
 
-    /// Says who runs requests on this node. Once, before the first request.
+    /// Sets the handler for local requests. Call it once, before the first request.
     pub fn employ(&self, local: Arc<dyn Local>) {
-        // A second one would be a mistake of who composes the node, and harmless.
+        // A second call would be a harmless wiring mistake.
         let _ = self.local.set(local);
     }
 
-    /// Takes note of who is said to be home.
+    /// Records a leader hint, unless that node may not hold the group.
     pub fn hint(&self, group: GroupId, home: NodeId, term: u64) {
         if self.views.now().may_hold(home, group) {
             self.hints.take(group, home, term);
         }
     }
 
-    /// Lets whoever is on the way look again who is home: this node has taken over, or is not home any more.
+    /// Wakes in-flight requests to recheck the leader. Call it when this node gains or loses leadership.
     pub fn look_again(&self) {
         self.hints.changed.send_modify(|generation| *generation += 1);
     }
 
-    /// Hears whenever somebody else is said to be home of a group.
+    /// Subscribes to changes of the leader hints.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.hints.changed.subscribe()
     }
 
-    /// Who is home of a group, as far as this node knows, and in which term.
+    /// Returns a group's last known leader and its term.
     #[must_use]
     pub fn home_of(&self, group: GroupId) -> Option<(NodeId, u64)> {
         self.hints.by_group.lock().get(&group).map(|hint| (hint.home, hint.term))
     }
 
-    /// Whether this node is home of a group.
+    /// Returns whether this node is the group's leader.
     #[must_use]
     pub fn is_home(&self, group: GroupId) -> bool {
         self.local.get().is_some_and(|local| local.is_home(group))
     }
 
-    /// Brings a request to the group's home and its answer back. `again` says that it may be repeated.
+    /// Sends a request to the group's leader and returns the response. Set `again` if the request is safe to
+    /// retry.
     ///
     /// # Errors
-    /// When there is no answer by the deadline; see [`RpcError`].
+    /// If there is no definite reply by the deadline; see [`RpcError`].
     pub async fn send(
         &self,
         group: GroupId,
@@ -190,7 +192,8 @@ impl HomeClient {
                 match self.judge(&mut trip, self.node, response, again) {
                     Verdict::Done(response) => return Ok(response),
                     Verdict::RpcError => return Err(RpcError::Unknown),
-                    // It names another and is home still: it is handing over, and refuses at once.
+                    // This node redirects but is still the leader: it is transferring leadership. Pause to
+                    // avoid spinning.
                     Verdict::Go if self.is_home(group) => tokio::time::sleep(HOMELESS_PAUSE).await,
                     Verdict::Go => {}
                     Verdict::Wait => tokio::time::sleep(HOMELESS_PAUSE).await,
@@ -232,7 +235,7 @@ impl HomeClient {
         })
     }
 
-    /// Asks one node about its replica of a group, once, whoever is home.
+    /// Sends a request once to a specific node's replica, whether or not it is the leader.
     pub async fn ask(
         &self,
         node: NodeId,
@@ -247,14 +250,14 @@ impl HomeClient {
         asked.ok().map(|response| response.reply)
     }
 
-    /// Whom to ask next: whom the hint names, unless they just failed; else the replicas in turn.
+    /// Picks the next node to try: the hinted leader unless it just failed, otherwise the replicas in turn.
     fn target(&self, trip: &mut Trip) -> Option<NodeId> {
         let hint = self.home_of(trip.group).map(|(home, _term)| home);
         if let Some(home) = hint.filter(|home| *home != self.node && trip.avoid != Some(*home)) {
             return Some(home);
         }
         if hint == Some(self.node) && trip.looked < TAKING_OVER_MAX {
-            // It was elected, and its state is not complete yet.
+            // This node was elected but has not caught up yet.
             trip.looked += 1;
             return None;
         }
@@ -264,7 +267,7 @@ impl HomeClient {
         let known = view.replicas(trip.group);
         let mut others: Vec<_> = known.iter().copied().filter(|replica| *replica != self.node).collect();
         if others.is_empty() {
-            // Nothing is known of the group yet: anybody may know who is home.
+            // The group's replicas are not known yet, but any member may know the leader.
             others = view.members().map(|node| node.id).filter(|node| *node != self.node).collect();
         }
         if others.is_empty() {
@@ -275,8 +278,9 @@ impl HomeClient {
         Some(target)
     }
 
-    /// One trip to one node. It is given up when a newer hint names another, when this node has become home itself, and
-    /// soon if nothing says that the node is home; but a request that cannot be repeated is never given up for a guess.
+    /// Makes one attempt on one node. The attempt is abandoned if a newer hint names another node or this
+    /// node becomes the leader. A retryable request is also abandoned after `GUESS_MAX` if the target is not
+    /// known to be the leader.
     async fn attempt(
         &self,
         transport: &dyn Transport,
@@ -322,7 +326,7 @@ impl HomeClient {
         }
     }
 
-    /// Asks the other replicas who is home; what they say becomes a hint.
+    /// Asks the other replicas for the current leader, and records their replies as hints.
     fn probe(&self, group: GroupId, except: NodeId) {
         let Some(transport) = &self.transport else { return };
         let view = self.views.now();
@@ -350,7 +354,7 @@ impl HomeClient {
                     self.hint(trip.group, *home, *term);
                 }
                 let known = self.home_of(trip.group).map(|(home, _term)| home);
-                // Who says so of itself was elected, and has not taken over yet.
+                // A node that redirects to itself was elected but is not ready yet.
                 trip.avoid = (known != Some(by) || *home != Some(by)).then_some(by);
                 if known.is_some_and(|home| home != by) { Verdict::Go } else { Verdict::Wait }
             }
@@ -358,7 +362,7 @@ impl HomeClient {
                 trip.in_doubt = true;
                 if again { Verdict::Wait } else { Verdict::RpcError }
             }
-            // Whose the venue is then, who sent the request must look up.
+            // On `Moved`, the caller must look up the venue's new group.
             Reply::Moved
             | Reply::Answer(_)
             | Reply::Found(_)
@@ -372,17 +376,17 @@ impl HomeClient {
     }
 }
 
-/// How far a request has come.
+/// The retry state of one request.
 struct Trip {
     group: GroupId,
     tried: usize,
-    /// How often it was looked whether this node has taken over.
+    /// Number of times this node was checked for readiness as leader.
     looked: u32,
-    /// Who just failed.
+    /// The node that just failed.
     avoid: Option<NodeId>,
-    /// Whether somebody may have acted on it.
+    /// Whether the request may have taken effect.
     in_doubt: bool,
-    /// Whether a home said last that it does not know.
+    /// Whether the last reply was a leader reporting an unknown outcome.
     is_undecided: bool,
 }
 
@@ -414,7 +418,7 @@ async fn exchange(
     };
     let asked = async {
         let mut stream = transport.open(target, Kind::Forward, left).await?;
-        // Whatever hints say: requests have passwords in them, and answers are believed.
+        // Check this regardless of hints: requests contain passwords, and responses are trusted.
         if transport.is_confined(target) && group.0 != target.0 {
             let reason = format!("it is confined, and has no replica of {group}");
             return Err(TransportError::Unreachable { peer: target, reason });

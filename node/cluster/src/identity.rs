@@ -1,10 +1,14 @@
-//! Which cluster a data folder's node belongs to, and as whom.
+//! A node's cluster membership and identity, as stored in its data directory.
 //!
-//! The folder `cluster/` of a data folder has three files, readable by the node's user only: `cluster.json` (the node's
-//! number and where its peers were last), `node.pem` (its certificate and key) and `authority.pem` (the authority that
-//! the whole cluster trusts, with its key). Every full node has the authority's key, so that each renews its own certificate
-//! whoever else is cut off: nodes are peers, and each holds the keys that sign tickets as well. A [confined](crate::confinement)
-//! box office has no `authority.pem`, and the cluster's public keys in `cluster.json`.
+//! The `cluster/` subdirectory has three files, readable only by the node's user:
+//!
+//! - `cluster.json`: the node id and the last known peer addresses.
+//! - `node.pem`: the node's certificate and key.
+//! - `authority.pem`: the cluster's certificate authority (CA), including its key.
+//!
+//! Every full node has the CA key, so it can renew its own certificate while disconnected. Full nodes are
+//! equally trusted, and each also holds the ticket signing keys. A [confined](crate::confinement) box office
+//! has no `authority.pem`, and stores the cluster's public keys in `cluster.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,11 +27,11 @@ use zeroize::Zeroizing;
 
 use crate::confinement::ClusterKeys;
 
-/// A node's place in its cluster, as its data folder has it.
+/// A node's cluster membership, loaded from its data directory.
 pub struct Belonging {
     folder: PathBuf,
     kept: Mutex<Kept>,
-    /// Held while the file is written: several have something to remember.
+    /// Serializes writes to the file, which several tasks update.
     writing: Mutex<()>,
     authority: Option<ClusterAuthority>,
     identity: NodeIdentity,
@@ -38,47 +42,48 @@ struct Kept {
     cluster: String,
     node: u64,
     peers: BTreeMap<u64, SocketAddr>,
-    /// How long round trips to peers took, in microseconds.
+    /// Round-trip times to peers, in microseconds.
     #[serde(default)]
     round_trips_us: BTreeMap<u64, u64>,
-    /// Counts the node's starts, so that its peers know the latest from those before.
+    /// Number of times the node has started, so that peers can tell the current run from earlier ones.
     #[serde(default)]
     starts: u64,
-    /// The number of the files that the node has its promises in.
+    /// Id of the storage files that hold the node's Raft votes and log.
     #[serde(default)]
     files: Option<u64>,
-    /// The nodes that the cluster went on without: they are shut out, whatever they say.
+    /// Nodes that the cluster has given up on. Their connections are always rejected.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     lost: BTreeSet<u64>,
-    /// The latest start, as the node's certificate tells it.
+    /// The latest start, as recorded in the node's certificate.
     #[serde(default)]
     start: Option<KeptStart>,
-    /// The starts in which peers were met last.
+    /// The latest known start of each peer.
     #[serde(default)]
     met: BTreeMap<u64, Start>,
-    /// Why the peers do not take this node any more.
+    /// The reason peers reject this node, if they do.
     #[serde(default)]
     barred: Option<Barring>,
-    /// What a confined box office has in place of the cluster's secrets.
+    /// The cluster's public keys, which a confined box office has instead of the secrets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     confined: Option<ClusterKeys>,
-    /// The confined box offices: groups are opened before the directory is read.
+    /// Ids of the confined box offices. Stored here because groups are opened before the directory is read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     offices: BTreeSet<u64>,
 }
 
-/// A node's latest start, as it remembers it.
+/// The stored record of a node's latest start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptStart {
-    /// Which.
+    /// The start's number and nonce.
     pub start: Start,
-    /// Whether a peer knows of it. If none does, the next start is the same one: else a copy that is started again and again
-    /// would become the latest.
+    /// Whether a peer has seen this start. If not, the next start reuses it. Otherwise, repeatedly restarting
+    /// a stale copy would make it look like the newest.
     pub is_known: bool,
 }
 
 impl KeptStart {
-    /// The start after the last one, by a nonce that no other has; the first has a number of its own.
+    /// Returns the start that follows `last`, using a unique `nonce`. The first start gets the number
+    /// `first`.
     #[must_use]
     pub const fn after(last: Option<Self>, first: u64, nonce: u64) -> Self {
         let start = match last {
@@ -90,12 +95,12 @@ impl KeptStart {
     }
 }
 
-/// Why the peers of a node do not take it any more, for good.
+/// The reason peers permanently reject a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Barring {
-    /// It was removed, or the cluster went on without it.
+    /// The node was removed, or the cluster was recovered without it.
     Removed,
-    /// Its folder is an older copy of the node's, or a second one.
+    /// Its data directory is a stale or duplicate copy.
     Outdated,
 }
 
@@ -111,36 +116,36 @@ impl fmt::Display for Barring {
     }
 }
 
-/// Why a folder's belonging cannot be read or made.
+/// Error returned when the membership files cannot be read, created or used.
 #[derive(Debug, thiserror::Error)]
 pub enum BelongingError {
-    /// The file system refuses.
+    /// A file operation failed.
     #[error("cannot use {}: {source}", path.display())]
     Io {
-        /// Which file or folder.
+        /// The affected file or directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// A file is there and holds something else.
+    /// A file is malformed.
     #[error("{} is damaged: {reason}; let the node join anew, with an empty data folder", path.display())]
     Damaged {
-        /// Which file.
+        /// The malformed file.
         path: PathBuf,
-        /// What is wrong.
+        /// Description of the problem.
         reason: String,
     },
-    /// The folder belongs to a cluster already.
+    /// The data directory already belongs to a cluster.
     #[error("{} belongs to node {node} of the cluster {cluster:?} already; a node that starts anew takes another data folder", path.display())]
     Taken {
-        /// Which folder.
+        /// The directory.
         path: PathBuf,
-        /// Of which cluster.
+        /// The cluster's name.
         cluster: String,
-        /// As which node.
+        /// The node's id in that cluster.
         node: NodeId,
     },
-    /// The storage is not the node's own.
+    /// The storage files are not the ones that this node had before.
     #[error(
         "{} does not hold the files that {node} had: they were lost or replaced. It has forgotten what it promised to its \
          peers and must not come back under its number. Run `marquee cluster remove {node}` on another node, then join \
@@ -148,35 +153,35 @@ pub enum BelongingError {
         path.display()
     )]
     ForeignFiles {
-        /// Which folder.
+        /// The data directory.
         path: PathBuf,
-        /// Whose it was.
+        /// The node that it belonged to.
         node: NodeId,
     },
-    /// The peers do not take the node any more.
+    /// Peers permanently reject this node.
     #[error(
         "{}: {why}. What it has is still there for `marquee ledger` and `marquee export`; to get a node back, run \
          `marquee cluster remove {node}` on another one, then join with an empty data folder",
         path.display()
     )]
     Barred {
-        /// Which folder.
+        /// The data directory.
         path: PathBuf,
-        /// Whose it was.
+        /// The node that it belonged to.
         node: NodeId,
-        /// Why.
+        /// The reason for the rejection.
         why: Barring,
     },
-    /// A certificate cannot be made or read.
+    /// A certificate cannot be issued or parsed.
     #[error(transparent)]
     Trust(#[from] TrustError),
 }
 
 impl Belonging {
-    /// What a data folder says; none if it belongs to no cluster.
+    /// Loads the membership from a data directory. Returns `None` if it belongs to no cluster.
     ///
     /// # Errors
-    /// When files are missing or damaged.
+    /// If files are missing or corrupt.
     pub fn read(data_dir: &Path) -> Result<Option<Self>, BelongingError> {
         let folder = data_dir.join("cluster");
         let path = folder.join(CLUSTER);
@@ -195,19 +200,19 @@ impl Belonging {
         Ok(Some(Self { folder, kept: Mutex::new(kept), writing: Mutex::default(), authority, identity }))
     }
 
-    /// Makes a cluster with the folder's node as its first.
+    /// Creates a cluster with this node as its first member.
     ///
     /// # Errors
-    /// When the folder belongs to a cluster already, or cannot be written.
+    /// If the directory already belongs to a cluster or cannot be written.
     pub fn found(data_dir: &Path, cluster: &str, lifetime: Duration) -> Result<Self, BelongingError> {
         let authority = ClusterAuthority::create(cluster, SystemTime::now())?;
         Self::begin(data_dir, authority, NodeId(1), (&[], &BTreeSet::new()), lifetime)
     }
 
-    /// Makes a cluster anew, out of a node of one that is lost. Nodes of that one are shut out.
+    /// Creates a new cluster from a node of a lost one. The `lost` nodes are permanently rejected.
     ///
     /// # Errors
-    /// When the folder belongs to a cluster already, or cannot be written.
+    /// If the directory already belongs to a cluster or cannot be written.
     pub fn begin_anew(
         data_dir: &Path,
         cluster: &str,
@@ -219,10 +224,10 @@ impl Belonging {
         Self::begin(data_dir, authority, node, (&[], lost), lifetime)
     }
 
-    /// Makes the folder's node one of a cluster that exists.
+    /// Stores this node's membership in an existing cluster.
     ///
     /// # Errors
-    /// When the folder belongs to a cluster already, or cannot be written.
+    /// If the directory already belongs to a cluster or cannot be written.
     pub fn adopt(
         data_dir: &Path,
         authority_pem: &str,
@@ -234,7 +239,7 @@ impl Belonging {
         Self::begin(data_dir, authority, node, (peers, &BTreeSet::new()), lifetime)
     }
 
-    /// Makes the folder's node a confined box office of a cluster that exists.
+    /// Stores this node's membership in an existing cluster as a confined box office.
     pub(crate) fn adopt_confined(
         data_dir: &Path,
         identity: NodeIdentity,
@@ -276,44 +281,44 @@ impl Belonging {
             write(&folder.join(AUTHORITY), authority.to_pem().as_bytes())?;
         }
         write(&folder.join(NODE), identity.to_pem().as_bytes())?;
-        // Last, since it is what makes the folder a member's.
+        // Write `cluster.json` last, because its presence marks the directory as a member's.
         let belonging =
             Self { folder, kept: Mutex::new(kept), writing: Mutex::default(), authority, identity };
         belonging.save()?;
         Ok(belonging)
     }
 
-    /// The cluster's name.
+    /// Returns the cluster's name.
     #[must_use]
     pub fn cluster(&self) -> &str {
         self.identity.cluster()
     }
 
-    /// The node's number.
+    /// Returns the node's id.
     #[must_use]
     pub fn node(&self) -> NodeId {
         NodeId(self.kept.lock().node)
     }
 
-    /// Who issues the cluster's certificates; none on a confined box office.
+    /// Returns the cluster's CA, or `None` on a confined box office.
     #[must_use]
     pub const fn authority(&self) -> Option<&ClusterAuthority> {
         self.authority.as_ref()
     }
 
-    /// Whether the node is a box office without the cluster's secrets.
+    /// Returns whether the node is a confined box office, which lacks the cluster's secrets.
     #[must_use]
     pub const fn is_confined(&self) -> bool {
         self.authority.is_none()
     }
 
-    /// The cluster's public keys as a confined box office heard them last; none on other nodes.
+    /// Returns the cluster's public keys as last received by a confined box office, or `None` on a full node.
     #[must_use]
     pub fn cluster_keys(&self) -> Option<ClusterKeys> {
         self.kept.lock().confined.clone()
     }
 
-    /// Remembers the cluster's public keys, on a confined box office.
+    /// Stores the cluster's public keys on a confined box office.
     pub(crate) fn remember_cluster_keys(&self, keys: ClusterKeys) -> Result<(), BelongingError> {
         if self.cluster_keys().as_ref() == Some(&keys) {
             return Ok(());
@@ -322,13 +327,13 @@ impl Belonging {
         self.save()
     }
 
-    /// Whether a node is remembered as a confined box office.
+    /// Returns whether `node` is recorded as a confined box office.
     #[must_use]
     pub fn knows_office(&self, node: NodeId) -> bool {
         self.kept.lock().offices.contains(&node.0)
     }
 
-    /// Remembers a confined box office, and shuts it out from the next start on if it was removed.
+    /// Records a confined box office. If it was removed, it is rejected from the next start on.
     pub(crate) fn remember_office(&self, node: NodeId, is_removed: bool) -> Result<(), BelongingError> {
         let is_news = {
             let mut kept = self.kept.lock();
@@ -337,42 +342,43 @@ impl Belonging {
         if is_news { self.save() } else { Ok(()) }
     }
 
-    /// Keeps a certificate for the next start.
+    /// Stores a certificate for the next start.
     pub(crate) fn keep(&self, identity: &NodeIdentity) -> Result<(), BelongingError> {
         write(&self.folder.join(NODE), identity.to_pem().as_bytes())
     }
 
-    /// Which of the node's starts this is.
+    /// Returns the node's current start.
     pub(crate) fn start(&self) -> Option<Start> {
         self.kept.lock().start.map(|kept| kept.start)
     }
 
-    /// The node's certificate and key, as they were read.
+    /// Returns the node's certificate and key, as loaded from disk.
     #[must_use]
     pub const fn identity(&self) -> &NodeIdentity {
         &self.identity
     }
 
-    /// Where peers were last.
+    /// Returns the last known peer addresses.
     #[must_use]
     pub fn peers(&self) -> Vec<(NodeId, SocketAddr)> {
         self.kept.lock().peers.iter().map(|(node, address)| (NodeId(*node), *address)).collect()
     }
 
-    /// Counts this start of the node; tells the count, which no earlier start had.
+    /// Increments the start counter and returns its new value.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn count_start(&self) -> Result<u64, BelongingError> {
         self.kept.lock().starts += 1;
         self.save()?;
         Ok(self.kept.lock().starts)
     }
 
-    /// Makes the certificate of this start, by a nonce that no other has: its clock may be another one than at the last start.
+    /// Issues the certificate for this start, using a unique `nonce`. The old one is not reused, because the
+    /// clock may have changed since the last start.
     ///
     /// # Errors
-    /// When it cannot be made or written.
+    /// If the certificate cannot be issued or written.
     pub fn identify(&self, nonce: u64, lifetime: Duration) -> Result<NodeIdentity, BelongingError> {
         {
             let mut kept = self.kept.lock();
@@ -382,11 +388,11 @@ impl Belonging {
         self.renew(Validity::starting(SystemTime::now(), lifetime))
     }
 
-    /// Gives this start a higher number, to be told to the peers: a copy of the folder that was made before is older than the node
-    /// from then on.
+    /// Increments the current start's number, to be announced to peers. Any earlier copy of the data
+    /// directory then counts as stale.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn count_on(&self) -> Result<Option<Start>, BelongingError> {
         let counted = self.kept.lock().start.as_mut().map(|last| {
             last.start.number += 1;
@@ -396,10 +402,10 @@ impl Belonging {
         Ok(counted)
     }
 
-    /// Notes that a peer knows of this start.
+    /// Records that a peer has seen the current start.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn note_known(&self) -> Result<(), BelongingError> {
         if let Some(start) = &mut self.kept.lock().start {
             start.is_known = true;
@@ -407,50 +413,50 @@ impl Belonging {
         self.save()
     }
 
-    /// The starts in which peers were met last.
+    /// Returns the latest known start of each peer.
     #[must_use]
     pub fn met(&self) -> BTreeMap<NodeId, Start> {
         self.kept.lock().met.iter().map(|(node, start)| (NodeId(*node), *start)).collect()
     }
 
-    /// Remembers the starts in which peers were met last.
+    /// Stores the latest known start of each peer.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn remember_met(&self, met: &BTreeMap<NodeId, Start>) -> Result<(), BelongingError> {
         self.kept.lock().met = met.iter().map(|(node, start)| (node.0, *start)).collect();
         self.save()
     }
 
-    /// Refuses a node that its peers do not take any more.
+    /// Checks that peers have not permanently rejected this node.
     ///
     /// # Errors
-    /// [`BelongingError::Barred`] if so.
+    /// [`BelongingError::Barred`] if they have.
     pub fn check_barred(&self) -> Result<(), BelongingError> {
         let barred = self.kept.lock().barred;
         barred.map_or(Ok(()), |why| Err(self.barred(why)))
     }
 
-    /// Remembers that its peers do not take the node any more.
+    /// Records that peers permanently reject this node.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn bar(&self, why: Barring) -> Result<(), BelongingError> {
         self.kept.lock().barred = Some(why);
         self.save()
     }
 
-    /// What a node says that its peers do not take any more.
+    /// Returns the error to report when peers permanently reject this node.
     #[must_use]
     pub fn barred(&self, why: Barring) -> BelongingError {
         let path = self.folder.parent().unwrap_or(&self.folder).to_owned();
         BelongingError::Barred { path, node: self.node(), why }
     }
 
-    /// Makes sure that the storage is the one that the node has had since its first start. `files` is its number.
+    /// Checks that the storage id `files` is the one that the node has had since its first start.
     ///
     /// # Errors
-    /// [`BelongingError::ForeignFiles`] when it is another; or when it cannot be written.
+    /// [`BelongingError::ForeignFiles`] if it differs, or an I/O error if the file cannot be written.
     pub fn check_files(&self, files: u64) -> Result<(), BelongingError> {
         let known = *self.kept.lock().files.get_or_insert(files);
         if known != files {
@@ -460,25 +466,25 @@ impl Belonging {
         self.save()
     }
 
-    /// The nodes that the cluster went on without.
+    /// Returns the nodes that the cluster has given up on.
     #[must_use]
     pub fn lost(&self) -> BTreeSet<NodeId> {
         self.kept.lock().lost.iter().copied().map(NodeId).collect()
     }
 
-    /// Notes that the cluster goes on without these nodes.
+    /// Records that the cluster has given up on `nodes`.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn lose(&self, nodes: &BTreeSet<NodeId>) -> Result<(), BelongingError> {
         self.kept.lock().lost.extend(nodes.iter().map(|node| node.0));
         self.save()
     }
 
-    /// Remembers where peers are.
+    /// Stores the peer addresses.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn remember(&self, peers: &[(NodeId, SocketAddr)]) -> Result<(), BelongingError> {
         let peers: BTreeMap<_, _> = peers.iter().map(|(node, address)| (node.0, *address)).collect();
         {
@@ -491,17 +497,17 @@ impl Belonging {
         self.save()
     }
 
-    /// How long round trips to peers took when that was remembered last.
+    /// Returns the stored round-trip times to peers.
     #[must_use]
     pub fn round_trips(&self) -> BTreeMap<NodeId, Duration> {
         let kept = self.kept.lock();
         kept.round_trips_us.iter().map(|(node, took)| (NodeId(*node), Duration::from_micros(*took))).collect()
     }
 
-    /// Remembers how long round trips to peers take.
+    /// Stores the round-trip times to peers.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn remember_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), BelongingError> {
         let microseconds = |took: &Duration| u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         self.kept.lock().round_trips_us =
@@ -509,10 +515,11 @@ impl Belonging {
         self.save()
     }
 
-    /// Issues the node's next certificate and keeps it. A confined box office goes on with the one that it was issued.
+    /// Issues and stores the node's next certificate. A confined box office cannot issue one, and keeps its
+    /// existing certificate.
     ///
     /// # Errors
-    /// When it cannot be made or written.
+    /// If the certificate cannot be issued or written.
     pub fn renew(&self, validity: Validity) -> Result<NodeIdentity, BelongingError> {
         let Some(authority) = &self.authority else { return Ok(self.identity.clone()) };
         let start = self.kept.lock().start;
@@ -543,7 +550,7 @@ fn secret(path: &Path) -> Result<Zeroizing<String>, BelongingError> {
     read.map_err(|source| BelongingError::Io { path: path.to_owned(), source })
 }
 
-/// Writes beside and renames, so that a power cut leaves no half a file.
+/// Writes a temporary file and renames it, so that a power failure cannot leave a partial file.
 fn write(path: &Path, content: &[u8]) -> Result<(), BelongingError> {
     let draft = path.with_extension("draft");
     let written = || {

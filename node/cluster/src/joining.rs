@@ -1,12 +1,13 @@
-//! How a node becomes one of the cluster.
+//! The protocol for joining a cluster.
 //!
-//! The newcomer asks a member, whose certificate it checks against the token's fingerprint, with the token's secret and
-//! what it says of itself. The member has the directory admit it and answers with the node's number, the cluster's
-//! authority, and the secrets that all nodes share. The newcomer issues its own certificate with them. With a token for a box office, it
-//! gets what [`confinement`](super::confinement) allows instead.
+//! The joining node connects to a member and verifies its certificate against the fingerprint in the token.
+//! It sends the token's secret and a description of itself. The member registers it in the directory, and
+//! responds with a node id, the cluster's CA and the shared secrets. The new node then issues its own
+//! certificate. With a box office token, it instead receives the credentials described in
+//! [`confinement`](super::confinement).
 //!
-//! A token is good once. Who did not get the answer can ask again for a minute, by the key that it showed the first time
-//! (see [`newcomer`](super::newcomer)), and until it has started.
+//! A token is single-use. If the response is lost, the node can retry with the same key (see
+//! [`newcomer`](super::newcomer)) for one minute, as long as it has not started yet.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -30,17 +31,17 @@ use super::newcomer::{Newcomer, Proof};
 use super::rpc;
 use crate::replica::{Failure, Replica};
 
-/// How long a newcomer waits for its answer.
+/// Timeout for a join request.
 const DEADLINE: Duration = Duration::from_secs(15);
 
 #[derive(Serialize, Deserialize)]
 struct Question {
     secret: JoinSecret,
     facts: NodeFacts,
-    /// Who may take over the group that the node founds.
+    /// Failover mode of the group that the node founds.
     #[serde(default)]
     group: GroupKind,
-    /// By what it is known when it asks again. Nodes of format 1 have none, and do not ask for it.
+    /// Identifies the node when it retries. Nodes of format 1 neither send nor require it.
     #[serde(default)]
     proof: Option<Proof>,
 }
@@ -60,24 +61,24 @@ struct Welcome {
     peers: Vec<(NodeId, SocketAddr)>,
 }
 
-/// Why a node did not join.
+/// Error returned when a node fails to join.
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
-    /// The member cannot be reached, or is none of the token's cluster.
+    /// The member is unreachable or does not belong to the token's cluster.
     #[error("the member at {address} did not answer: {source}")]
     Transport {
-        /// Whom was asked.
+        /// The member's IP address and port.
         address: SocketAddr,
-        /// What happened.
+        /// The transport error.
         source: TransportError,
     },
-    /// The cluster does not want the node; the words say why.
+    /// The cluster rejected the node, for the given reason.
     #[error("the cluster refuses: {0}")]
     Refused(String),
-    /// The answer is of another version.
+    /// The response cannot be decoded, probably because of a version mismatch.
     #[error("the member's answer cannot be read; let both nodes run the same version")]
     Unreadable,
-    /// The data folder cannot be written.
+    /// The data directory already belongs to a cluster or cannot be written.
     #[error(transparent)]
     Belonging(#[from] BelongingError),
     /// The shared keys cannot be written.
@@ -85,12 +86,12 @@ pub enum JoinError {
     Keys(#[from] KeyError),
 }
 
-/// Lets the node of these settings join the cluster of a token, through the member at an address. What it was told is in
-/// its data folder then.
+/// Joins the token's cluster through the member at `address`, and stores the received credentials in the data
+/// directory.
 ///
 /// # Errors
-/// When it is refused, or nobody answers; the data folder belongs to no cluster then. If the answer was lost, the same token
-/// is good for the same data folder for another minute.
+/// If the node is rejected or gets no response. The data directory is then not a member's. If the response
+/// was lost, the same token and data directory can be used again for one minute.
 pub async fn join(
     settings: &Settings,
     facts: NodeFacts,
@@ -125,8 +126,8 @@ pub async fn join(
     Ok(belonging)
 }
 
-/// Answers newcomers, and confined box offices that ask for their next certificate, which lives for `lifetime`. A node that is
-/// confined itself answers neither.
+/// Serves join requests, and certificate renewals for confined box offices. Issued certificates are valid for
+/// `lifetime`. A confined node serves neither.
 pub fn welcome_newcomers(net: &Net, replica: Replica, keys: KeyFolder, lifetime: Duration) {
     let (belonging, quic) = (Arc::clone(&net.belonging), Arc::clone(&net.quic));
     net.switch.on_stream(Kind::Join, move |from, stream| {
@@ -156,7 +157,7 @@ pub fn welcome_newcomers(net: &Net, replica: Replica, keys: KeyFolder, lifetime:
     });
 }
 
-/// What a newcomer is given, or why it is refused.
+/// Handles a join request. Returns the node's credentials or the reason for rejecting it.
 async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Result<Answer, String> {
     let Question { secret, facts, group, proof } =
         rpc::read(question).ok_or("the question cannot be read; let both nodes run the same version")?;
@@ -165,7 +166,7 @@ async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Resu
         proof.check(issuer.authority.fingerprint(), &token).ok_or("the newcomer's key is not its own")
     };
     let newcomer = proof.map(checked).transpose()?;
-    // Without a home that tells, what every level understands is asked.
+    // If the leader does not report its feature level, use the command that every level supports.
     let level = replica.status_of(DIRECTORY).await.map_or(Level::FIRST, |status| status.level);
     let answered = match (newcomer.filter(|_key| level >= levels::NEWCOMER_KEYS), facts.clone()) {
         (Some(key), facts) => {
@@ -175,7 +176,7 @@ async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Resu
             replica.directory(Some(once(&token, &name)), Command::Join { token, facts, group }).await
         }
     };
-    // The newcomer does not know what its token is for.
+    // The joining node does not know its token's type, so try it as a box office token.
     if let (Ok(Err(Refusal::UnknownToken)), Some(key)) = (&answered, newcomer)
         && level >= levels::OFFICES
     {
@@ -195,7 +196,7 @@ async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Resu
     })))
 }
 
-/// The number that the directory gave a newcomer, or why it gave none.
+/// Extracts the new node's id from the directory's response, or the reason for the rejection.
 fn joined(
     answered: Result<Result<Outcome, Refusal>, Failure>,
     name: &str,
@@ -224,8 +225,8 @@ fn peers_of(replica: &Replica, node: NodeId) -> Vec<(NodeId, SocketAddr)> {
     view.members().filter(|known| known.id != node).map(|known| (known.id, known.facts.quic)).collect()
 }
 
-/// A key by which the log answers a newcomer the first time, and nobody after it: the first level would answer whoever has
-/// its name.
+/// Returns an idempotency key that only succeeds for the first request. Without it, feature level 1 would
+/// admit any later caller with the same token and node name.
 pub fn once(token: &TokenHash, name: &str) -> Key {
     let mut id = [0; 16];
     blake3::Hasher::new().update(b"join").update(token).update(name.as_bytes()).finalize_xof().fill(&mut id);

@@ -1,7 +1,7 @@
-//! What every group allows, changed for all of them.
+//! Changes the sales limits of all groups.
 //!
-//! Limits are state of each group. Whoever changes them asks every group's home; one that does not answer keeps what it had,
-//! which is told, and is asked again when the operator repeats the change.
+//! Each group stores its own limits, so a change is sent to every leader. A group that does not respond keeps
+//! its old limits and is reported; the operator can repeat the change.
 
 use futures_util::future::join_all;
 use marquee_ledger::{Command, Limits, Refusal};
@@ -9,28 +9,28 @@ use marquee_replication::GroupId;
 
 use crate::replica::{Failure, Replica};
 
-/// What is to be changed; what is not named stays.
+/// A change of limits. Fields that are `None` keep their value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LimitsChange {
-    /// The most places in one hold.
+    /// Maximum seats in one hold.
     pub places_per_hold: Option<u32>,
-    /// The most holds a buyer may have at a time; 0 for no limit.
+    /// Maximum concurrent holds per buyer; 0 means no limit.
     pub holds_per_buyer: Option<u32>,
 }
 
-/// Why a group has the limits that it had.
+/// The reason a group's limits were not changed.
 #[derive(Debug, thiserror::Error)]
 pub enum Unchanged {
-    /// The group's home gave no answer.
+    /// The request to the group's leader failed.
     #[error(transparent)]
     Failed(#[from] Failure),
-    /// The limits cannot be.
+    /// The ledger rejected the limits as invalid.
     #[error(transparent)]
     Refused(#[from] Refusal),
 }
 
 impl LimitsChange {
-    /// The limits after the change.
+    /// Returns `limits` with this change applied.
     #[must_use]
     pub fn of(self, limits: Limits) -> Limits {
         Limits {
@@ -41,7 +41,7 @@ impl LimitsChange {
     }
 }
 
-/// The limits of each group before a change and, unless that is only planned, after it.
+/// Applies `change` to each group and returns the resulting limits. With `is_plan`, only computes them.
 pub async fn change(
     replica: &Replica,
     groups: impl IntoIterator<Item = GroupId>,

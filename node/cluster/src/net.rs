@@ -23,81 +23,83 @@ use super::identity::{Belonging, BelongingError};
 use super::pace::Pace;
 use super::wan::Distant;
 
-/// The pause between two exchanges of gossip.
+/// Interval between gossip rounds.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);
-/// How often a node compares its copy of the feed with a peer's; what changes is told at once.
+/// Interval between anti-entropy comparisons of the feed with a peer. New changes are broadcast immediately.
 const FEED_INTERVAL: Duration = Duration::from_millis(500);
-/// How often a node tells how busy it is.
+/// Interval between load updates.
 const LOAD_INTERVAL: Duration = Duration::from_secs(5);
-/// How often a node that runs is told from copies of its folder.
+/// Interval between increments of the start number, which distinguishes a running node from copies of its
+/// data directory.
 const COUNT_ON: Duration = Duration::from_secs(60);
-/// Under which key it tells.
+/// Gossip key for the node's current start.
 const START_KEY: &str = "start";
-/// Under which key it proves that: gossip passes through confined box offices, and a forged start would bar a node for good.
+/// Gossip key for the MAC of the start. Gossip passes through confined box offices, and a forged start would
+/// permanently lock a node out.
 const START_PROOF_KEY: &str = "start-proof";
-/// The same for the addresses that customers are sent to.
+/// Gossip key for the MAC of the node's public IP addresses.
 pub(crate) const ADDRESSES_PROOF_KEY: &str = "addresses-proof";
-/// An address that nobody has (RFC 5737): the way there is the way out.
+/// A reserved documentation address (RFC 5737), used to find the default route.
 const ANYWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1)), 9);
-/// Memory for the feed's file.
+/// Cache size of the feed's database.
 const FEED_CACHE_BYTES: usize = 64 << 20;
 
-/// See the module.
+/// A node's running cluster networking.
 pub struct Net {
-    /// What this node is in which cluster.
+    /// This node's cluster membership.
     pub belonging: Arc<Belonging>,
     /// The certificate in use.
     pub identity: Arc<IdentityStore>,
-    /// The way to peers.
+    /// The transport to peers.
     pub transport: Arc<dyn Transport>,
-    /// The same, for what only it can tell.
+    /// The underlying QUIC transport, for features that [`Transport`] does not expose.
     pub quic: Arc<QuicTransport>,
-    /// Who takes what arrives.
+    /// Dispatches incoming messages and streams to their handlers.
     pub switch: Arc<Switch>,
-    /// Who is there.
+    /// Tracks which nodes are alive.
     pub membership: Membership,
-    /// What nodes say of themselves.
+    /// Key-value metadata that each node publishes about itself.
     pub gossip: Gossip,
-    /// What all nodes know.
+    /// Replicates public data to all nodes.
     pub feed: Feed,
-    /// The way to other replicas of groups.
+    /// The network for Raft traffic.
     pub network: Arc<GroupNetwork>,
-    /// How long round trips to peers take.
+    /// Measured round-trip times to peers.
     pub pace: Pace,
-    /// Where peers reach this node.
+    /// The IP address and port at which peers reach this node.
     pub address: SocketAddr,
     tasks: TaskTracker,
     stopping: CancellationToken,
 }
 
-/// Which nodes answer, as far as this node knows: a hint, that decides nothing by itself.
+/// This node's view of which nodes are alive. It is only a hint and never decides anything by itself.
 pub trait Presence: Send + Sync {
-    /// This node.
+    /// Returns this node's id.
     fn own(&self) -> NodeId;
 
-    /// Whether a node answers; this one does.
+    /// Returns whether a node is alive. Always true for this node.
     fn is_alive(&self, node: NodeId) -> bool;
 
-    /// The highest level of rules that a node knows; none while it is not heard.
+    /// Returns the highest feature level that a node supports, or `None` if it has not been heard from.
     fn level_of(&self, node: NodeId) -> Option<Level>;
 }
 
-/// Why a node does not connect to its cluster.
+/// Error returned when cluster networking fails to start.
 #[derive(Debug, thiserror::Error)]
 pub enum NetError {
-    /// The data folder's certificate cannot be used.
+    /// The certificate in the data directory is unusable.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// The data folder cannot be written.
+    /// The data directory cannot be written.
     #[error(transparent)]
     Belonging(#[from] BelongingError),
-    /// The port cannot be listened on.
+    /// The cluster port cannot be bound.
     #[error("{0}; choose another network.listen")]
     Bind(#[from] BindError),
-    /// It is not known where peers reach the node.
+    /// The address to advertise to peers cannot be determined.
     #[error("this machine has no address that others could reach: {source}; say network.advertise")]
     Unreachable {
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The feed's file cannot be opened.
@@ -106,10 +108,10 @@ pub enum NetError {
 }
 
 impl Net {
-    /// Connects a node. Must be called within a runtime.
+    /// Starts cluster networking. Must be called within a Tokio runtime.
     ///
     /// # Errors
-    /// When something of it cannot be opened; nothing is running then.
+    /// If a component fails to start. Nothing is left running.
     pub fn start(
         settings: &Settings,
         network: &NodeNetwork,
@@ -203,7 +205,7 @@ impl Net {
         Ok(net)
     }
 
-    /// Runs until the net is closed.
+    /// Spawns a background task that is cancelled when networking stops.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let stopping = self.stopping.clone();
         self.tasks.spawn(async move {
@@ -214,7 +216,7 @@ impl Net {
         });
     }
 
-    /// How a node does, as far as this node knows; none if it was never seen since the start.
+    /// Returns a node's liveness, or `None` if it has not been seen since startup.
     #[must_use]
     pub fn liveness(&self, node: NodeId) -> Option<Liveness> {
         if node == self.belonging.node() {
@@ -223,13 +225,13 @@ impl Net {
         self.membership.members().borrow().get(&node).map(|member| member.state)
     }
 
-    /// The nodes that answer, as far as this node knows; itself is one of them.
+    /// Returns whether a node is considered alive. Always true for this node.
     #[must_use]
     pub fn is_alive(&self, node: NodeId) -> bool {
         node == self.belonging.node() || answers(&self.membership, node)
     }
 
-    /// The other nodes that answer.
+    /// Returns the other live nodes.
     #[must_use]
     pub fn others(&self) -> Vec<NodeId> {
         let members = self.membership.members();
@@ -256,12 +258,13 @@ impl Net {
         });
     }
 
-    /// Whether a full node has said something of itself: a box office can gossip in anybody's name.
+    /// Checks the MAC `shown` to verify that a full node published `said`. A box office could forge gossip
+    /// for any node.
     pub(crate) fn is_proved(&self, node: NodeId, said: &str, shown: Option<&String>) -> bool {
         gossip_secret(&self.belonging).is_some_and(|secret| shown == Some(&proof(&secret, node, said)))
     }
 
-    /// Remembers in which starts peers were met, and that they know of this one.
+    /// Starts the tasks that persist each peer's latest start, and whether peers have seen this node's.
     fn keep_starts(&self, views: Arc<Views>) {
         let (belonging, mut met) = (Arc::clone(&self.belonging), self.quic.starts().watch());
         self.spawn(tell_known(Arc::clone(&self.belonging), self.membership.clone()));
@@ -272,7 +275,7 @@ impl Net {
             loop {
                 for (node, said) in told.borrow_and_update().iter() {
                     let Some((start, secret)) = said.get(START_KEY).zip(secret.as_ref()) else { continue };
-                    // Nodes of earlier versions prove nothing, and live with no confined box office.
+                    // Older versions send no MAC, but their clusters have no confined box office either.
                     let view = views.now();
                     let is_among_equals = !view.nodes().is_empty() && view.offices().is_empty();
                     if is_among_equals || said.get(START_PROOF_KEY) == Some(&proof(secret, *node, start)) {
@@ -294,7 +297,7 @@ impl Net {
         });
     }
 
-    /// Tells the others how busy this machine is, now and then.
+    /// Periodically gossips this machine's load.
     fn tell_load(&self) {
         let gossip = self.gossip.clone();
         self.spawn(async move {
@@ -310,8 +313,8 @@ impl Net {
         });
     }
 
-    /// Tells the transport where the directory's nodes are, forgets those that were removed, and remembers all for the next
-    /// start.
+    /// Keeps the transport's peer addresses in sync with the directory, drops removed nodes, and persists the
+    /// addresses for the next start.
     fn keep_addresses(&self, views: Arc<Views>) {
         let (belonging, transport) = (Arc::clone(&self.belonging), Arc::clone(&self.transport));
         let membership = self.membership.clone();
@@ -334,7 +337,7 @@ impl Net {
                 let removed = view.nodes().values().filter(|node| node.status == NodeStatus::Removed);
                 for gone in removed.filter(|node| node.id != own) {
                     has_news |= told.remove(&gone.id).is_some() || transport.address(gone.id).is_some();
-                    // Also one whose address is not known: it may dial.
+                    // Drop it even if its address is unknown, because it may connect to this node.
                     transport.forget(gone.id);
                 }
                 for office in view.offices().keys().filter(|node| **node != own) {
@@ -359,7 +362,7 @@ impl Net {
         });
     }
 
-    /// Says goodbye and stops what works in the background. Groups still reach their replicas.
+    /// Stops the background tasks and announces the departure to peers. Raft traffic continues.
     pub async fn stop(&self) {
         self.stopping.cancel();
         self.tasks.close();
@@ -367,12 +370,12 @@ impl Net {
         self.membership.leave().await;
     }
 
-    /// Closes the feed and the transport, after the groups.
+    /// Closes the feed and the transport. Call it after closing the groups.
     pub async fn close(&self) {
         self.feed.close().await;
         self.gossip.close().await;
         self.transport.close().await;
-        // Who answers holds what it answers from, which holds the transport.
+        // Break the reference cycle: handlers hold state that holds the transport.
         self.switch.clear();
     }
 }
@@ -391,7 +394,8 @@ impl Presence for Net {
     }
 }
 
-/// Counts on while the node runs, and tells its peers: what is written first is what a copy of the folder has.
+/// Periodically increments the start number and gossips it. It is written to disk first, so peers never know
+/// a higher number than the data directory has.
 async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
     loop {
         tokio::time::sleep(COUNT_ON).await;
@@ -409,7 +413,7 @@ async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
     }
 }
 
-/// What full nodes prove their starts and addresses by.
+/// Returns the key with which full nodes authenticate their gossiped starts and IP addresses.
 fn gossip_secret(belonging: &Belonging) -> Option<SecretKey> {
     let authority = belonging.authority()?.to_pem();
     Some(SecretKey::new(blake3::derive_key("marquee 2026 starts in gossip", authority.as_bytes())))
@@ -419,7 +423,7 @@ fn proof(secret: &SecretKey, node: NodeId, said: &str) -> String {
     blake3::keyed_hash(secret, format!("{node} {said}").as_bytes()).to_hex()[..32].to_owned()
 }
 
-/// Notes that this start is known, as soon as a peer answers.
+/// Records that this start is known to peers, as soon as one is alive.
 async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
     let mut members = membership.members();
     let is_met = |members: &BTreeMap<NodeId, Member>| {
@@ -432,7 +436,7 @@ async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
     }
 }
 
-/// Whether a peer answers, as far as the membership knows.
+/// Returns whether the membership protocol considers a peer alive.
 #[must_use]
 pub fn answers(membership: &Membership, peer: NodeId) -> bool {
     membership.members().borrow().get(&peer).is_some_and(|member| match member.state {
@@ -441,19 +445,19 @@ pub fn answers(membership: &Membership, peer: NodeId) -> bool {
     })
 }
 
-/// The address of a host and port that an operator wrote.
+/// Resolves a `host:port` string.
 ///
 /// # Errors
-/// When nobody has the name.
+/// If the string is malformed or the host name does not resolve.
 pub fn resolve(address: &str) -> io::Result<SocketAddr> {
     address.to_socket_addrs()?.next().ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))
 }
 
-/// Where peers reach a node: what it says of itself; else where it listens, and if that is everywhere, the address that its
-/// packets towards somebody come from.
+/// Returns the address at which peers reach this node: `advertise` if set, otherwise `listen`. A wildcard IP
+/// address is replaced by the source address of the route to `towards`.
 ///
 /// # Errors
-/// When there is no way there.
+/// If there is no such route.
 pub fn reached_at(
     advertise: Option<ListenAddress>,
     mut listen: SocketAddr,
@@ -463,7 +467,7 @@ pub fn reached_at(
         return Ok(said.socket_addr());
     }
     if listen.ip().is_unspecified() {
-        // Connecting a UDP socket sends nothing; the system only chooses the address.
+        // Connecting a UDP socket sends no packets; it only selects the source address.
         let any = if towards.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
         let socket = UdpSocket::bind(any)?;
         socket.connect(towards)?;
@@ -472,7 +476,7 @@ pub fn reached_at(
     Ok(listen)
 }
 
-/// How busy this machine is, in thousandths of all its processors, over the last minute; none where the system does not say.
+/// Returns the one-minute load average per processor in thousandths, or `None` if it is unavailable.
 fn load_permille() -> Option<u16> {
     let text = std::fs::read_to_string("/proc/loadavg").ok()?;
     let waiting: f64 = text.split_whitespace().next()?.parse().ok()?;

@@ -1,10 +1,11 @@
-//! What a newcomer proves itself by.
+//! The key pair that authenticates a joining node.
 //!
-//! The answer to a newcomer has every key of the cluster, and may be lost on its way. So that it can be given again, and to
-//! nobody else, the newcomer makes a key pair before it asks, and keeps it in its data folder until it has joined. Its
-//! question has the public key and a signature that names the cluster and the token: it is good for no other.
+//! A join response contains all of the cluster's keys, and it may get lost. To let the cluster resend it to
+//! the same node and no other, the node generates a key pair first and keeps it in its data directory until
+//! it has joined. The request contains the public key and a signature bound to one cluster and one token.
 //!
-//! A confined box office keeps the key: its certificates are for it, and it asks for the next one by it.
+//! A confined box office keeps this key permanently: its certificates are issued for it, and it signs renewal
+//! requests with it.
 
 use std::path::Path;
 
@@ -15,9 +16,9 @@ use marquee_state::directory::{NewcomerKey, TokenHash};
 use marquee_state::keys::{KeyError, KeyFolder};
 use serde::{Deserialize, Serialize};
 
-/// What is signed begins with this, so that no other signature can pass for one of a newcomer.
+/// Domain separation prefix, so that no other signature is valid as a join proof.
 const DOMAIN: &[u8] = b"marquee newcomer v1\0";
-/// The folder of the key, beside those that a member shares.
+/// Subdirectory for the key, separate from the cluster's shared keys.
 const FOLDER: &str = "joining";
 
 /// A node that has not joined yet.
@@ -26,7 +27,7 @@ pub struct Newcomer {
     key: SigningKey,
 }
 
-/// That a newcomer has the private key of a public one.
+/// A signature proving possession of the private key for `key`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Proof {
     key: NewcomerKey,
@@ -34,45 +35,45 @@ pub struct Proof {
 }
 
 impl Newcomer {
-    /// The newcomer of a data folder, with the key that it made when it asked first.
+    /// Loads the join key from a data directory, generating it on first use.
     ///
     /// # Errors
-    /// When the key cannot be read or made.
+    /// If the key cannot be read or created.
     pub fn open(data_dir: &Path) -> Result<Self, KeyError> {
         let folder = KeyFolder::named(data_dir, FOLDER)?;
         let secret = folder.secret("newcomer")?;
         Ok(Self { folder, key: SigningKey::from_bytes(&secret) })
     }
 
-    /// Its proof for a token.
+    /// Signs a proof for `token`.
     #[must_use]
     pub fn prove(&self, token: &JoinToken) -> Proof {
         self.sign(token.fingerprint(), &token.secret_hash())
     }
 
-    /// Its identity, by the certificates that a member issued for its key.
+    /// Builds the node's identity from the certificates that a member issued for this key.
     pub(crate) fn identity(&self, certificates: &str) -> Result<NodeIdentity, TrustError> {
         NodeIdentity::from_issued(certificates, self.key.as_bytes())
     }
 
-    /// Its proof for what has this hash.
+    /// Signs a proof for the message with this hash.
     pub(crate) fn sign(&self, cluster: Fingerprint, hash: &[u8; 32]) -> Proof {
         let key = self.key.verifying_key().to_bytes();
         let signature = self.key.sign(&message(cluster, hash, &key));
         Proof { key, signature: Bytes::copy_from_slice(&signature.to_bytes()) }
     }
 
-    /// Forgets the key, of which there is no use once the node has joined.
+    /// Deletes the key, which a full node does not need after joining.
     ///
     /// # Errors
-    /// When it cannot be removed.
+    /// If it cannot be deleted.
     pub fn forget(self) -> Result<(), KeyError> {
         self.folder.remove()
     }
 }
 
 impl Proof {
-    /// The newcomer's public key, if it has the private one and speaks of this cluster and this token.
+    /// Returns the public key if the signature is valid for this cluster and token.
     #[must_use]
     pub fn check(&self, cluster: Fingerprint, token: &TokenHash) -> Option<NewcomerKey> {
         let key = VerifyingKey::from_bytes(&self.key).ok()?;
@@ -102,7 +103,7 @@ mod tests {
         let stolen = Proof { key: [3; 32], ..proof };
         assert_eq!(stolen.check(cluster, &token.secret_hash()), None);
 
-        // It is the same when it asks again, and another once that was forgotten.
+        // A retry uses the same key. After deletion, a new one is generated.
         let again = Newcomer::open(folder.path()).unwrap();
         assert_eq!(again.prove(&token).check(cluster, &token.secret_hash()), key);
         again.forget().unwrap();

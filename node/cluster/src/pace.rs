@@ -1,13 +1,13 @@
-//! How long round trips to peers take, and when a group's replicas lose patience with a silent home by that.
+//! Measures round-trip times to peers and adapts each group's Raft timeouts to them.
 //!
-//! Each node goes by its own round trips: as home it waits for answers, as a replica for beats and as a candidate for votes,
-//! and all of these are between itself and another member. They are looked at every second. A group's *reach* is the
-//! longest round trip that its timeouts are made for, one of a few steps, so that it rarely changes: it grows when a
-//! member was farther away than that for half a minute without a break, and shrinks by one step when all were nearer than the
-//! next lower one for as long. A peer that does not answer says nothing of either.
+//! Each node uses its own measurements, sampled once a second, because everything it waits for
+//! (acknowledgments, heartbeats, votes) travels between itself and another member. A group's *reach* is the
+//! longest round trip that its timeouts allow for. It takes one of a few discrete steps, so that it rarely
+//! changes. It grows when a member has been farther away for 30 consecutive seconds, and shrinks by one step
+//! when all members have been within the next lower step for as long. An unresponsive peer causes neither.
 //!
-//! The replicas of a group change one after the other, whoever is home last: it hands over first. Until then its beats come
-//! as rarely as before, and those who are a step less patient must not doubt it.
+//! Replicas change their timeouts one at a time. The leader goes last and transfers leadership first. Until
+//! then it keeps its old heartbeat interval, so a follower that is one step lower must not time out on it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -21,40 +21,41 @@ use tokio::time::Instant;
 use super::net::Net;
 use crate::replica::Replica;
 
-/// How often round trips are looked at.
+/// Interval between samples.
 const LOOK: Duration = Duration::from_secs(1);
-/// How many looks decide.
+/// Number of consecutive samples needed for a change.
 const LOOKS: usize = 30;
-/// The steps of a group's reach, in milliseconds.
+/// The possible values of a group's reach, in milliseconds.
 const STEPS_MS: [u64; 9] = [0, 25, 50, 100, 150, 250, 400, 550, 700];
-/// The timeouts have so much room by themselves: up to here nothing is added for the way.
+/// Round trips up to this long fit within the base timeouts.
 const NEAR: Duration = Duration::from_millis(10);
-/// What a round trip between regions takes at the most, where none has been measured yet.
+/// Assumed round-trip time between regions before any measurement.
 const WAN_ROUND_TRIP: Duration = Duration::from_millis(250);
-/// How long each replica has for its change before the next one begins.
+/// Time allotted to each replica's change before the next one starts.
 const TURN: Duration = Duration::from_secs(10);
-/// A replica that is no more entries behind is near enough to become home.
+/// Maximum lag, in log entries, of a replica that may receive leadership.
 const LAG_MAX: u64 = 64;
 
-/// Round trips to peers. See the module.
+/// Recent round-trip times to peers.
 pub struct Pace {
     transport: Arc<dyn Transport>,
-    /// What peers were taken for before they were measured.
+    /// Round-trip times saved by the previous run, used until new ones are measured.
     before: BTreeMap<NodeId, Duration>,
-    /// What a peer is taken for that was never measured.
+    /// Round-trip time assumed for a peer that was never measured.
     unknown: Duration,
     seen: Mutex<BTreeMap<NodeId, VecDeque<Duration>>>,
 }
 
 impl Pace {
-    /// Nothing is measured yet; `before` is what an earlier run remembers, `wan` whether peers are to be taken for far away.
+    /// Creates a tracker without samples. `before` has the times saved by the previous run. With `wan`,
+    /// unmeasured peers are assumed to be far away.
     #[must_use]
     pub fn new(transport: Arc<dyn Transport>, before: BTreeMap<NodeId, Duration>, wan: bool) -> Self {
         let unknown = if wan { WAN_ROUND_TRIP } else { Duration::ZERO };
         Self { transport, before, unknown, seen: Mutex::default() }
     }
 
-    /// Looks how long round trips to these peers take just now.
+    /// Samples the current round-trip time to each of `peers`.
     pub fn look(&self, peers: impl IntoIterator<Item = NodeId>) {
         let mut seen = self.seen.lock();
         let mut before = std::mem::take(&mut *seen);
@@ -67,14 +68,15 @@ impl Pace {
                     }
                     looks.push_back(round_trip);
                 }
-                // What comes after a break is another way, perhaps.
+                // The route may be different after a disconnection.
                 None => looks.clear(),
             }
             seen.insert(peer, looks);
         }
     }
 
-    /// The timeouts with which a group of these other members opens: none if it is not known who they are.
+    /// Returns the initial timeouts for a group with these other members. Pass an empty slice if they are
+    /// unknown.
     #[must_use]
     pub fn at_first(&self, others: &[NodeId]) -> Timeouts {
         let seen = self.seen.lock();
@@ -89,7 +91,7 @@ impl Pace {
         timeouts(step(reach.unwrap_or(self.unknown)))
     }
 
-    /// The timeouts that fit better than these, if others do.
+    /// Returns timeouts that fit the measurements better than `than`, if there are any.
     #[must_use]
     pub fn better(&self, than: Timeouts, others: &[NodeId]) -> Option<Timeouts> {
         let seen = self.seen.lock();
@@ -105,7 +107,8 @@ impl Pace {
         (step(at_most) <= lower).then(|| timeouts(lower))
     }
 
-    /// What is to be remembered: the shortest round trip to each peer lately, or before.
+    /// Returns the times to save: the shortest recent round trip to each peer, or else the previously saved
+    /// value.
     #[must_use]
     pub fn remembered(&self) -> BTreeMap<NodeId, Duration> {
         let seen = self.seen.lock();
@@ -121,13 +124,13 @@ fn steps() -> impl Iterator<Item = Duration> {
     STEPS_MS.into_iter().map(Duration::from_millis)
 }
 
-/// The lowest step that a round trip fits.
+/// Returns the lowest step that covers `round_trip`.
 fn step(round_trip: Duration) -> Duration {
     let last = Duration::from_millis(STEPS_MS[STEPS_MS.len() - 1]);
     steps().find(|step| round_trip <= NEAR.max(*step)).unwrap_or(last)
 }
 
-/// Gives the node's groups better timeouts when there are any. Runs until it is dropped.
+/// Keeps the timeouts of this node's replicas adapted to the measurements. Runs until dropped.
 pub async fn keep(net: Arc<Net>, homes: impl Fn() -> Vec<Replica>) {
     let own = net.belonging.node();
     let mut turns = Turns::default();
@@ -144,7 +147,8 @@ pub async fn keep(net: Arc<Net>, homes: impl Fn() -> Vec<Replica>) {
             if let Some(better) = turns.look(replica.id(), now, better, wait) {
                 change(&net, &replica, better).await;
                 if replica.group().timeouts() == better {
-                    // All others, and whoever is home twice, since it hands over first.
+                    // Allow one turn for each other voter, and two for the leader, which transfers leadership
+                    // first.
                     let voters = u32::try_from(others.len() + 1).unwrap_or(u32::MAX);
                     turns.rest(replica.id(), TURN * (voters + 1));
                 }
@@ -153,20 +157,20 @@ pub async fn keep(net: Arc<Net>, homes: impl Fn() -> Vec<Replica>) {
     }
 }
 
-/// When this node's replicas change their timeouts.
+/// Schedules the timeout changes of this node's replicas.
 #[derive(Default)]
 struct Turns(BTreeMap<GroupId, Turn>);
 
 #[derive(Default)]
 struct Turn {
-    /// Which timeouts are better, and since when.
+    /// The pending timeouts, and since when they have been the better fit.
     due: Option<(Timeouts, Instant)>,
-    /// The replica becomes no less patient before: the others have not changed yet.
+    /// Timeouts are not shortened before this time, so that the other replicas can catch up.
     rests_until: Option<Instant>,
 }
 
 impl Turns {
-    /// The timeouts to change to, once they were better for so long.
+    /// Returns the timeouts to switch to, once they have been the better fit for `wait`.
     fn look(
         &mut self,
         group: GroupId,
@@ -187,14 +191,14 @@ impl Turns {
     }
 }
 
-/// The other voters of a group in which this node votes; nobody, where timeouts do not matter.
+/// Returns the group's other voters. Empty if this node does not vote, since timeouts then do not matter.
 fn others(replica: &Replica, own: NodeId) -> Vec<NodeId> {
     let members = replica.group().members();
     let votes = members.voters.contains(&own);
     members.voters.into_iter().filter(|member| votes && *member != own).collect()
 }
 
-/// Which of a group's replicas this one is in the order in which they change.
+/// Returns this replica's position in the order of changes.
 fn place(replica: &Replica, own: NodeId) -> u32 {
     let is_home = |node: &NodeId| replica.watch().borrow().home == Some(*node);
     let voters = replica.group().members().voters;
@@ -208,7 +212,7 @@ fn place(replica: &Replica, own: NodeId) -> u32 {
 async fn change(net: &Net, replica: &Replica, better: Timeouts) {
     let (id, group) = (replica.id(), replica.group());
     if replica.watch().borrow().home == Some(net.belonging.node()) {
-        // It is handed back when this node has changed: see the steward.
+        // The steward transfers leadership back after this node has changed its timeouts.
         let lags = group.lags();
         let fit = |node: &NodeId| net.is_alive(*node) && lags.get(node).is_some_and(|lag| *lag <= LAG_MAX);
         let voters = group.members().voters.into_iter().filter(|node| *node != net.belonging.node());
@@ -243,7 +247,7 @@ mod tests {
         Duration::from_millis(count)
     }
 
-    /// Round trips as they were seen, the latest last.
+    /// Builds a tracker from samples in milliseconds, oldest first.
     fn pace(seen: &[(NodeId, &[u64])], wan: bool) -> Pace {
         let transport = MemoryNetwork::new().join(NodeId(1), Switch::new());
         let pace = Pace::new(transport, BTreeMap::from([(GONE, milliseconds(40))]), wan);
@@ -332,7 +336,7 @@ mod tests {
     fn a_break_begins_the_looks_anew() {
         let far = vec![80; LOOKS];
         let pace = pace(&[(FAR, &far)], false);
-        // The network in memory has no such node.
+        // The in-memory network has no such node.
         pace.look([FAR]);
         assert_eq!(pace.seen.lock()[&FAR].len(), 0);
         assert_eq!(pace.remembered(), BTreeMap::new());

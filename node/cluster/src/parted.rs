@@ -1,9 +1,9 @@
-//! What a replica alone had answered while its state was not the majority's.
+//! Honors the responses that a replica gave while its state had diverged from the majority.
 //!
-//! Such a replica has taken its state anew, and its own was put aside. If this node was home meanwhile, buyers were answered
-//! from it. So it reads there what they were told, and has the group do its part: an order that the group does not know is
-//! restored, and a payment that it does not know of is settled. Each buyer gets the places, or the money back. What only
-//! a person can decide is told by the log, and the state that has it stays aside.
+//! A diverged replica sets its state aside and replaces it with the majority's. If it was the leader in the
+//! meantime, buyers got responses based on the old state. This module reads that state and brings the group
+//! up to date: it restores unknown orders and records unknown payments. Each buyer gets the seats or a
+//! refund. Cases that need an operator are logged, and the old state is then kept.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,24 +20,24 @@ use marquee_state::levels;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 
-/// How often is looked for states that were put aside, and told how this node's replica stands.
+/// Interval for checking for set-aside states and gossiping this replica's status.
 const ROUND: Duration = Duration::from_millis(500);
-/// What the key of a restoration is made of, beside the order and its secret.
+/// Constant mixed with the order's id and secret to form the idempotency key of a restore.
 const KEY: u128 = 0x7265_7374_6f72_6500_0000_0000_0000_0000;
 
-/// Under which key a node tells since which entry its replica of a group has another state than the majority.
+/// Returns the gossip key for the log index at which a node's replica diverged from the majority.
 #[must_use]
 pub fn parted_key(group: GroupId) -> String {
     format!("parted/{group}")
 }
 
-/// Under which key a node tells since which entry the replicas of a group differ, none with a majority.
+/// Returns the gossip key for the log index since which a group's replicas differ without a majority.
 #[must_use]
 pub fn split_key(group: GroupId) -> String {
     format!("split/{group}")
 }
 
-/// Tells the others how this node's replica of a group stands, and settles what it alone had answered. Runs until it is
+/// Gossips this replica's divergence status, and settles the responses it gave while diverged. Runs until
 /// dropped.
 pub async fn look_after(replica: Replica, gossip: Gossip) {
     let worker = replica.worker("divergence-repair");
@@ -61,7 +61,7 @@ async fn report_and_settle(worker: &Worker, replica: &Replica, gossip: &Gossip) 
     }
 }
 
-/// Settles what was put aside; `seen` has what a person must look at.
+/// Settles all set-aside states. `seen` collects those that need an operator.
 async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
     let leftovers = match replica.group().leftovers() {
         Ok(leftovers) => leftovers,
@@ -87,7 +87,7 @@ async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
     }
 }
 
-/// Has the group do what it owes the buyers. Tells whether nothing is left.
+/// Proposes the commands that honor the responses to buyers. Returns whether everything was settled.
 async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure> {
     if leftover.answered < leftover.since {
         return Ok(true);
@@ -135,7 +135,8 @@ async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure>
     Ok(is_all)
 }
 
-/// Whether the state that was put aside has no receipts, scans or sales of branches that the group may lack: nothing restores them.
+/// Returns whether the set-aside state has no receipts, scans or branch sales since the divergence. These
+/// cannot be restored automatically.
 fn are_offices_alike(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure> {
     let snapshot = replica.snapshot()?;
     let aside =
@@ -148,26 +149,27 @@ fn are_offices_alike(replica: &Replica, leftover: &Leftover) -> Result<bool, Fai
     Ok(done.is_empty())
 }
 
-/// What the group owes a buyer for what this replica alone had told them.
+/// The action needed to honor a diverged replica's response to a buyer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Owed {
-    /// It knows as much, or went on from there.
+    /// The group has the same or a later version of the order.
     Nothing,
-    /// It does not know the order.
+    /// The group lacks the order.
     Order {
-        /// The hall's layout when it was placed.
+        /// The hall's layout version when the order was placed.
         layout_version: u32,
     },
-    /// It does not know that the order was paid.
+    /// The group lacks the order's payment.
     Payment {
-        /// The gateway's name for the payment.
+        /// The gateway's id for the payment.
         intent: String,
     },
-    /// It has tickets sold that the buyer was told to have given back. Their money may be back as well, or not.
+    /// An operator must decide: the group still has tickets that the buyer saw cancelled, and they may or may
+    /// not have been refunded.
     Judgement,
 }
 
-/// What is owed for an order that the group has as well.
+/// Returns the action needed for an order that the group also has.
 fn owed(here: &Order, now: &Order) -> Owed {
     let mut tickets = here.tickets.iter().zip(&now.tickets);
     let is_given_back = tickets
@@ -185,17 +187,18 @@ fn owed(here: &Order, now: &Order) -> Owed {
     }
 }
 
-/// What is owed for an order whose number the group does not know. `twin` is the same purchase under the group's own number:
-/// replicas that have parted count differently.
+/// Returns the action needed for an order whose id the group does not know. `twin` is the same purchase under
+/// the group's own id, since diverged replicas allocate different ids.
 ///
-/// Only who was told something here is owed anything. A payment may still be known here alone, but an order that costs
-/// nothing is done when the group has it, when another home answered, or when the buyer has given it back.
+/// Only responses given by this replica need honoring. A paid order always needs action, because the payment
+/// may be recorded only here. A free order needs none if the group has it, another leader responded, or the
+/// buyer cancelled it.
 fn owed_anew(here: &Order, answered: u64, twin: Option<&Order>, layout_version: u32) -> Owed {
     let given_back = here.tickets.iter().filter(|ticket| ticket.status == TicketStatus::Cancelled).count();
-    // Nothing has changed it since it was placed, so that was the entry it names.
+    // If the order is unchanged since it was placed, `changed_at_index` is the entry that placed it.
     let is_as_placed = given_back == 0 && here.tickets.iter().all(|ticket| ticket.serial == 0);
     let is_of_another_home = is_as_placed && here.changed_at_index > answered;
-    // A later entry may have meant another buyer's order of the same number.
+    // A later entry may have been meant for another buyer's order with the same id.
     let is_given_back_here = given_back == here.tickets.len() && here.changed_at_index <= answered;
     let is_free = here.payment == PaymentStatus::Free;
     if let Some(twin) = twin.filter(|_twin| is_free) {
@@ -209,12 +212,13 @@ fn owed_anew(here: &Order, answered: u64, twin: Option<&Order>, layout_version: 
     }
 }
 
-/// What tells a purchase, whatever its number: the buyer's first secret, the performance and when the log says it was placed.
+/// Identifies a purchase regardless of its order id: the buyer's first secret, the performance and the log
+/// time of the order.
 fn purchase(order: &Order) -> (u128, u128, u64) {
     (order.first_secret().0, order.performance.0, order.placed_at_ms)
 }
 
-/// The orders that were placed or changed here since the replicas parted, and what the group owes for each.
+/// Returns the orders placed or changed here since the divergence, each with the action it needs.
 fn debts(replica: &Replica, leftover: &Leftover) -> Result<Vec<(Order, Owed)>, Failure> {
     let snapshot = replica.snapshot()?;
     let now = snapshot.ledger()?;
@@ -224,7 +228,7 @@ fn debts(replica: &Replica, leftover: &Leftover) -> Result<Vec<(Order, Owed)>, F
     let twins: BTreeMap<_, _> = since.iter().map(|order| (purchase(order), order)).collect();
     let mut debts = Vec::new();
     for order in aside.orders_since(leftover.since)? {
-        // Another order may have got the same number.
+        // A different order may have been given the same id.
         let known = now.order(order.id)?.filter(|known| known.is_same_purchase(&order));
         let owed = match known {
             Some(known) => owed(&order, &known),
@@ -254,7 +258,8 @@ mod tests {
 
     use super::*;
 
-    /// How an order stands: `placed`, `paid` (with its tickets), `back` (given back and refunded), `lapsed`, `declined`.
+    /// Builds an order in a given state: `placed`, `paid` (with tickets), `back` (cancelled and refunded),
+    /// `lapsed` or `declined`.
     fn order(standing: &str) -> Order {
         let (status, is_paid, ticket) = match standing {
             "placed" => (OrderStatus::AwaitingPayment, false, TicketStatus::Pending),
@@ -340,7 +345,7 @@ mod tests {
     #[test]
     fn only_what_was_answered_here_is_restored() {
         let lost = Owed::Order { layout_version: 1 };
-        // The order was changed last by entry 1.
+        // The order was last changed by entry 1.
         for (here, is_free, answered, twin, expected) in [
             ("paid", true, 1, None, lost.clone()),
             ("paid", true, 1, Some("paid"), Owed::Nothing),

@@ -1,4 +1,5 @@
-//! The nodes of the cluster as a customer can be sent to. Nobody is sent to a box office: it is there for who comes to it.
+//! Lists the cluster's nodes that customers can be routed to. Box offices are excluded, because they serve
+//! only local clients.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -12,20 +13,20 @@ use parking_lot::Mutex;
 use super::net::{ADDRESSES_PROOF_KEY, Net};
 use crate::geo::{Candidate, Candidates, Nodes};
 
-/// How long a list is told without looking again.
+/// How long the node list is cached.
 const FRESH_FOR: Duration = Duration::from_millis(250);
 
-/// See the module.
+/// The routable nodes of a cluster, derived from the directory, membership and gossip.
 pub struct Peers {
     net: Arc<Net>,
     views: Arc<Views>,
     own: Arc<Candidate>,
-    /// What was told last, and when: asked on every request, it may be a moment old.
+    /// The cached list and when it was built. It is read on every request, and may be slightly stale.
     told: Mutex<(Instant, Nodes)>,
 }
 
 impl Peers {
-    /// The nodes of a cluster; `own` is this one.
+    /// Creates the list. `own` describes this node.
     #[must_use]
     pub fn new(net: Arc<Net>, views: Arc<Views>, own: Candidate) -> Self {
         let own = Arc::new(own);
@@ -39,7 +40,7 @@ impl Candidates for Peers {
         self.own.node
     }
 
-    /// The same list as long as nothing changed.
+    /// Returns the same `Arc` as long as nothing has changed.
     fn all(&self) -> Nodes {
         let mut told = self.told.lock();
         if told.0.elapsed() >= FRESH_FOR || told.1.len() == 1 {

@@ -1,7 +1,8 @@
-//! Replicas differ and none has a majority: an operator says whose state is right.
+//! Lets an operator select the correct replica when replicas have diverged and no state has a majority.
 //!
-//! Every replica is told. The one that was named gives its state to the others, which put theirs aside; then there is a majority
-//! again, and the group sells. What one of the others alone had answered is settled as [`parted`](crate::parted) says.
+//! The decision is sent to every replica. The others set their state aside and copy that of the selected one.
+//! This restores a majority, and sales resume. Responses given only by one of the others are settled as
+//! described in [`parted`](crate::parted).
 
 use std::time::Duration;
 
@@ -13,31 +14,31 @@ use crate::answering;
 use crate::context::NodeContext;
 use crate::rpc::{Reply, RpcRequest};
 
-/// How long a replica may take to answer.
+/// Timeout for each replica's reply.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
-/// Why nothing was decided.
+/// The reason the decision was not applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Undecided {
-    /// The replica that is to be right does not answer.
+    /// The selected replica is unreachable.
     #[error("{0} does not answer, so that nobody could take its state")]
     Silent(NodeId),
-    /// There is a majority, or nobody differs.
+    /// A majority exists, or the replicas have not diverged.
     #[error("{0} does not lack a majority: there is nothing to decide")]
     Settled(GroupId),
 }
 
-/// Tells all replicas of a group whose state is right. Gives those that did not answer: they compare with the others when they
-/// are back.
+/// Notifies all replicas of a group that node `right` has the correct state. Returns the unreachable ones,
+/// which compare their state when they return.
 ///
 /// # Errors
-/// See [`Undecided`]; nothing changed then.
+/// See [`Undecided`]. Nothing was changed.
 pub async fn reconcile(
     context: &NodeContext,
     group: GroupId,
     right: NodeId,
 ) -> Result<Vec<NodeId>, Undecided> {
-    // First the one that gives, so that it does when it is asked.
+    // Notify the selected replica first, so that it is ready to serve its state.
     match tell(context, group, right, right).await {
         Some(true) => {}
         Some(false) => return Err(Undecided::Settled(group)),
@@ -50,7 +51,7 @@ pub async fn reconcile(
     Ok(silent.map(|(node, _silent)| node).collect())
 }
 
-/// Tells one replica; gives whether there was something to decide, if it answers.
+/// Notifies one replica. Returns whether it had a divergence to resolve, or `None` if it did not answer.
 async fn tell(context: &NodeContext, group: GroupId, node: NodeId, right: NodeId) -> Option<bool> {
     let (request, deadline) = (RpcRequest::Reconcile { right }, Instant::now() + ANSWER_MAX);
     let asked = context.home_client.ask(node, group, &request, deadline);

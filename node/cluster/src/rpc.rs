@@ -1,8 +1,8 @@
-//! What travels between nodes to be answered at a group's home.
+//! The RPC protocol for requests to a group's leader.
 //!
-//! A request is one frame on a stream of [`Kind::Forward`](marquee_replication::transport::Kind): a version byte and an
-//! [`Envelope`] with named fields. The first frame that comes back is a version byte and a [`Reply`]; the body of a long
-//! HTTP answer, and the news of a performance's seats, follow in frames of their own.
+//! A request is one frame on a stream of [`Kind::Forward`](marquee_replication::transport::Kind): a version
+//! byte followed by an [`Envelope`] with named fields. The first response frame is a version byte followed by
+//! a [`Reply`]. Long HTTP bodies and seat updates follow in further frames.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -15,151 +15,151 @@ use serde::{Deserialize, Serialize};
 
 use super::queries::{Found, Query};
 
-/// The version of the protocol.
+/// The protocol version.
 const VERSION: u8 = 1;
 
-/// A request with its address.
+/// A request with its target group and timeout.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The group whose home is to answer.
+    /// The group whose leader should answer.
     pub group: GroupId,
-    /// How long who sent it waits, in milliseconds.
+    /// The sender's timeout, in milliseconds.
     pub wait_ms: u64,
-    /// What is asked.
+    /// The request itself.
     #[serde(rename = "errand")]
     pub request: RpcRequest,
 }
 
-/// What is asked.
+/// A request from another node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum RpcRequest {
     /// A command, encoded for the log.
     Command(Bytes),
-    /// Something to read.
+    /// A read query.
     Query(Query),
-    /// A request of a client.
+    /// A forwarded HTTP request.
     Http(HttpRequest),
-    /// Who is home? Any replica may answer.
+    /// Asks for the current leader. Any replica may answer.
     WhoIsHome,
-    /// An operator says whose state of the group is right. Each replica takes it for itself; the answer is whether there was
-    /// something to decide.
+    /// An operator's choice of the correct state after a divergence. Each replica handles it locally, and
+    /// replies whether it had a divergence to resolve.
     Reconcile {
-        /// Whose.
+        /// The node with the correct state.
         right: NodeId,
     },
-    /// Plays the loss of the group's box office through. Any replica answers for itself, with a
+    /// Simulates the loss of the group's box office. Any replica runs it locally and replies with a
     /// [`Played`](crate::migration::drill::Played).
     Drill {
-        /// The number of the venue that is taken over.
+        /// The number of the venue to take over.
         venue: u32,
     },
-    /// How the seats of a performance are, and every change of them, for as long as somebody looks.
+    /// Streams a performance's seat availability and all changes to it, until the sender disconnects.
     WatchSeats {
-        /// Which performance.
+        /// The performance to watch.
         performance: PerformanceId,
-        /// The sequence number up to which everything is known.
+        /// The last sequence number that the sender already has.
         after: Option<u64>,
     },
 }
 
-/// How a group does, as one of its replicas sees it; only the home sees all of it.
+/// A group's status as seen by one replica. Only the leader has complete information.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GroupStatus {
-    /// Who is home.
+    /// The current leader.
     pub home: Option<NodeId>,
-    /// How many elections there were.
+    /// The current Raft term.
     pub term: u64,
-    /// Who votes.
+    /// Voting replicas.
     pub voters: BTreeSet<NodeId>,
-    /// Who has the state and does not vote.
+    /// Non-voting replicas.
     pub learners: BTreeSet<NodeId>,
-    /// How many entries each other replica lacks.
+    /// Replication lag of each other replica, in log entries.
     pub lags: BTreeMap<NodeId, u64>,
-    /// The last entry of the log.
+    /// Index of the last log entry.
     pub log_index: u64,
-    /// The last entry in the state.
+    /// Index of the last applied entry.
     pub applied_index: u64,
-    /// The last entry in the state that is on the disk.
+    /// Index of the last applied entry whose state is synced to disk.
     pub durable_index: u64,
-    /// How many commands wait.
+    /// Number of queued commands.
     pub commands_waiting: u64,
-    /// How many commands were applied since the replica was opened.
+    /// Number of commands applied since the replica was opened.
     pub commands: u64,
-    /// Milliseconds since more than half of the voters were last known to follow.
+    /// Milliseconds since a majority of voters last acknowledged the leader.
     pub quorum_silent_ms: Option<u64>,
-    /// How many orders are in conflict, of each venue that was taken over from the group.
+    /// Number of unresolved conflicts for each venue taken over from the group.
     pub conflicts: BTreeMap<u32, u64>,
-    /// The rules that it goes by.
+    /// The group's feature level.
     pub level: Level,
-    /// What it allows, if a command has set it.
+    /// The group's limits, if a command has set them.
     pub limits: Option<Limits>,
-    /// How far its time is ahead of its home's clock, in milliseconds.
+    /// How far the group's time is ahead of its leader's clock, in milliseconds.
     pub time_ahead_ms: u64,
 }
 
-/// A request of a client.
+/// A client's HTTP request, forwarded to another node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HttpRequest {
-    /// Its method.
+    /// The HTTP method.
     pub method: String,
-    /// Its path and query.
+    /// The path and query string.
     pub target: String,
-    /// Its headers.
+    /// The request headers.
     pub headers: Vec<(String, Bytes)>,
-    /// Its body.
+    /// The complete request body.
     pub body: Bytes,
-    /// The client's address.
+    /// The client's IP address.
     pub client: IpAddr,
 }
 
-/// An answer to a client.
+/// The response to a forwarded HTTP request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HttpReply {
-    /// Its status.
+    /// The HTTP status code.
     pub status: u16,
-    /// Its headers.
+    /// The response headers.
     pub headers: Vec<(String, Bytes)>,
-    /// Its body, or the beginning of it.
+    /// The body, or its first chunk.
     pub body: Bytes,
-    /// Whether the rest of the body follows, frame by frame.
+    /// Whether the rest of the body follows in further frames.
     pub is_open: bool,
 }
 
-/// What comes back.
+/// The reply to a request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Reply {
-    /// What a command was answered with, encoded.
+    /// The encoded response to a command.
     Answer(Bytes),
-    /// What was read.
+    /// The result of a query.
     Found(Found),
-    /// What a client is answered with.
+    /// The response to a forwarded HTTP request.
     Http(HttpReply),
-    /// This node is not the group's home, or was not to the end; nothing was done. Here is who might be.
+    /// This node is not the leader, or lost leadership meanwhile. The request had no effect.
     NotHome {
-        /// Who is, as far as this node knows.
+        /// The leader, as far as this node knows.
         home: Option<NodeId>,
-        /// In which term.
+        /// That leader's term.
         term: u64,
     },
-    /// The venue is on its way to another group, or belongs to one. Nothing was done.
+    /// The venue is moving or belongs to another group. The request had no effect.
     Moved,
-    /// The command was or will be carried out, or not: ask again with its key.
+    /// The command may or may not take effect. Retry it with the same idempotency key.
     Unknown,
-    /// Too many commands wait. Nothing was done.
+    /// The command queue is full. The request had no effect.
     Overloaded,
-    /// The command is longer than commands may be. Nothing was done.
+    /// The command exceeds the size limit. The request had no effect.
     TooLarge,
-    /// It cannot be answered; the words are for the log.
+    /// The request failed, with a message for the log.
     Failed(String),
-    /// [`SeatNews`] follow, a frame each, until the home is another or what changed cannot be told any more.
+    /// [`SeatNews`] frames follow, until leadership changes or the changes are no longer available.
     Seats,
-    /// There is no such thing.
+    /// The requested object does not exist.
     Nothing,
 }
 
 impl Reply {
-    /// Whether more frames follow.
+    /// Returns whether more frames follow.
     #[must_use]
     pub const fn is_open(&self) -> bool {
         match self {
@@ -178,35 +178,36 @@ impl Reply {
     }
 }
 
-/// What follows [`Reply::Seats`].
+/// A seat availability update, sent after [`Reply::Seats`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SeatNews {
-    /// All seats; first, unless what changed since the number that was named is known.
+    /// The full availability. Sent first, unless the changes since the requested sequence number are
+    /// available.
     All {
         /// The sequence number.
         seq: u64,
-        /// The status of each seat, as its byte.
+        /// One status byte per seat.
         statuses: Bytes,
-        /// Free places by area.
+        /// Remaining capacity of each area.
         areas: Vec<u32>,
     },
-    /// Seats that changed.
+    /// An incremental update.
     Changed {
-        /// The sequence number of the first change in it.
+        /// The sequence number of the first included change.
         first_seq: u64,
-        /// The sequence number after it.
+        /// The sequence number after applying the update.
         seq: u64,
-        /// Seats with their status, as its byte.
+        /// Changed seats and their status bytes.
         seats: Vec<(u32, u8)>,
-        /// Areas with their free places.
+        /// Changed areas and their remaining capacity.
         areas: Vec<(u16, u32)>,
     },
 }
 
-/// Writes a message of this protocol.
+/// Encodes a message, prefixed with the version byte.
 ///
 /// # Panics
-/// Never: memory takes every byte, and messages have no maps of unknown length.
+/// Never: writing to memory cannot fail, and messages have no maps of unknown length.
 #[must_use]
 #[expect(clippy::expect_used, reason = "see above")]
 pub fn write<T: Serialize>(message: &T) -> Bytes {
@@ -215,7 +216,7 @@ pub fn write<T: Serialize>(message: &T) -> Bytes {
     bytes.into()
 }
 
-/// Reads a message; none if it is of another version or no message.
+/// Decodes a message. Returns `None` if it is malformed or has another version.
 #[must_use]
 pub fn read<T: DeserializeOwned>(frame: &Bytes) -> Option<T> {
     let (version, message) = frame.split_first()?;

@@ -1,4 +1,4 @@
-//! Runs the requests that other nodes send.
+//! Serves RPC requests from other nodes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,20 +14,20 @@ use super::home_client::{Local, RpcResponse};
 use super::rpc::{self, Envelope, Reply, RpcRequest};
 use crate::replica::Failure;
 
-/// How many requests run at once; one more is refused, and its sender goes elsewhere.
+/// Maximum concurrent requests. Further ones are dropped, and their senders try another node.
 const ERRANDS_MAX: usize = 8_192;
-/// How long a request may take, whatever its sender says.
+/// Upper bound on the timeout that a sender may request.
 const WAIT_MAX: Duration = Duration::from_secs(120);
 
-/// Makes of a peer's request for a group the one that is run; none if it is refused.
+/// Filters a peer's request: returns the request to run, or `None` to reject it.
 type Gate = dyn Fn(NodeId, GroupId, RpcRequest) -> Option<RpcRequest> + Send + Sync;
 
-/// Runs whatever arrives at the switch: for transports without certificates, where nobody is confined.
+/// Serves all requests unfiltered. For transports without certificates, where no node is confined.
 pub fn serve(switch: &Switch, local: Arc<dyn Local>) {
     serve_behind(switch, local, Arc::new(|_from, _group, request| Some(request)));
 }
 
-/// Runs what arrives at the switch; of confined box offices, what [`admission`] lets pass.
+/// Serves requests, filtering those from confined box offices through [`admission`].
 pub fn serve_admitted(
     switch: &Switch,
     local: Arc<dyn Local>,
@@ -70,7 +70,7 @@ async fn run(local: &dyn Local, gate: &Gate, from: NodeId, mut stream: Duplex) -
         return stream.sender.finish();
     };
     let wait = Duration::from_millis(wait_ms).min(WAIT_MAX);
-    // Who sent it does not wait any longer; a command that is in the log is carried out all the same.
+    // On timeout the sender has stopped waiting. A command already in the log is still applied.
     let Ok(RpcResponse { reply, rest }) = tokio::time::timeout(wait, local.run(group, request)).await else {
         return Ok(());
     };

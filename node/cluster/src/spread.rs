@@ -1,14 +1,16 @@
-//! What every node knows: the catalog and the directory in memory, filled by this node's own groups and by the feed.
+//! The public data cached on every node: the in-memory catalog and directory, filled from local replicas and
+//! from the feed.
 //!
-//! The same object may come both ways, and in any order. Each carries its version, and only what is higher is taken: so a
-//! replica that lags behind does not bring back what the feed has overtaken. A group's own commits are taken in before
-//! they are answered, so that whoever was answered reads what they wrote.
+//! An object may arrive through both paths, in any order. Only a higher version replaces the cached one, so a
+//! lagging replica cannot undo an update from the feed. Local commits are cached before they are answered, so
+//! callers can read their own writes.
 //!
-//! The feed hears of every commit, and once after each opening of a replica of all that its state has: only then does it
-//! know that what it was told is complete.
+//! Every commit is published to the feed. A replica also publishes its whole public state each time it is
+//! opened; only then does the feed treat the group's data as complete.
 //!
-//! A copy of a confined box office's group tells of that one's venues only. A venue may be in the copy before the directory's news
-//! of it are here: the feed takes nothing of the group for complete then, and hears all of it again when they have come.
+//! A replica of a confined box office's group publishes only that box office's venues. A venue may appear in
+//! the replica before the directory update that permits it. The feed then treats the group's data as
+//! incomplete, and all of it is republished when the update arrives.
 
 #[cfg(test)]
 mod tests;
@@ -32,7 +34,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 
-/// The kinds of the feed's objects. Numbers stay for ever.
+/// Object kinds in the feed. The numbers must never change.
 mod kind {
     pub(super) const VENUE: u8 = 1;
     pub(super) const HALL: u8 = 2;
@@ -49,18 +51,18 @@ mod kind {
     pub(super) const SESSION: u8 = 50;
 }
 
-/// How many places of a performance are free.
+/// A performance's availability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub struct Free {
-    /// Free places.
+    /// Number of available seats.
     pub free: u32,
-    /// All places.
+    /// Total capacity.
     pub capacity: u32,
-    /// Whether the performance takes place.
+    /// Whether the performance is still scheduled.
     pub is_scheduled: bool,
 }
 
-/// See the module.
+/// Keeps a node's caches of public data up to date, and publishes local commits to the feed.
 pub struct Spread {
     copy: Arc<CatalogCopy>,
     views: Arc<Views>,
@@ -68,35 +70,36 @@ pub struct Spread {
     taken: Mutex<BTreeMap<FeedKey, Taken>>,
     free: RwLock<BTreeMap<PerformanceId, Free>>,
     feed: OnceLock<Feed>,
-    /// Which groups this node is home of: their commits are broadcast.
+    /// Whether this node leads each group. Only a leader broadcasts its commits.
     homes: RwLock<BTreeMap<GroupId, bool>>,
     changed: watch::Sender<u64>,
     openings: watch::Sender<BTreeMap<GroupId, Opening>>,
     now_ms: Arc<dyn Fn() -> u64 + Send + Sync>,
 }
 
-/// All that a replica's state has of what every node may know.
+/// The complete public state of a replica.
 pub struct Told<'s> {
-    /// The stamp of its last entry.
+    /// The stamp of the replica's last entry.
     pub stamp: u64,
-    /// Everything but the seat maps.
+    /// All objects except seat maps.
     pub all: &'s [Public],
-    /// Which seat maps there are.
+    /// The hall and version of each seat map.
     pub seat_maps: Vec<(HallId, u32)>,
-    /// The venues of which there may be something here, and which are another group's.
+    /// Venues that belong to another group but may still have data here.
     pub away: BTreeSet<u32>,
 }
 
-/// That a group's state was opened here, or replaced by another replica's.
+/// Records that a replica was opened, or that its state was replaced by another replica's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Opening {
-    /// How many times.
+    /// Number of times this has happened.
     pub count: u64,
-    /// The last entry of the state.
+    /// Index of the last entry in the state.
     pub index: u64,
 }
 
-/// A draft in the feed. Versions that know no drafts skip unknown fields, and would show it; in this wrapping they cannot read it.
+/// Wraps a draft event in the feed so that older versions cannot decode it. They would otherwise ignore the
+/// unknown draft field and show the event.
 #[derive(Serialize, serde::Deserialize)]
 struct Unpublished {
     draft: Arc<catalog::Event>,
@@ -110,7 +113,7 @@ struct Taken {
 }
 
 impl Spread {
-    /// Nothing is known yet.
+    /// Creates an instance that has received no data yet.
     #[must_use]
     pub fn new(
         copy: Arc<CatalogCopy>,
@@ -132,20 +135,20 @@ impl Spread {
         })
     }
 
-    /// Connects to the feed. Once; a lone node has none.
+    /// Connects to the feed. Call it once; a standalone node has no feed.
     pub fn connect(self: &Arc<Self>, feed: Feed) {
         feed.subscribe(Arc::clone(self) as Arc<dyn FeedSink>);
-        // A second feed would be a mistake of who composes the node, and harmless.
+        // A second call would be a harmless wiring mistake.
         let _ = self.feed.set(feed);
     }
 
-    /// The feed, if there is one.
+    /// Returns the feed, if connected.
     #[must_use]
     pub fn feed(&self) -> Option<&Feed> {
         self.feed.get()
     }
 
-    /// Says whether this node is home of a group.
+    /// Records whether this node is a group's leader.
     pub fn set_home(&self, group: GroupId, is_home: bool) {
         self.homes.write().insert(group, is_home);
         if let Some(feed) = self.feed.get() {
@@ -153,30 +156,30 @@ impl Spread {
         }
     }
 
-    /// Hears of everything that is taken in.
+    /// Subscribes to cache updates.
     #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.changed.subscribe()
     }
 
-    /// A version of a hall's seat map, if the feed has it.
+    /// Returns a version of a hall's seat map, if the feed has it.
     #[must_use]
     pub fn seat_map(&self, hall: HallId, version: u32) -> Option<SeatMap> {
         let object = self.feed.get()?.object(&map_key(hall, version))?;
         decode(object.body.as_ref()?)
     }
 
-    /// Hears of every opening of a replica on this node.
+    /// Subscribes to the openings of this node's replicas.
     #[must_use]
     pub fn openings(&self) -> watch::Receiver<BTreeMap<GroupId, Opening>> {
         self.openings.subscribe()
     }
 
-    /// Tells the feed all that a replica's state has as of an entry's stamp. Seat maps never change: those that the feed has are
-    /// not read.
+    /// Publishes a replica's complete public state to the feed. Seat maps are immutable, so those already in
+    /// the feed are not read again.
     ///
     /// # Errors
-    /// What reading a seat map says.
+    /// Any error from `read_map`.
     pub fn publish_all<E>(
         &self,
         group: GroupId,
@@ -189,7 +192,8 @@ impl Spread {
         let object = |key, body| FeedObject { key, group, version: head, body: Some(body) };
         let objects = all.iter().filter_map(|change| Some(object(key_of(change)?, body_of(change)?)));
         let mut state = FeedState { head, objects: objects.collect(), kept: Vec::new() };
-        // What this node knows of a venue that left as this group's is not gone: its new group's news are on their way.
+        // Keep the objects of venues that left this group. They were not deleted, and the new group's updates
+        // are on their way.
         let ours: Vec<FeedKey> = {
             let taken = self.taken.lock();
             let ours = taken.iter().filter(|(key, taken)| taken.group == group && is_of(key, &away));
@@ -212,13 +216,13 @@ impl Spread {
         Ok(())
     }
 
-    /// What is free of a performance, as its home told last.
+    /// Returns a performance's availability, as last published by its home node.
     #[must_use]
     pub fn free(&self, performance: PerformanceId) -> Option<Free> {
         self.free.read().get(&performance).copied()
     }
 
-    /// Tells all nodes what is free of a performance; `term` and `seq` say how current that is.
+    /// Publishes a performance's availability to all nodes. `term` and `seq` order the updates.
     pub fn tell_free(&self, group: GroupId, performance: PerformanceId, term: u64, seq: u64, free: Free) {
         if !self.may_tell(group, &key(kind::PERFORMANCE, performance.0)) {
             return;
@@ -230,13 +234,14 @@ impl Spread {
         }
     }
 
-    /// Whether an object is a group's to tell of. A confined box office believes itself: it may not have heard the directory.
+    /// Returns whether a group may publish an object. A confined box office trusts its own group, because its
+    /// directory may be stale.
     fn may_tell(&self, group: GroupId, key: &FeedKey) -> bool {
         self.feed.get().is_some_and(|feed| feed.node().0 == group.0)
             || self.views.now().office_of(group).is_none_or(|office| is_of(key, &office.venues))
     }
 
-    /// Has all that a replica here has told to the feed again.
+    /// Triggers republishing of a local replica's complete public state.
     fn tell_anew(&self, group: GroupId) {
         self.openings.send_modify(|openings| {
             if let Some(opening) = openings.get_mut(&group) {
@@ -249,7 +254,7 @@ impl Spread {
         self.homes.read().get(&group).copied().unwrap_or(false)
     }
 
-    /// Takes objects in that are higher than what is known; tells which those are.
+    /// Caches the changes whose version is higher than the known one, or equal to it if `or_equal` is set.
     fn take_higher(&self, group: GroupId, changes: Vec<(FeedKey, FeedVersion, Public)>, or_equal: bool) {
         let mut directory = Vec::new();
         let mut catalog = Vec::new();
@@ -267,7 +272,7 @@ impl Spread {
                     Public::SessionEnded { .. } => {}
                 }
             }
-            // Published under the lock, so that what is higher is published last.
+            // Publish while holding the lock, so that higher versions are published last.
             self.copy.publish(catalog.into_iter().filter(|change| {
                 !matches!(change, catalog::Change::SeatMap(..) | catalog::Change::SeatMapGone(..))
             }));
@@ -288,7 +293,7 @@ impl Publisher for Spread {
         let versioned = |change: Public| Some((key_of(&change)?, version(stamp), change));
         let mut changes: Vec<_> = all.into_iter().filter_map(versioned).collect();
         changes.retain(|(key, ..)| self.may_tell(group, key));
-        // What the group had and has no more was removed while this node did not look.
+        // Objects that the group no longer has were deleted while this node was not following it.
         let gone: Vec<FeedKey> = {
             let here: BTreeSet<_> = changes.iter().map(|(key, ..)| key.clone()).collect();
             let taken = self.taken.lock();
@@ -297,7 +302,8 @@ impl Publisher for Spread {
                 key.kind != kind::SEAT_MAP
                     && taken.version < version(stamp)
                     && !here.contains(*key)
-                    // Another group tells of what left, by stamps that may be lower than what this one has by then.
+                    // A moved venue is published by its new group, whose stamps may be lower than this
+                    // group's.
                     && !is_of(key, &away)
             });
             gone.map(|(key, _)| key.clone()).collect()
@@ -394,8 +400,8 @@ impl FeedSink for Spread {
     }
 }
 
-/// The last change of each object, in their order. Several commands of one entry may change the same object, and all of an
-/// entry's changes have its version.
+/// Keeps only the last change of each object, preserving order. Several commands in one entry may change the
+/// same object, and they all share the entry's version.
 fn last_of_each(mut changes: Vec<(FeedKey, FeedVersion, Public)>) -> Vec<(FeedKey, FeedVersion, Public)> {
     let mut seen = BTreeSet::new();
     changes.reverse();
@@ -408,7 +414,7 @@ fn version(index: u64) -> FeedVersion {
     FeedVersion { epoch: 0, index }
 }
 
-/// Whether an object is one of a venue's, of these venues.
+/// Returns whether an object belongs to one of `venues`.
 fn is_of(key: &FeedKey, venues: &BTreeSet<u32>) -> bool {
     let is_venues = matches!(key.kind, kind::VENUE | kind::HALL | kind::SEAT_MAP | kind::PERFORMANCE);
     let id = key.id.get(..16).and_then(|id| id.try_into().ok()).map(u128::from_be_bytes);
@@ -503,7 +509,7 @@ fn body_of(change: &Public) -> Option<Bytes> {
     }
 }
 
-/// The change that an object of the feed is; none if it cannot be read, or is of a kind that this version does not know.
+/// Decodes a feed object into a change. Returns `None` if it is malformed or of an unknown kind.
 fn read(key: &FeedKey, body: Option<&Bytes>) -> Option<Public> {
     use catalog::Change as Of;
     let catalog = |change| Some(Public::Catalog(change));
@@ -513,7 +519,7 @@ fn read(key: &FeedKey, body: Option<&Bytes>) -> Option<Public> {
         (kind::VENUE, None) => catalog(Of::VenueGone(VenueId(id(key)?))),
         (kind::HALL, Some(body)) => catalog(Of::Hall(Arc::new(decode(body)?))),
         (kind::HALL, None) => catalog(Of::HallGone(HallId(id(key)?))),
-        // Seat maps stay in the feed's store until somebody looks at them: they are not decoded here.
+        // Seat maps are not decoded here. They stay in the feed's store until requested.
         (kind::SEAT_MAP, _) => {
             let (hall, version) = key.id.split_at_checked(16)?;
             let hall = HallId(u128::from_be_bytes(hall.try_into().ok()?));
@@ -537,7 +543,7 @@ fn read(key: &FeedKey, body: Option<&Bytes>) -> Option<Public> {
     }
 }
 
-/// Named fields, so that nodes of several versions read each other's objects.
+/// Encodes with named fields, so that different versions can read each other's objects.
 #[expect(clippy::expect_used, reason = "memory takes every byte, and objects have no maps of unknown length")]
 fn encode<T: Serialize>(object: &T) -> Bytes {
     rmp_serde::to_vec_named(object).expect("an object encodes").into()

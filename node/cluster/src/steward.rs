@@ -1,13 +1,13 @@
-//! Sees to it that groups have their replicas where they should be, and their homes.
+//! The rebalancer: keeps each group's replicas and leader on the right nodes.
 //!
-//! Each home looks after its own group: it makes the members those that the directory names, and hands over to the
-//! preferred node when that is back and has caught up. It raises the group to later [rules](marquee_state::levels) once every
-//! node that has or may get a replica knows them. The directory's home looks after all: it names more replicas while
-//! there are too few, and others in place of nodes that were removed. Decisions are commands of the directory's log, so
-//! two stewards that both think they are home do no harm.
+//! Each leader manages its own group. It aligns the Raft membership with the directory, and transfers
+//! leadership to the preferred node once that node is back and has caught up. It raises the group's [feature
+//! level](marquee_state::levels) once every node that has or may get a replica supports it. The directory's
+//! leader also assigns replicas to all groups that have too few or have some on removed nodes. Assignments go
+//! through the directory's log, so two nodes that both believe they lead it do no harm.
 //!
-//! A change of members waits until the newcomers have caught up. It is given up when one of them is gone, or when the
-//! directory names others: else a node that is lost on its way in would hold up who comes in its place.
+//! A membership change waits for the new members to catch up. It is abandoned if one of them goes down or the
+//! directory assigns other nodes. Otherwise, a node lost while joining would block its replacement.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,18 +23,19 @@ use super::net::Presence;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 
-/// How often everything is looked at, whatever happens in between.
+/// Interval between checks, even without changes.
 const ROUND: Duration = Duration::from_millis(500);
-/// How long the preferred node must have been there before it is handed its group back.
+/// How long the preferred node must be available before it gets leadership back.
 const BACK_FOR: Duration = Duration::from_secs(2);
-/// How long a change of members may take.
+/// Timeout for a membership change.
 const CHANGE_MAX: Duration = Duration::from_secs(60);
-/// A replica that is no more entries behind is near enough to become home.
+/// Maximum lag, in log entries, of a replica that may receive leadership.
 const LAG_MAX: u64 = 64;
 
-/// Looks after a group whenever this node is its home. Runs until it is dropped.
+/// Manages a group while this node is its leader. Runs until dropped.
 pub async fn look_after(peers: Arc<dyn Presence>, replica: Replica, replicas_wanted: usize) {
-    // Each at its own pace: the directory's own members may wait for a node in whose place another one is to be named.
+    // Run both loops concurrently: the directory's own membership change may be waiting for a node that must
+    // be replaced.
     let naming = name_replicas(&*peers, &replica, replicas_wanted);
     let worker = replica.worker("membership");
     let own = worker.run(|| {
@@ -44,7 +45,7 @@ pub async fn look_after(peers: Arc<dyn Presence>, replica: Replica, replicas_wan
     tokio::join!(naming, own);
 }
 
-/// Waits until it is time to look at everything again; `false` when nobody tells of changes any more.
+/// Waits for a directory change or the next round. Returns `false` if the channel is closed.
 async fn next_look(changes: &mut watch::Receiver<u64>) -> bool {
     tokio::select! {
         changed = changes.changed() => changed.is_ok(),
@@ -52,7 +53,7 @@ async fn next_look(changes: &mut watch::Receiver<u64>) -> bool {
     }
 }
 
-/// At the directory's home: names replicas for groups that have too few, or some on nodes that were removed.
+/// On the directory's leader, assigns replicas to groups that have too few or have some on removed nodes.
 async fn name_replicas(peers: &dyn Presence, replica: &Replica, wanted: usize) {
     if replica.id() != DIRECTORY {
         return;
@@ -87,7 +88,7 @@ async fn place_replicas(peers: &dyn Presence, replica: &Replica, wanted: usize) 
     }
 }
 
-/// Whether a node answers and can apply what this group's home writes.
+/// Returns whether a node is alive and supports the group's feature level.
 fn keeps_up(peers: &dyn Presence, replica: &Replica, node: NodeId) -> bool {
     peers.is_alive(node) && peers.level_of(node).is_some_and(|known| known >= replica.group().level())
 }
@@ -95,7 +96,7 @@ fn keeps_up(peers: &dyn Presence, replica: &Replica, node: NodeId) -> bool {
 struct Steward {
     peers: Arc<dyn Presence>,
     replica: Replica,
-    /// Since when who should be home has been there without a break.
+    /// The intended leader, and since when it has been continuously available.
     back_since: Option<(NodeId, Instant)>,
 }
 
@@ -119,15 +120,15 @@ impl Steward {
                     self.hand_over(group, &view).await;
                 }
             }
-            // Others join when the group goes by the rules that it will have.
+            // Add members only after the group has reached its target feature level.
             Err(failure) => {
                 tracing::debug!(group = %self.replica.id(), %failure, "a group is raised later");
             }
         }
     }
 
-    /// Raises the group to the rules that this node knows, if all others know them as well: those that have a replica, and
-    /// those that may get one.
+    /// Raises the group to this node's feature level, if every node that has or may get a replica supports
+    /// it.
     async fn raise(&self, view: &View) -> Result<(), Failure> {
         let (replica, level) = (&self.replica, self.replica.level_max());
         if replica.group().level() >= level {
@@ -140,7 +141,7 @@ impl Steward {
         if !concerned.all(|node| self.peers.level_of(node).is_some_and(|known| known >= level)) {
             return Ok(());
         }
-        // A cluster's limits are those that its first group began with.
+        // Later groups inherit their limits from the cluster's first group.
         let limits = match replica.id() {
             DIRECTORY => replica.first_limits(),
             _later => {
@@ -152,7 +153,7 @@ impl Steward {
         replica.raise(limits).await
     }
 
-    /// Makes the group's members those that the directory names.
+    /// Aligns the group's Raft membership with the directory.
     async fn set_members(&self, record: &GroupRecord) {
         let id = self.replica.id();
         let group = self.replica.group();
@@ -162,7 +163,7 @@ impl Steward {
         if is_done || wanted.0.is_empty() {
             return;
         }
-        // A node that is not there yet would hold up the others, and one of an earlier version cannot join them.
+        // An unreachable node would block the change, and a node running an older version cannot join.
         if !self.are_there(&wanted) {
             return;
         }
@@ -181,7 +182,7 @@ impl Steward {
         }
     }
 
-    /// Whether all of these answer, or vote already.
+    /// Returns whether each of these nodes is available or already a voter.
     fn are_there(&self, (voters, learners): &(BTreeSet<NodeId>, BTreeSet<NodeId>)) -> bool {
         let members = self.replica.group().members();
         let is_there =
@@ -189,7 +190,8 @@ impl Steward {
         voters.iter().chain(learners).all(is_there)
     }
 
-    /// Waits until the directory names other members than these, or one of them is gone before it votes.
+    /// Waits until the directory assigns different members, or one of `wanted` goes down before becoming a
+    /// voter.
     async fn overtaken(&self, wanted: &(BTreeSet<NodeId>, BTreeSet<NodeId>)) {
         let views = &self.replica.context().views;
         let mut changes = views.changes();
@@ -204,7 +206,7 @@ impl Steward {
         }
     }
 
-    /// Hands the group over to who should be home.
+    /// Transfers leadership to the intended leader, once it has caught up and stayed available.
     async fn hand_over(&mut self, record: &GroupRecord, view: &View) {
         let own = self.peers.own();
         let group = self.replica.group();
@@ -231,8 +233,8 @@ impl Steward {
         }
     }
 
-    /// Who should be home: the preferred node, or while that is away or drained the next replica that is neither; of a solo
-    /// group the preferred node whatever it does.
+    /// Returns the intended leader, or `None` to keep the current one. This is the preferred node unless it
+    /// is down or drained. A solo group's leader is always its preferred node.
     fn rightful(&self, record: &GroupRecord, view: &View) -> Option<NodeId> {
         let fit = |node: &NodeId| {
             self.peers.is_alive(*node)
@@ -242,7 +244,7 @@ impl Steward {
         if record.kind == GroupKind::Solo || fit(&record.preferred) {
             return Some(record.preferred);
         }
-        // Who is home stays it, unless it is to be drained, or to hold the group no more.
+        // The current leader stays, unless it is drained or is leaving the group.
         if fit(&own) && record.replicas.contains(&own) {
             return None;
         }
@@ -250,12 +252,13 @@ impl Steward {
     }
 }
 
-/// The voters and the learners that a group's home makes the members, for it to have the replicas that the directory names.
+/// Returns the voters and learners that give a group the replicas listed in the directory.
 fn members_of(record: &GroupRecord, home: NodeId) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
     let mut wanted: BTreeSet<NodeId> = record.replicas.iter().copied().collect();
     match record.kind {
         GroupKind::Shared => {
-            // A home that is to leave goes on until it has handed over, which it can to voters only.
+            // A departing leader stays a voter until it has transferred leadership, which it can only do to
+            // another voter.
             if !wanted.is_empty() {
                 wanted.insert(home);
             }
@@ -268,8 +271,8 @@ fn members_of(record: &GroupRecord, home: NodeId) -> (BTreeSet<NodeId>, BTreeSet
     }
 }
 
-/// Better replicas for a group, if there are any: as many as wanted, none on removed nodes, in as many zones and regions
-/// as there are, the preferred node first.
+/// Returns an improved replica list for a group, if there is one: up to `wanted` replicas, none on removed
+/// nodes, spread across regions and zones, with the preferred node first.
 pub(super) fn better_replicas(
     group: &GroupRecord,
     view: &View,
@@ -278,12 +281,12 @@ pub(super) fn better_replicas(
 ) -> Option<Vec<NodeId>> {
     let status = |node: &NodeId| view.nodes().get(node).map(|node| node.status);
     let mut kept: Vec<NodeId> = group.replicas.clone();
-    // Nobody else is ever home of a solo group: its replicas are copies of what that node had.
+    // A solo group's leader is never replaced. Its other replicas are only copies of that node's data.
     let is_lasting = |node: &NodeId| group.kind == GroupKind::Solo && *node == group.preferred;
     kept.retain(|node| {
         is_lasting(node) || matches!(status(node), Some(NodeStatus::Active | NodeStatus::Draining))
     });
-    // The news of a confined box office are told by its copies.
+    // A confined box office needs a second replica to publish its changes.
     let wanted = if view.office_of(group.id).is_some() { wanted.max(2) } else { wanted };
     let retained = kept.len();
     let place = |node: NodeId| {
@@ -301,8 +304,8 @@ pub(super) fn better_replicas(
                 && is_alive(node.id)
                 && view.may_hold(node.id, group.id)
         });
-        // A box office last, since its line may be cut; else another region first, then another zone, then whoever has the
-        // fewest replicas.
+        // Box offices come last, because they may be offline. Otherwise prefer a new region, then a new zone,
+        // then the node with the fewest replicas.
         let best = candidates.min_by_key(|node| {
             let at = (node.facts.region.clone(), node.facts.zone.clone());
             (
@@ -318,7 +321,7 @@ pub(super) fn better_replicas(
             None => break,
         }
     }
-    // An even number of voters survives no more losses than one less: the last newcomer waits for another.
+    // An even number of voters adds no fault tolerance, so the last new node waits until there is another.
     let is_shared = group.kind == GroupKind::Shared;
     if is_shared && kept.len().is_multiple_of(2) && kept.len() > retained {
         kept.pop();
@@ -350,7 +353,7 @@ mod tests {
         assert_eq!(members_of(&shared, NodeId(9)), (nodes(&[3, 9, 10]), nodes(&[])));
     }
 
-    /// The nodes that answer; node 1 asks.
+    /// A mock set of live nodes, as seen from node 1.
     struct Answering(Mutex<BTreeSet<NodeId>>);
 
     impl Presence for Answering {
@@ -403,7 +406,7 @@ mod tests {
         let peers = Arc::new(Answering(Mutex::new(nodes(&[1, 2, 3]))));
         let steward = Steward { peers: Arc::clone(&peers) as _, replica: replica.clone(), back_since: None };
         let leaving = async {
-            // Nobody copies anything here: it would wait for both.
+            // Nothing replicates in this test, so the change would wait for both learners forever.
             while replica.group().members().learners != nodes(&[2, 3]) {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -439,7 +442,7 @@ mod tests {
         );
         assert_eq!(better(GroupKind::Shared, &[3, 1], 3), named(&[1]));
 
-        // Node 1 is a box office: it gets a replica when nobody else can.
+        // Node 1 is a box office, so it gets a replica only as a last resort.
         let solo = GroupRecord { id: GroupId(1), ..record(GroupKind::Solo, &[1]) };
         let view = view.with(&marquee_state::directory::Change::Group(Arc::new(solo)));
         let group = GroupRecord { id: GroupId(9), ..record(GroupKind::Solo, &[9]) };

@@ -1,12 +1,13 @@
-//! The time that a node's homes stamp on what they write.
+//! The clock that a node's leaders use to timestamp log entries.
 //!
-//! A stamp that is ahead closes sales for as long as it is ahead, on all replicas, and cannot be taken back by a later one. So a
-//! node asks its peers what time it is, every few seconds, and goes by the clock in the middle if its own is seconds away from
-//! that. Until it has asked, it stamps nothing. In between, its clock may be set, rightly or wrongly: the time goes on from the
-//! last comparison then.
+//! A timestamp in the future closes sales on all replicas until real time catches up, and a later entry
+//! cannot undo it. Each node therefore polls its peers' clocks every few seconds, and uses the median if its
+//! own clock is off by more than two seconds. It timestamps nothing before the first comparison. If the
+//! system clock jumps between comparisons, time continues monotonically from the last comparison.
 //!
-//! A node that stands alone has nobody to ask. If its clock is far beyond its last entry, it reads, and writes nothing until its
-//! operator has said that the clock is right: a house may have been closed for the summer, or a battery may be empty.
+//! A standalone node has no peers to compare with. If its clock is far ahead of its last entry, it is
+//! read-only until an operator confirms the time: the venue may have been closed for the summer, or the
+//! clock's battery may be dead.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,44 +23,44 @@ use tokio::time::Instant;
 
 use crate::replica::Clock;
 
-/// How often peers are asked.
+/// Interval between comparisons.
 const EVERY: Duration = Duration::from_secs(5);
-/// How often it is looked whether there is anybody to ask, while there is nobody.
+/// Polling interval while there are no peers.
 const LOOK: Duration = Duration::from_millis(50);
-/// How long to wait before peers are asked again of which none answered.
+/// Retry delay when no peer responded.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// How long a peer may take to answer.
+/// Timeout for a peer's response.
 const ANSWER_MAX: Duration = Duration::from_secs(1);
-/// After so long without an answer, a node goes by its own clock.
+/// Time without any response after which a node falls back to its own clock.
 const ALONE_AFTER: Duration = Duration::from_secs(3);
-/// Clocks that are no further apart are the same.
+/// Clocks within this tolerance count as equal.
 const SAME_MS: i64 = 2_000;
-/// A clock that is so far beyond the last entry may be wrong.
+/// A clock more than this far ahead of the last entry is suspect.
 const FAR_MS: u64 = 30 * 24 * 3_600_000;
 
-/// What peers are asked; the answer is the time in milliseconds since 1970, little endian.
+/// The request sent to peers. The response is the time in Unix milliseconds, little-endian.
 const QUESTION: &[u8] = b"time";
 
-/// See the module.
+/// A clock that is checked against those of peers. See the module documentation.
 pub struct Timekeeper {
     system: Clock,
     compared: Mutex<Compared>,
-    /// Whether the time can be stamped.
+    /// Whether the time may be used for timestamps.
     timing: watch::Sender<Timing>,
-    /// When the latest entry of this node's groups was decided.
+    /// Time of the latest entry in any of this node's groups.
     last_entry_ms: AtomicU64,
 }
 
-/// What came of the last comparison.
+/// The result of the last comparison.
 #[derive(Default)]
 struct Compared {
-    /// What is to be added to this machine's clock.
+    /// Offset to add to the system clock.
     correction_ms: i64,
-    /// The time then; none before the first.
+    /// The corrected time at the comparison. `None` before the first one.
     at: Option<Moment>,
 }
 
-/// What a clock said, and when.
+/// A clock reading paired with a monotonic instant.
 #[derive(Clone, Copy)]
 struct Moment {
     said_ms: u64,
@@ -71,19 +72,20 @@ impl Moment {
         Self { said_ms, since: Instant::now() }
     }
 
-    /// What a clock that nobody sets says now.
+    /// Returns the reading plus the monotonic time elapsed since.
     fn now_ms(self) -> u64 {
         self.said_ms.saturating_add(u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
-    /// What the clock says now, unless it was set since.
+    /// Returns `clock_ms`, unless the clock has jumped since this reading.
     fn unless_set(self, clock_ms: u64) -> Option<u64> {
         (clock_ms.abs_diff(self.now_ms()) <= SAME_MS.unsigned_abs()).then_some(clock_ms)
     }
 }
 
 impl Timekeeper {
-    /// Goes by this clock. With `has_peers`, it is compared before anything is stamped.
+    /// Creates a timekeeper over the `system` clock. With `has_peers`, nothing is timestamped before the
+    /// first comparison.
     #[must_use]
     pub fn new(system: Clock, has_peers: bool) -> Arc<Self> {
         Arc::new(Self {
@@ -94,7 +96,7 @@ impl Timekeeper {
         })
     }
 
-    /// The time in milliseconds since 1970.
+    /// Returns the corrected time in Unix milliseconds.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         let compared = self.compared.lock();
@@ -102,37 +104,37 @@ impl Timekeeper {
         compared.at.map_or(clock_ms, |at| at.unless_set(clock_ms).unwrap_or_else(|| at.now_ms()))
     }
 
-    /// The same, for who takes a clock.
+    /// Returns the corrected time as a [`Clock`].
     #[must_use]
     pub fn clock(self: &Arc<Self>) -> Clock {
         let keeper = Arc::clone(self);
         Arc::new(move || keeper.now_ms())
     }
 
-    /// How far the others' clocks are ahead of this machine's, in milliseconds; 0 if they are the same.
+    /// Returns how far the peers' clocks are ahead of this machine's, in milliseconds, or 0 if they agree.
     #[must_use]
     pub fn correction_ms(&self) -> i64 {
         self.compared.lock().correction_ms
     }
 
-    /// Whether the time can be stamped on entries, as it changes.
+    /// Subscribes to whether the time may be used for timestamps.
     #[must_use]
     pub fn timing(&self) -> watch::Receiver<Timing> {
         self.timing.subscribe()
     }
 
-    /// Whether an operator has to say first that the clock is right.
+    /// Returns whether an operator must confirm the clock before the node writes.
     #[must_use]
     pub fn is_doubted(&self) -> bool {
         *self.timing.borrow() == Timing::Doubted
     }
 
-    /// Takes note of when a group's latest entry was decided.
+    /// Records the time of a group's latest entry.
     pub fn note_entry(&self, decided_ms: u64) {
         self.last_entry_ms.fetch_max(decided_ms, Ordering::AcqRel);
     }
 
-    /// There is nobody to ask: the clock is compared with the time of the last entry.
+    /// Checks the clock against the last entry, for when no peer is available.
     pub fn go_alone(&self) {
         let (now_ms, last_ms) = (self.now_ms(), self.last_entry_ms.load(Ordering::Acquire));
         let is_far = last_ms > 0 && now_ms.saturating_sub(last_ms) > FAR_MS;
@@ -146,13 +148,12 @@ impl Timekeeper {
         }
     }
 
-    /// An operator says that the clock is right.
+    /// Records an operator's confirmation that the clock is correct.
     pub fn confirm(&self) {
         self.timing.send_replace(Timing::Sure);
     }
 
-    /// Takes what the peers' clocks say, each as its difference to this machine's. While nobody answers, what was found last
-    /// counts.
+    /// Updates the correction from each peer's clock offset. It stays in effect until peers respond again.
     fn compare(&self, peers: &BTreeMap<NodeId, i64>) {
         let correction_ms = correction(peers.values().copied().collect());
         let at = Some(Moment::of((self.system)().saturating_add_signed(correction_ms)));
@@ -172,29 +173,29 @@ impl Timekeeper {
     }
 }
 
-/// What is to be added to a clock, when its peers' have these differences to it.
+/// Returns the correction for the local clock: the median of the peers' offsets and its own.
 fn correction(mut differences: Vec<i64>) -> i64 {
     differences.push(0);
     differences.sort_unstable();
-    // Of two in the middle the earlier one: what is stamped too early does no lasting harm.
+    // For an even count, take the earlier median. A timestamp that is too early does no lasting harm.
     let middle = differences[(differences.len() - 1) / 2];
-    // It changes with every answer: a second more or less is no news.
+    // Round to whole seconds, so that jitter does not count as a change.
     if middle.abs() <= SAME_MS { 0 } else { middle / 1_000 * 1_000 }
 }
 
-/// Answers peers that ask what time it is by this machine's clock.
+/// Serves this machine's system time to peers.
 pub fn tell_time(switch: &Switch, system: Clock) {
     switch.on_stream(Kind::Admin, move |from, stream| {
         let system = Arc::clone(&system);
         tokio::spawn(async move {
             let answer = |_question: Bytes| async move { Bytes::copy_from_slice(&system().to_le_bytes()) };
-            // Who asked asks again.
+            // The peer retries on failure.
             let _ = answer_call(stream, from, answer).await;
         });
     });
 }
 
-/// Compares the clock with the peers' that answer, for as long as it runs.
+/// Periodically compares the clock with those of reachable peers. Runs until dropped.
 pub async fn keep(keeper: Arc<Timekeeper>, transport: Arc<dyn Transport>, peers: impl Fn() -> Vec<NodeId>) {
     let began = Instant::now();
     loop {
@@ -205,7 +206,7 @@ pub async fn keep(keeper: Arc<Timekeeper>, transport: Arc<dyn Transport>, peers:
         let differences: BTreeMap<_, _> =
             futures_util::future::join_all(asked).await.into_iter().flatten().collect();
         if before.unless_set((keeper.system)()).is_none() {
-            // It was set while peers were asked: their answers are differences to nothing.
+            // The clock jumped during the poll, so the offsets are meaningless.
             continue;
         }
         if differences.is_empty() {
@@ -220,16 +221,17 @@ pub async fn keep(keeper: Arc<Timekeeper>, transport: Arc<dyn Transport>, peers:
     }
 }
 
-/// How far a peer's clock is ahead of this one; none if it does not tell.
+/// Returns how far a peer's clock is ahead of this one, or `None` if there is no usable response.
 async fn ask(transport: &dyn Transport, peer: NodeId, system: &Clock) -> Option<(NodeId, i64)> {
     let asked = Instant::now();
     let answer = call(transport, peer, Kind::Admin, Bytes::from_static(QUESTION), ANSWER_MAX).await.ok()?;
-    // Of two clocks the earlier one counts: a stolen machine would set the time of a small cluster.
+    // Ignore confined box offices. With two clocks the earlier one wins, so a stolen machine could set a
+    // small cluster's time.
     if transport.is_confined(peer) {
         return None;
     }
     let its_ms = u64::from_le_bytes(answer.as_ref().try_into().ok()?);
-    // It was read in the middle of the way there and back, more or less.
+    // Assume that the peer read its clock halfway through the round trip.
     let then_ms = its_ms.saturating_add(u64::try_from(asked.elapsed().as_millis()).ok()? / 2);
     Some((peer, then_ms.cast_signed().wrapping_sub(system().cast_signed())))
 }

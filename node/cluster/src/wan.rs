@@ -1,7 +1,7 @@
-//! A transport whose messages take their time: for trying out on one machine what a cluster does across the world.
+//! A transport wrapper that adds latency, to simulate a worldwide cluster on one machine.
 //!
-//! Every frame and datagram waits for the one-way delay to its peer's region before it is handed on, in the order in
-//! which it was sent. Handing on a stream's frames is a task of its own, so that many may be on their way at once.
+//! Each frame and datagram is held for the one-way delay to its peer's region, then delivered in order. Each
+//! stream has its own delivery task, which allows many frames in flight at once.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,10 +18,10 @@ use marquee_state::directory::Views;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-/// How many frames of a stream are on their way before its sender waits.
+/// Maximum frames in flight per stream before the sender waits.
 const ON_THEIR_WAY_MAX: usize = 256;
 
-/// See the module.
+/// A transport that delays traffic by the peer's region.
 pub struct Distant {
     near: Arc<dyn Transport>,
     views: Arc<Views>,
@@ -30,7 +30,7 @@ pub struct Distant {
 }
 
 impl Distant {
-    /// A transport with these delays to the regions of peers; to all others there is none.
+    /// Wraps the transport `near`. Regions not listed in `delays` have no delay.
     #[must_use]
     pub const fn new(
         near: Arc<dyn Transport>,
@@ -108,7 +108,7 @@ impl Transport for Distant {
             if delay.is_zero() {
                 return Ok(Duplex { sender, receiver });
             }
-            // This end delays both ways: the other end does not know that it should.
+            // The opening side delays both directions, because the other side does not know about the delay.
             Ok(Duplex {
                 sender: Box::new(Slow::sender(to, sender, delay)),
                 receiver: Box::new(Slow::receiver(receiver, delay)),
@@ -130,7 +130,7 @@ impl Transport for Distant {
     }
 }
 
-/// What is on its way: a frame, the orderly end, or none when the stream broke.
+/// An item in flight and its delivery time: a frame, `None` for a clean end, or an error.
 type Passing = (Instant, Result<Option<Bytes>, TransportError>);
 
 struct Slow;
@@ -194,7 +194,7 @@ impl FrameSender for SlowSender {
             Ok(()) | Err(mpsc::error::TrySendError::Closed(_)) => {}
             Err(mpsc::error::TrySendError::Full(end)) => {
                 tokio::spawn(async move {
-                    // Who would take it may have gone.
+                    // The receiver may be gone.
                     let _ = frames.send(end).await;
                 });
             }

@@ -1,4 +1,4 @@
-//! Reads a node's state, while it goes on.
+//! Reads a running node's state for a backup.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -17,42 +17,43 @@ use tokio::sync::mpsc;
 use super::{Beginning, FORMAT, Found, Piece};
 use crate::replica::Replica;
 
-/// The least of the system's priorities: whoever sells comes first.
+/// The lowest scheduling priority (nice value), so that sales come first.
 const PRIORITY: i32 = 19;
-/// How many pieces wait for who takes them.
+/// Number of pieces buffered for the receiver.
 const PIECES_WAITING: usize = 4;
-/// How long who takes the pieces may take for one.
+/// How long the receiver may take to accept one piece.
 const TAKEN_MAX: Duration = Duration::from_secs(120);
-/// How long peers are asked for pictures that this node lacks.
+/// Timeout for fetching missing images from peers.
 const REPLENISH_MAX: Duration = Duration::from_secs(60);
-/// The quickest of the compression's levels that are worth it.
+/// The fastest zstd level that still compresses usefully.
 const COMPRESSION: i32 = 1;
 
-/// What is copied.
+/// The data to back up.
 pub struct Source {
-    /// Which node.
+    /// The node's id.
     pub node: NodeId,
-    /// Of which cluster, with its members and groups.
+    /// The cluster's name, members and groups. `None` for a standalone node.
     pub cluster: Option<(String, Vec<NodeId>, Vec<GroupId>)>,
-    /// The replicas that it holds.
+    /// The node's replicas.
     pub replicas: Vec<Replica>,
-    /// The files of their pictures.
+    /// The node's image files.
     pub pictures: Arc<PictureStore>,
-    /// Its secrets.
+    /// The node's key directory.
     pub keys: KeyFolder,
-    /// The time, in milliseconds since 1970.
+    /// The current time, in Unix milliseconds.
     pub now_ms: u64,
 }
 
-/// Begins to copy; gives the pieces, each compressed behind its length. Who drops the receiver calls it off.
+/// Starts a backup and returns its pieces, each compressed and prefixed with its length. Dropping the
+/// receiver cancels the backup.
 ///
 /// # Errors
-/// When there is no thread to be had.
+/// If the backup thread cannot be spawned.
 pub fn copy(source: Source) -> io::Result<mpsc::Receiver<Bytes>> {
     let (pieces, taken) = mpsc::channel(PIECES_WAITING);
     let runtime = Handle::current();
     std::thread::Builder::new().name("marquee-backup".to_owned()).spawn(move || {
-        // The priority of this thread alone. Without it, the copy is as quick as sales are.
+        // This lowers only this thread's priority. If it fails, the backup competes equally with sales.
         if let Err(error) = rustix::process::setpriority_process(None, PRIORITY) {
             tracing::debug!(%error, "a backup is made at the usual priority");
         }
@@ -61,7 +62,7 @@ pub fn copy(source: Source) -> io::Result<mpsc::Receiver<Bytes>> {
             && let Stopped::Failed(why) = stopped
         {
             tracing::error!(why, "a backup failed");
-            // Who asked may have gone meanwhile.
+            // The receiver may be gone by now.
             let _ = out.put(&Piece::Failed(why));
         }
     })?;
@@ -69,7 +70,7 @@ pub fn copy(source: Source) -> io::Result<mpsc::Receiver<Bytes>> {
 }
 
 enum Stopped {
-    /// Nobody takes the pieces any more.
+    /// The receiver was dropped or timed out.
     Gone,
     Failed(String),
 }
@@ -93,7 +94,7 @@ impl Out {
         let mut framed = BytesMut::with_capacity(4 + packed.len());
         framed.put_u32_le(u32::try_from(packed.len()).map_err(|error| failed(&error))?);
         framed.put_slice(&packed);
-        // The database keeps all that was replaced meanwhile.
+        // Time out, because the database retains all replaced pages while the snapshot is open.
         let send = async { tokio::time::timeout(TAKEN_MAX, self.pieces.send(framed.freeze())).await };
         match self.runtime.block_on(send) {
             Ok(Ok(())) => Ok(()),
@@ -125,7 +126,7 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
     if let Some(closed) = first.group().votes()?.difference(&open).next() {
         return Err(Stopped::Failed(format!("group {closed} is not open; try again in a moment")));
     }
-    // One moment for all groups: the transaction sees the whole file.
+    // The transaction covers the whole file, so all groups are copied at the same point in time.
     let state = first.group().snapshot().map_err(|error| failed(&error))?;
     for replica in &source.replicas {
         let Some(mut reader) = replica.group().back_up(&state)? else { continue };
@@ -148,10 +149,11 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
     out.put(&Piece::End)
 }
 
-/// Files come before the commands that name them and go days after, so those that are here after the state was read cover it.
+/// Copies the image files. A file is stored before any command references it and deleted days after the last
+/// reference, so the current files cover the state just copied.
 fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped> {
     let failed = |error: io::Error| Stopped::Failed(format!("the pictures cannot be read: {error}"));
-    // On the runtime's threads: one that this thread started would inherit its priority.
+    // Run this on the runtime's threads. A thread started from here would inherit the low priority.
     let fetching = Arc::clone(store);
     let fetching =
         out.runtime.spawn(async move { tokio::time::timeout(REPLENISH_MAX, fetching.replenish()).await });
@@ -163,7 +165,7 @@ fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped
         match store.kept().read(&file.name) {
             Ok(Some(master)) => out.put(&Piece::Picture(master.into()))?,
             Ok(None) => {}
-            // A disk that begins to fail is when the sales need their backup most.
+            // Continue on error: a failing disk is when the backup of the sales matters most.
             Err(error) => tracing::error!(%hash, %error, "a backup lacks a picture that cannot be read"),
         }
     }

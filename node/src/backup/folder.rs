@@ -1,4 +1,5 @@
-//! The folder of a backup: `state.sealed` has everything, `backup.json` says what it is and is written last.
+//! A backup directory. `state.sealed` holds the encrypted data; `backup.json` describes it and is written
+//! last.
 
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -17,46 +18,46 @@ use super::{Beginning, FORMAT, FoundAll, Piece};
 
 const STATE: &str = "state.sealed";
 const DESCRIPTION: &str = "backup.json";
-/// No piece is longer when it is unpacked: a row of 16 MiB, and what else the piece has.
+/// Maximum decompressed size of a piece: enough for a 16 MiB row and the rest of the piece.
 const PIECE_BYTES_MAX: usize = 48 << 20;
 
-/// Why a backup cannot be written or read.
+/// Error returned when a backup cannot be written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum FolderError {
-    /// The system refuses.
+    /// A file operation failed.
     #[error("{}: {source}", path.display())]
     Io {
-        /// Which file or folder.
+        /// The affected file or directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// Something is there.
+    /// The target directory is not empty.
     #[error("{} is not empty; name a new folder for each backup", .0.display())]
     Taken(PathBuf),
-    /// It is not there, or was broken off.
+    /// The backup does not exist or was interrupted.
     #[error("{} has no whole backup: there is no backup.json in it", .0.display())]
     Missing(PathBuf),
-    /// It is not as it was written.
+    /// A file is corrupt or cannot be decrypted.
     #[error("{}: {why}", path.display())]
     Damaged {
-        /// Which file.
+        /// The affected file.
         path: PathBuf,
-        /// What is wrong.
+        /// Description of the problem.
         why: String,
     },
-    /// It is of a later version.
+    /// The backup was made by a newer version.
     #[error("{} was made by a later version ({version}): restore it with that one", path.display())]
     Later {
-        /// Which file.
+        /// The backup file.
         path: PathBuf,
-        /// Which version.
+        /// The version that made it.
         version: String,
     },
-    /// The key's file holds something else.
+    /// The key file is malformed.
     #[error("{} is no key of a backup: it must hold 64 hexadecimal digits", .0.display())]
     NoKey(PathBuf),
-    /// The node could not go on.
+    /// The node reported an error during the backup.
     #[error("the node cannot copy its state: {0}")]
     Failed(String),
 }
@@ -66,15 +67,15 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> FolderError {
     move |source| FolderError::Io { path, source }
 }
 
-/// The key of backups.
+/// A backup encryption key.
 pub struct KeyFile {
-    /// Where it is.
+    /// Path of the key file.
     pub path: PathBuf,
     secret: Zeroizing<[u8; 32]>,
 }
 
 impl KeyFile {
-    /// Where the key is: beside the folder, unless it is said.
+    /// Returns the key's path: `said` if given, otherwise `FOLDER.key` next to the backup directory.
     #[must_use]
     pub fn path_for(folder: &Path, said: Option<PathBuf>) -> PathBuf {
         said.unwrap_or_else(|| {
@@ -84,10 +85,10 @@ impl KeyFile {
         })
     }
 
-    /// Reads a key.
+    /// Reads a key file.
     ///
     /// # Errors
-    /// When there is none.
+    /// If it is unreadable or malformed.
     pub fn read(path: PathBuf) -> Result<Self, FolderError> {
         let text = Zeroizing::new(fs::read_to_string(&path).map_err(at(&path))?);
         let bytes = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).map(Zeroizing::new);
@@ -97,10 +98,10 @@ impl KeyFile {
         }
     }
 
-    /// Reads a key, or makes one. Tells whether it was made.
+    /// Reads a key file, or generates it if it does not exist. Also returns whether it was generated.
     ///
     /// # Errors
-    /// When there is something else, or it cannot be written.
+    /// If it is malformed, or cannot be read or written.
     pub fn read_or_make(path: PathBuf) -> Result<(Self, bool), FolderError> {
         if path.exists() {
             return Ok((Self::read(path)?, false));
@@ -114,37 +115,38 @@ impl KeyFile {
     }
 }
 
-/// What `backup.json` says, for people and scripts. A restoration reads the sealed file.
+/// The contents of `backup.json`, a summary for operators and scripts. The data itself is in the encrypted
+/// file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Description {
-    /// The format of the sealed file.
+    /// Format version of the encrypted file.
     pub format: u16,
-    /// When it was made.
+    /// Creation time.
     pub made_at: String,
-    /// By which version.
+    /// The software version that made the backup.
     pub version: String,
-    /// Of which node.
+    /// The node's id.
     pub node: String,
-    /// Of which cluster; none of a node that stands alone.
+    /// The cluster's name, or `None` for a standalone node.
     pub cluster: Option<String>,
-    /// What it has, by group.
+    /// Summary of each group.
     pub groups: BTreeMap<String, DescribedGroup>,
-    /// The length of the sealed file.
+    /// Size of the encrypted file.
     pub bytes: u64,
 }
 
-/// What is said of a group.
+/// Summary of one group in a backup.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DescribedGroup {
-    /// The last entry of its log that is in the backup.
+    /// Index of the last log entry included.
     pub entry: u64,
-    /// The rows of its tables.
+    /// Number of rows in the group's tables.
     pub rows: u64,
-    /// Orders.
+    /// Number of orders.
     pub orders: u64,
-    /// Tickets that admit.
+    /// Number of valid tickets.
     pub tickets_valid: u64,
-    /// What was wrong with its ledger already.
+    /// Number of ledger violations that already existed at backup time.
     pub violations: u64,
 }
 
@@ -157,10 +159,10 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Begins in a folder, which is made.
+    /// Creates the backup directory and starts the encrypted file.
     ///
     /// # Errors
-    /// When there is something in it, or it cannot be written.
+    /// If the directory is not empty or cannot be written.
     pub fn begin(folder: &Path, key: &KeyFile) -> Result<Self, FolderError> {
         if fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
             return Err(FolderError::Taken(folder.to_owned()));
@@ -173,10 +175,10 @@ impl Writer {
         Ok(Self { folder: folder.to_owned(), file, sealer, rest: BytesMut::new() })
     }
 
-    /// Takes what the node sends: pieces behind their lengths, cut anywhere.
+    /// Consumes the node's stream of length-prefixed pieces. `bytes` may end in the middle of a piece.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If writing fails.
     pub fn take(&mut self, bytes: &[u8]) -> Result<(), FolderError> {
         self.rest.extend_from_slice(bytes);
         while self.rest.len() >= 4 {
@@ -191,10 +193,11 @@ impl Writer {
         Ok(())
     }
 
-    /// Brings everything to the disk, reads it again, and says what it is. Only then it is a backup.
+    /// Syncs the file, reads it back to verify it, and writes `backup.json`. The backup is valid only after
+    /// this succeeds.
     ///
     /// # Errors
-    /// When it cannot be written, or something is missing.
+    /// If writing fails or the backup is incomplete.
     pub fn finish(self, key: &KeyFile) -> Result<(Description, FoundAll), FolderError> {
         let Self { folder, file, sealer, .. } = self;
         let out = sealer.finish().and_then(|out| out.into_inner().map_err(|error| error.into_error()));
@@ -236,18 +239,18 @@ impl Writer {
         Ok((description, found))
     }
 
-    /// Takes away what was written.
+    /// Deletes the partial backup.
     pub fn give_up(self) {
-        // What stays is not taken for a backup.
+        // Ignore errors: without `backup.json`, leftovers are not mistaken for a backup.
         let _ = fs::remove_file(&self.file);
         let _ = fs::remove_dir(&self.folder);
     }
 }
 
-/// What `backup.json` says.
+/// Reads `backup.json`.
 ///
 /// # Errors
-/// When there is no backup.
+/// If it is missing or malformed.
 pub fn describe(folder: &Path) -> Result<Description, FolderError> {
     let path = folder.join(DESCRIPTION);
     let text = match fs::read_to_string(&path) {
@@ -260,21 +263,21 @@ pub fn describe(folder: &Path) -> Result<Description, FolderError> {
     serde_json::from_str(&text).map_err(|error| FolderError::Damaged { path, why: error.to_string() })
 }
 
-/// What was read.
+/// Summary of a backup that was read.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Contents {
-    /// Of the node.
+    /// The header.
     pub beginning: Beginning,
-    /// The last entry of each group's log.
+    /// Index of each group's last log entry.
     pub entries: BTreeMap<marquee_replication::GroupId, u64>,
-    /// What was found of each group.
+    /// Each group's audit result.
     pub found: FoundAll,
 }
 
-/// Reads the sealed file to its end, and shows its pieces.
+/// Reads the whole encrypted file and calls `show` for each piece.
 ///
 /// # Errors
-/// When it is damaged, is not whole, or whoever is shown a piece says so.
+/// If the file is corrupt or incomplete, or `show` fails.
 pub fn read<E: From<FolderError>>(
     folder: &Path,
     key: &KeyFile,

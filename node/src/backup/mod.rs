@@ -1,21 +1,22 @@
-//! Backups: everything that a node has, as of one moment, while it sells.
+//! Consistent online backups of a node, and restoring them.
 //!
-//! A running node is asked through its [socket](crate::control); of one that is stopped, the command opens the data folder
-//! itself. Either way a thread of the lowest priority reads the state of all groups out of one read transaction, with an
-//! audit of each ledger, and hands on [`Piece`]s. What the moment was, stays so while the thread reads: sales go on beside it,
-//! and the database's file grows by what they change meanwhile.
+//! The backup command reaches a running node through its [control socket](crate::control). For a stopped
+//! node, it opens the data directory itself. In both cases a low-priority thread reads all groups in one read
+//! transaction, audits each ledger, and emits [`Piece`]s. Sales continue meanwhile, and the database file
+//! grows by the pages that they change.
 //!
 //! ```text
-//! copy ──pieces──► sealed ──► FOLDER/state.sealed, FOLDER/backup.json ──► read again, whole or not a backup
-//!                                        │
-//!                                        └──pieces──► restore ──► log.redb, state.redb, keys/, cluster/, pictures/
+//! copy ──pieces──► encrypt ──► FOLDER/state.sealed, FOLDER/backup.json ──► read back and verified
+//!                                         │
+//!                                         └──pieces──► restore ──► log.redb, state.redb, keys/, cluster/, pictures/
 //! ```
 //!
-//! The pieces hold people's data and the keys that sign tickets, so they are sealed with a key that is not in the
-//! folder.
+//! A backup contains personal data and the ticket signing keys, so it is encrypted with a key stored outside
+//! its directory.
 //!
-//! A restored node is the one voter of its groups: it never takes part under promises that it forgot. If it was one of a
-//! cluster, it begins a new one, with other certificates: the nodes of the old one cannot speak to it.
+//! A restored node is the only voter in its groups, because it may have forgotten votes and entries that it
+//! had acknowledged. A former cluster member starts a new cluster with new certificates, so nodes of the old
+//! cluster cannot connect to it.
 
 mod copy;
 mod folder;
@@ -32,63 +33,64 @@ pub use self::copy::{Source, copy};
 pub use self::folder::{Contents, Description, FolderError, KeyFile, Writer, describe, read};
 pub use self::restore::{RestoreFailed, Restored, restore};
 
-/// The format of the pieces; a later one is refused.
+/// The backup format version. Newer formats are rejected.
 pub const FORMAT: u16 = 2;
 
-/// A backup is a row of these, in this order: one beginning, each group with its rows and what was found of it, pictures, the end.
+/// One record of a backup. The order is: the header, each group with its rows and audit result, the images,
+/// and the end marker.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Piece {
-    /// Of which node it is.
+    /// The header, which describes the node.
     Beginning(Beginning),
-    /// A group begins.
+    /// The start of a group.
     Group(BackupHead),
-    /// Rows of it.
+    /// A batch of the current group's rows.
     Rows(Bytes),
-    /// It has so many rows, and this was found of its ledger.
+    /// The end of a group, with its row count and audit result.
     GroupEnd(Found),
-    /// All is there.
+    /// Marks the backup as complete.
     End,
-    /// It cannot go on.
+    /// The backup failed, for this reason.
     Failed(String),
-    /// The master of a picture. From format 2 on.
+    /// A master image. Added in format 2.
     Picture(Bytes),
 }
 
-/// What a backup says of the node first.
+/// The backup's header.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Beginning {
-    /// The format of the pieces.
+    /// The backup format version.
     pub format: u16,
-    /// The version of the node.
+    /// The node's software version.
     pub version: String,
-    /// When, in milliseconds since 1970.
+    /// Creation time, in Unix milliseconds.
     pub made_ms: u64,
-    /// Which node.
+    /// The node's id.
     pub node: NodeId,
-    /// Of which cluster, if it is of one.
+    /// The cluster's name, or `None` for a standalone node.
     pub cluster: Option<String>,
     /// All nodes of the cluster.
     pub members: Vec<NodeId>,
     /// All groups of the cluster.
     pub groups: Vec<GroupId>,
-    /// The secrets of the data folder, by the names of their files.
+    /// The data directory's secret keys, by file name.
     pub keys: Vec<(String, Bytes)>,
 }
 
-/// What an audit found of a group's ledger, when it was copied.
+/// The result of auditing a group's ledger during the backup.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
-    /// The rows of all of the group's tables.
+    /// Number of rows in all of the group's tables.
     pub rows: u64,
-    /// Orders.
+    /// Number of orders.
     pub orders: u64,
-    /// Tickets that admit.
+    /// Number of valid tickets.
     pub tickets: u64,
-    /// What is wrong.
+    /// Number of invariant violations.
     pub violations: u64,
-    /// The first of it in words.
+    /// Description of the first violation.
     pub first_violation: Option<String>,
 }
 
-/// What was found, by group.
+/// Audit results by group.
 pub type FoundAll = BTreeMap<GroupId, Found>;

@@ -1,4 +1,4 @@
-//! Makes a node's data folder out of backups.
+//! Restores a node's data directory from backups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -19,75 +19,75 @@ use marquee_state::machine::{Audience, Machine};
 use super::folder::{self, FolderError, KeyFile};
 use super::{Beginning, FoundAll, Piece};
 
-/// Where everything is made, in the data folder, before it takes its place.
+/// Staging subdirectory in which the files are built before they are moved into place.
 const DRAFT: &str = "restoring";
-/// What a data folder has of a backup, in the order in which it takes its place: a node that finds the first without the last says
-/// that they do not belong together.
+/// The restored files, in the order in which they are moved into place. A node that finds the first without
+/// the last reports a mismatch.
 const PARTS: [&str; 5] = ["log.redb", "keys", "cluster", pictures::KEPT, "state.redb"];
 
-/// The last of them.
+/// The file that is moved last.
 const LAST: &str = "state.redb";
 
-/// Why nothing was restored.
+/// Error returned when a restore fails.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreFailed {
     /// The backup cannot be read.
     #[error(transparent)]
     Folder(#[from] FolderError),
-    /// The data folder is somebody's.
+    /// The data directory already contains a node's data.
     #[error("{} has a node's data already; name a new folder", .0.display())]
     Taken(PathBuf),
-    /// The data folder cannot be written.
+    /// The data directory cannot be written.
     #[error("{}: {source}", path.display())]
     Io {
-        /// Which file or folder.
+        /// The affected file or directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The databases cannot be made.
+    /// The databases cannot be created.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The state does not open.
+    /// A group's state cannot be restored.
     #[error(transparent)]
     State(#[from] RestoreError),
     /// The keys cannot be written.
     #[error(transparent)]
     Keys(#[from] KeyError),
-    /// The place in the cluster cannot be written.
+    /// The cluster membership files cannot be written.
     #[error(transparent)]
     Belonging(#[from] BelongingError),
-    /// Nobody would know who owns what.
+    /// No backup contains the directory, which records the group that owns each venue.
     #[error(
         "none of these backups has the cluster's directory, group {DIRECTORY}: name one of a node that holds it as well \
          (--from may be repeated)"
     )]
     NoDirectory,
-    /// The backups do not belong together.
+    /// The backups come from different clusters.
     #[error("these backups are of different clusters")]
     Strangers,
 }
 
-/// What was restored.
+/// Summary of a restore.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Restored {
-    /// The node that it was, and is.
+    /// The restored node's id, which is unchanged.
     pub node: NodeId,
-    /// Its cluster, which begins anew.
+    /// The name of the newly started cluster, or `None` for a standalone node.
     pub cluster: Option<String>,
-    /// What was found of each group when it was copied.
+    /// Each group's audit result from backup time.
     pub found: FoundAll,
-    /// The nodes that are lost to it.
+    /// The former cluster's other nodes, which are now locked out.
     pub lost: BTreeSet<NodeId>,
-    /// The groups of the cluster that no backup has.
+    /// The cluster's groups that are in none of the backups.
     pub missing: BTreeSet<GroupId>,
 }
 
-/// Restores backups, each with its key, into the data folder of these options. Of a group that several have, the latest
-/// state counts.
+/// Restores backups, each with its key, into the data directory of `options`. If several contain the same
+/// group, the newest state is used.
 ///
 /// # Errors
-/// When a backup is damaged or the folder is somebody's already. The folder is as it was then.
+/// If a backup is corrupt or the directory already has a node's data. The directory is then left unchanged.
 pub fn restore(
     from: &[(PathBuf, KeyFile)],
     options: &StoreOptions,
@@ -95,7 +95,7 @@ pub fn restore(
 ) -> Result<Restored, RestoreFailed> {
     let data_dir = &options.data_dir;
     let draft = data_dir.join(DRAFT);
-    // An earlier try that was broken off left what is there, if its last part has not taken its place.
+    // If the last file is still staged, the files in place are from an interrupted restore.
     if draft.join(LAST).exists() && !data_dir.join(LAST).exists() {
         remove_parts(data_dir);
     }
@@ -106,7 +106,7 @@ pub fn restore(
         let path = path.to_owned();
         move |source| RestoreFailed::Io { path, source }
     };
-    // What an earlier try left.
+    // Remove the staging directory of an earlier attempt.
     if draft.exists() {
         fs::remove_dir_all(&draft).map_err(io_error(&draft))?;
     }
@@ -122,12 +122,12 @@ pub fn restore(
     if placed.is_err() {
         remove_parts(data_dir);
     }
-    // It is of no use any more, and no harm.
+    // Ignore errors: a leftover staging directory is harmless.
     let _ = fs::remove_dir_all(&draft);
     placed
 }
 
-/// Takes away what a restoration put into place. What cannot be removed is found by the next one.
+/// Deletes the files that a restore moved into place. The next restore detects any that remain.
 fn remove_parts(data_dir: &Path) {
     for part in PARTS {
         let part = data_dir.join(part);
@@ -195,7 +195,7 @@ fn make(
     Ok(Restored { node: beginning.node, cluster: beginning.cluster, found, lost: members, missing })
 }
 
-/// Out of which backup each group is taken.
+/// Returns, for each group, the index of the backup with its newest state.
 fn choose(from: &[(PathBuf, KeyFile)]) -> Result<BTreeMap<GroupId, usize>, RestoreFailed> {
     let mut latest: BTreeMap<GroupId, (u64, usize)> = BTreeMap::new();
     for (place, (folder, _key)) in from.iter().enumerate() {

@@ -1,26 +1,26 @@
-//! A file that only its key opens, and that shows when something of it is missing or was changed.
+//! An encrypted file format that detects truncation and tampering.
 //!
 //! ```text
 //! file    magic (16) | salt (16) | frames
-//! frame   length (4) | sealed bytes, with a tag of 16
+//! frame   length (4) | ciphertext, including a 16-byte tag
 //! ```
 //!
-//! Each file has a key of its own, made of the given one and the salt; each frame is sealed (AES-256-GCM) with its number and
-//! whether it is the last.
+//! Each file has its own key, derived from the given key and the salt. Each frame is encrypted with
+//! AES-256-GCM, using a nonce made of its number and whether it is the last frame.
 
 use std::io::{self, Read, Write};
 
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use zeroize::Zeroizing;
 
-/// What the key is made with. To be changed with the format.
+/// Context string for key derivation. Change it together with the format.
 const PURPOSE: &str = "marquee 2026 backup";
 const MAGIC: &[u8; 16] = b"marquee backup 1";
 const SALT: usize = 16;
-/// No frame is longer: the longest row is half of that.
+/// Maximum frame size. The longest row is half as large.
 const FRAME_BYTES_MAX: usize = 64 << 20;
 
-/// Why a file is not read.
+/// Error returned when an encrypted file cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SealError {
     #[error("it is no backup")]
@@ -53,7 +53,7 @@ fn nonce(number: u64, is_last: bool) -> Nonce {
     Nonce::assume_unique_for_key(nonce)
 }
 
-/// Writes a sealed file.
+/// Writes an encrypted file.
 pub(super) struct Sealer<W> {
     out: W,
     key: LessSafeKey,
@@ -72,7 +72,7 @@ impl<W: Write> Sealer<W> {
         self.seal(plain, false)
     }
 
-    /// Says that nothing follows.
+    /// Writes the final frame.
     pub(super) fn finish(mut self) -> io::Result<W> {
         self.seal(Vec::new(), true)?;
         Ok(self.out)
@@ -88,7 +88,7 @@ impl<W: Write> Sealer<W> {
     }
 }
 
-/// Reads a sealed file.
+/// Reads an encrypted file.
 pub(super) struct Opener<R> {
     from: R,
     key: LessSafeKey,
@@ -107,7 +107,7 @@ impl<R: Read> Opener<R> {
         Ok(Self { from, key: file_key(secret, salt)?, frames: 0, at: head.len() as u64 })
     }
 
-    /// The next frame; none after the last.
+    /// Returns the next frame, or `None` after the last.
     pub(super) fn next(&mut self) -> Result<Option<Vec<u8>>, SealError> {
         let at = self.at;
         let mut length = [0; 4];
@@ -179,7 +179,7 @@ mod tests {
             assert!(opened(&other, &KEY).is_err(), "byte {place}");
             assert!(opened(&file[..place], &KEY).is_err(), "cut at {place}");
         }
-        // Whole frames are left out, or changed over.
+        // Drop or reorder whole frames.
         let frame = |number: usize| 32 + [0, 23, 46, 71][number]..32 + [23, 46, 71, 91][number];
         let of = |frames: &[usize]| {
             let frames = frames.iter().flat_map(|number| &file[frame(*number)]);

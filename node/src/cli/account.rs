@@ -13,10 +13,10 @@ use serde::Serialize;
 use super::{Failed, output, runtime};
 use crate::node::Node;
 
-/// Longer than any password may be.
+/// Maximum bytes read from standard input. Longer than any valid password.
 const PASSWORD_BYTES_MAX: u64 = 4_096;
 
-/// Who is wanted.
+/// The account to create.
 pub(super) struct Wanted {
     pub(super) email: String,
     pub(super) name: String,

@@ -1,20 +1,23 @@
-//! A box office's node gives freed memory back at once and takes no huge pages, which saves its small machine 100 MB.
+//! Configures the allocator on a box office to release freed memory immediately and avoid huge pages. This
+//! saves 100 MB on its small machine.
 //!
-//! The allocator reads its options from the environment before `main`, and has no safe call to change them. So the process
-//! replaces itself, once, with the same program and arguments: its id, its files and its supervisor stay.
+//! The allocator reads its options from the environment before `main`, and has no safe API to change them.
+//! The process therefore re-executes itself once with the same arguments, which preserves its process id,
+//! open files and supervisor.
 
 use std::env;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
-/// Options of mimalloc, and their frugal values.
+/// The mimalloc options that reduce memory use.
 const FRUGAL: [(&str, &str); 2] = [("MIMALLOC_PURGE_DELAY", "0"), ("MIMALLOC_ALLOW_THP", "0")];
 
-/// Starts the program again with those options that its environment does not set. Returns if there is none, or if it cannot.
+/// Re-executes the process with the options that its environment does not already set. Returns only if there
+/// are none, or if that fails.
 pub(super) fn restart_frugal() {
     let unset: Vec<_> = FRUGAL.into_iter().filter(|(name, _value)| env::var_os(name).is_none()).collect();
     let mut arguments = env::args_os();
-    // A program that runs a node as a library, under a command line of its own, would do everything else twice.
+    // Skip this when the node is embedded in another executable, which would repeat all of its earlier work.
     let is_own_process = env::args_os().any(|word| word == "serve");
     let Some(name) = arguments.next().filter(|_name| is_own_process && !unset.is_empty()) else { return };
     let error = match env::current_exe() {

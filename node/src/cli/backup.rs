@@ -13,10 +13,10 @@ use crate::backup::{self, Description, FolderError, FoundAll, KeyFile, Restored,
 use crate::control;
 use crate::node::{Node, backup_source, store_options};
 
-/// How long a node may take to open its groups, and how often that is looked at.
+/// Timeout and polling interval when waiting for a node to open its groups.
 const OPEN_MAX: Duration = Duration::from_secs(30);
 const OPEN_LOOK: Duration = Duration::from_millis(20);
-/// Exit status when the ledger was not whole before.
+/// Exit status if the ledger already had violations at backup time.
 const VIOLATED: u8 = 3;
 
 #[derive(Serialize)]
@@ -34,7 +34,7 @@ pub(super) fn back_up(
     key: Option<PathBuf>,
     json: bool,
 ) -> Result<ExitCode, Failed> {
-    // Before a key is made for it.
+    // Check this first, so that no key is generated needlessly.
     if std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
         return Err(Failed::because(&FolderError::Taken(folder.to_owned())));
     }
@@ -71,7 +71,7 @@ pub(super) fn back_up(
     Ok(told_violations(&found))
 }
 
-/// Says what was wrong already when it was copied.
+/// Reports the ledger violations found at backup time, and returns the exit status.
 fn told_violations(found: &FoundAll) -> ExitCode {
     let mut status = ExitCode::SUCCESS;
     for (group, found) in found.iter().filter(|(_, found)| found.violations > 0) {
@@ -85,7 +85,7 @@ fn told_violations(found: &FoundAll) -> ExitCode {
     status
 }
 
-/// Takes everything from the node that runs there, or from the folder itself.
+/// Streams the backup from the running node, or from the data directory if the node is stopped.
 async fn fill(settings: Settings, writer: &mut Writer) -> Result<(), Failed> {
     let data_dir = settings.storage.data_dir.clone();
     let asked =
@@ -107,7 +107,7 @@ async fn fill(settings: Settings, writer: &mut Writer) -> Result<(), Failed> {
     copied
 }
 
-/// Waits until a node that was just opened has opened all its groups.
+/// Waits until a newly opened node has opened all of its groups.
 async fn until_open(node: &Node) -> Result<(), Failed> {
     let replica = &node.app().replica;
     let votes = replica.group().votes().map_err(|error| Failed::new(error.chain()))?;

@@ -32,7 +32,7 @@ pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, Failed
     Ok(ExitCode::SUCCESS)
 }
 
-/// Asks the node that runs there, or opens the folder itself.
+/// Sends the request to the running node, or opens the data directory if the node is stopped.
 async fn ask(settings: Settings) -> Result<Vec<TimeSet>, Failed> {
     let mut answer = Vec::new();
     let asked = control::ask(&settings.storage.data_dir, control::CLOCK, |bytes| {

@@ -1,4 +1,4 @@
-//! `marquee export`: what a stopped node has, in the formats of others.
+//! `marquee export`: exports a stopped node's data in third-party formats.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -22,71 +22,71 @@ use super::import::owner_of;
 use super::{Failed, Folder, output, runtime};
 use crate::node::Node;
 
-/// What is written.
+/// The data to export.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Writes an organizer's performances, those to come, as a table, a calendar, or events of schema.org.
+    /// Export an organizer's upcoming performances as CSV, iCalendar or schema.org JSON-LD.
     #[command(
         after_help = "Example:\n  marquee export performances --data data/demo --owner organizer@marquee.example --format csv > performances.csv"
     )]
     Performances {
         #[command(flatten)]
         wanted: Wanted,
-        /// How they are written.
+        /// Output format.
         #[arg(long, value_enum, default_value = "csv")]
         format: ListFormat,
-        /// What the addresses of events begin with.
+        /// Base URL for links to events.
         #[arg(long, default_value = "", value_name = "URL")]
         front: String,
-        /// Those that are over, too.
+        /// Include past performances.
         #[arg(long)]
         all: bool,
     },
-    /// Writes a hall as a seating plan of pretix, or as a drawing of ours.
+    /// Export a hall as a pretix seating plan or a Marquee drawing.
     #[command(
         after_help = "Example:\n  marquee export hall fox-hall --data data/demo --owner organizer@marquee.example > plan.json"
     )]
     Hall {
-        /// Its owner's key for it, or its id.
+        /// The hall's key or id.
         hall: String,
         #[command(flatten)]
         wanted: Wanted,
-        /// How it is written.
+        /// Output format.
         #[arg(long, value_enum, default_value = "pretix")]
         format: HallFormat,
     },
 }
 
-/// Of whom, and where to.
+/// Options common to all exports.
 #[derive(Debug, Args)]
 pub(super) struct Wanted {
     #[command(flatten)]
     folder: Folder,
-    /// Whose they are: the e-mail address of an organizer's account.
+    /// E-mail address of the organizer account that owns the data.
     #[arg(long, value_name = "EMAIL")]
     owner: String,
-    /// Where it is written; to standard output unless it is said.
+    /// Output file. Default: standard output.
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
 }
 
-/// How performances are written.
+/// Export formats for performances.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum ListFormat {
-    /// A line each, to be imported again.
+    /// One row per performance; can be imported again.
     Csv,
     /// iCalendar.
     Ics,
-    /// JSON-LD in the words of schema.org.
+    /// JSON-LD with the schema.org vocabulary.
     Jsonld,
 }
 
-/// How a hall is written.
+/// Export formats for a hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum HallFormat {
-    /// pretix's seating plan.
+    /// A pretix seating plan.
     Pretix,
-    /// The drawing that the API takes.
+    /// The drawing format that the API accepts.
     Drawing,
 }
 
@@ -117,7 +117,8 @@ async fn written(node: &Node, command: &Command) -> Result<String, Failed> {
             let catalog = replica.catalog_copy().read();
             let mut shown: Vec<(Arc<Event>, Arc<Performance>)> = Vec::new();
             let own = catalog.events_and_drafts().filter(|event| event.stamp.owner == owner);
-            // Calendars and JSON-LD go onto websites, and would say that a draft is on sale.
+            // Omit drafts from calendars and JSON-LD, which are published on websites and would show them as
+            // on sale.
             for event in own.filter(|event| *format == ListFormat::Csv || !event.is_draft()) {
                 let performances = catalog.performances_of(event.id);
                 let wanted = performances.filter(|known| *all || known.schedule.starts_at_ms > now_ms);
@@ -141,7 +142,7 @@ async fn written(node: &Node, command: &Command) -> Result<String, Failed> {
                 map.ok_or_else(|| Failed::new(format!("the seat map of {} is not here", Quoted(hall))))?;
             let written = match format {
                 HallFormat::Pretix => {
-                    // Standard output is the plan.
+                    // Warn on standard error, because standard output carries the plan.
                     let lost = Lost::of(&map);
                     if lost != Lost::default() {
                         output::notice(&format!(

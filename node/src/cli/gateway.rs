@@ -1,4 +1,4 @@
-//! `marquee gateway`: the sandbox alone.
+//! `marquee gateway`: runs the sandbox payment gateway on its own.
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ pub(super) fn run(
     })
 }
 
-/// A sandbox with the usual secrets, whose webhooks go to the node at this address.
+/// Starts a sandbox with the default secrets. It sends its webhooks to the URL `node`.
 pub(super) fn start(listener: TcpListener, node: Option<String>) -> Result<Server, Failed> {
     start_at(listener, node, None)
 }

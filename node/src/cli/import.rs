@@ -21,10 +21,10 @@ use serde::Serialize;
 use super::{Failed, output, runtime};
 use crate::node::Node;
 
-/// How many steps a dry run lists.
+/// Maximum number of steps listed in a dry run.
 const STEPS_TOLD_MAX: usize = 50;
 
-/// What is wanted.
+/// Arguments of `import`.
 pub(super) struct Wanted {
     pub(super) file: PathBuf,
     pub(super) format: Option<Format>,
@@ -37,22 +37,22 @@ pub(super) struct Wanted {
     pub(super) json: bool,
 }
 
-/// What some formats leave to who imports them.
+/// Values that some formats do not contain.
 #[derive(Debug, Args)]
 pub(super) struct GivenArguments {
-    /// Key or id of the venue that a seating plan's hall is in.
+    /// Key or id of the venue that a seating plan belongs to.
     #[arg(long, value_name = "VENUE")]
     venue: Option<String>,
-    /// The name of a seating plan's hall; key or id of the hall of performances.
+    /// For a seating plan, the hall's name. For performances, the hall's key or id.
     #[arg(long, value_name = "HALL")]
     hall: Option<String>,
-    /// Key or id of the event of a calendar, or of a table that does not name one of yours.
+    /// Key or id of the event, for an iCalendar file or a CSV file that does not name one of your events.
     #[arg(long, value_name = "EVENT")]
     event: Option<String>,
-    /// ISO 4217 code of the prices.
+    /// ISO 4217 currency code of the prices.
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
-    /// What tickets cost: `stalls=45.00; stalls/child=20.00`.
+    /// Ticket prices, such as `stalls=45.00; stalls/child=20.00`.
     #[arg(long, value_name = "PRICES", requires = "currency")]
     prices: Option<String>,
 }
@@ -69,7 +69,7 @@ impl GivenArguments {
 #[derive(Serialize)]
 struct Told {
     dry_run: bool,
-    /// What is left out, each with its place.
+    /// Skipped input, each item with its position in the file.
     notes: Vec<String>,
     created: ToldCounts,
     updated: ToldCounts,
@@ -77,7 +77,7 @@ struct Told {
     unchanged: ToldCounts,
     #[serde(skip_serializing_if = "Option::is_none")]
     pictures_added: Option<usize>,
-    /// Of a dry run: every performance of the file.
+    /// For a dry run, every performance in the file as it was parsed.
     #[serde(skip_serializing_if = "Option::is_none")]
     understood: Option<Vec<Understood>>,
 }
@@ -93,7 +93,7 @@ struct ToldCounts {
 pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Failed> {
     let mut sources = Vec::new();
     for (source, guess) in Source::read_as(&wanted.file, wanted.encoding)? {
-        // Said before any mistake, which a wrong guess may be the cause of.
+        // Print this before any errors, which a wrong guess may have caused.
         if let Some(guess) = guess {
             output::notice(&format!(
                 "{} is not UTF-8, and is read as {guess}; --encoding names another",
@@ -104,7 +104,7 @@ pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Faile
     }
     let format = wanted.format.or_else(|| sources.first().map(Format::of)).unwrap_or(Format::Catalog);
     marquee_search::places::geonames::load(&settings.storage.data_dir)?;
-    // A catalog says everything itself: what is wrong with it is told before a node is opened.
+    // A catalog document is self-contained, so validate it before opening the node.
     let own = (format == Format::Catalog).then(|| checked(&sources, &settings)).transpose()?;
     runtime()?.block_on(async {
         let node = Node::open(settings, SocketAddr::from(([127, 0, 0, 1], 0))).await?;
@@ -117,7 +117,7 @@ pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Faile
     })
 }
 
-/// Loads the demo catalog for an organizer, unless it is there.
+/// Imports the demo catalog for an organizer, skipping entries that already exist.
 pub(super) async fn demo_catalog(node: &Node, owner: &str) -> Result<(), Failed> {
     let settings = &node.app().settings;
     let checked = checked(&Source::demo(), settings)?;
@@ -136,7 +136,7 @@ pub(super) async fn demo_catalog(node: &Node, owner: &str) -> Result<(), Failed>
     Ok(())
 }
 
-/// What is written in other formats speaks of what the catalog has.
+/// Imports a third-party format. It refers to existing catalog entries, so validation needs an open node.
 async fn carry_out_of_others(
     node: &Node,
     sources: &[Source],

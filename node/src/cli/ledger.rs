@@ -14,12 +14,12 @@ use serde::Serialize;
 use super::{Failed, output};
 use crate::node::store_options;
 
-/// Exit status when something is wrong with the ledger.
+/// Exit status if the ledger has violations.
 const VIOLATED: u8 = 3;
 const REMEDY: &str =
     "Keep this folder as it is. Let the node join its cluster anew, or restore a backup if it stands alone.";
 
-/// The report, for scripts.
+/// JSON report for one group.
 #[derive(Serialize)]
 struct Told<'r> {
     whole: bool,
@@ -35,7 +35,7 @@ struct Told<'r> {
     violations: &'r [String],
 }
 
-/// The reports of all groups, for scripts.
+/// JSON report for all groups.
 #[derive(Serialize)]
 struct ToldAll<'r> {
     whole: bool,
@@ -78,7 +78,7 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
         });
     } else {
         for (group, report) in &reports {
-            // A lone node has one group, which nobody has to know of.
+            // A standalone node has only one group, so omit its name.
             let name = if reports.len() == 1 { String::new() } else { format!("Group {group}: ") };
             output::text(&format!("{name}{}", words(report)));
         }
@@ -86,7 +86,8 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
     Ok(if violations_count == 0 { ExitCode::SUCCESS } else { ExitCode::from(VIOLATED) })
 }
 
-/// The audit reads the ledger alone. Catalog, accounts and the rest are sound if their pages have their checksums.
+/// Reads every page to verify its checksum. The audit covers only the ledger, not the catalog, accounts or
+/// other parts.
 fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
     for table in state.list_tables()? {
         let name = table.name().to_owned();
@@ -98,7 +99,7 @@ fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
     Ok(())
 }
 
-/// The groups that the state has, by the names of its tables.
+/// Returns the groups in the state, derived from its table names.
 pub(super) fn groups(state: &ReadTransaction) -> Result<BTreeSet<GroupId>, Failed> {
     let mut groups = BTreeSet::new();
     for table in state.list_tables()? {

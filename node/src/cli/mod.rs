@@ -1,10 +1,14 @@
-//! The command line of `marquee`.
+//! The `marquee` command line.
 //!
-//! `main` hands its arguments to [`run`]; each command is a module. What a person reads goes to standard output, what a
-//! script reads does so as JSON with `--json`, and everything else (logs, progress) to standard error.
+//! `main` passes its arguments to [`run`], and each command has its own module. Results go to standard
+//! output, as text or, with `--json`, as JSON. Logs and progress go to standard error.
 //!
-//! Exit status: 0 when it was done, 1 when it could not be done or a cluster is degraded (`cluster status`), 2 when the
-//! command line or the settings are wrong, 3 when a check found something (`ledger verify`, `mail check`).
+//! Exit status:
+//!
+//! - 0: success.
+//! - 1: the command failed, or the cluster is degraded (`cluster status`).
+//! - 2: invalid arguments or configuration.
+//! - 3: a check found problems (`ledger verify`, `mail check`).
 
 mod account;
 mod allocator;
@@ -37,7 +41,7 @@ use marquee_formats::reading::Format;
 
 /// A ticketing platform in one binary.
 ///
-/// A node keeps its storage, its search and its web pages inside: nothing else has to be installed. Try it with
+/// Storage, search and web pages are built in, so there is nothing else to install. Try it with
 /// `marquee demo`.
 #[derive(Debug, Parser)]
 #[command(name = "marquee", version, max_term_width = 100, arg_required_else_help = true)]
@@ -48,193 +52,196 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Runs three nodes with a demo catalog and a payment gateway that moves no money.
+    /// Run three nodes with a demo catalog and a test payment gateway.
     ///
-    /// The nodes are processes of their own in us-east, eu-west and ap-south: kill one, and its venues sell on at the
-    /// others. With `--single` there is one node, in this process.
+    /// The nodes run as separate processes in us-east, eu-west and ap-south. If you kill one, the others keep
+    /// selling its venues. `--single` runs one node in this process instead.
     ///
-    /// Everything is kept in the data folder, so that a demo goes on where it was stopped. Addresses and logins are
-    /// printed when it is ready.
+    /// All data is stored in the data directory, so a restarted demo resumes where it stopped. URLs and
+    /// logins are printed once it is ready.
     #[command(
         after_help = "Examples:\n  marquee demo\n  marquee demo --listen 127.0.0.1:9000 --data /tmp/demo --json"
     )]
     Demo(DemoArguments),
-    /// Runs a node as its settings say.
+    /// Run a node.
     #[command(after_help = "Example:\n  marquee serve --config config/node.toml")]
     Serve {
-        /// The settings; config/node.toml of the sources names every one of them.
+        /// The configuration file. See config/node.toml in the source tree for all settings.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Reads and checks the settings, and does nothing else.
+        /// Validate the configuration and exit.
         #[arg(long)]
         check: bool,
-        /// Stops when standard input ends: whoever started the node is gone then.
+        /// Stop when standard input closes, which means that the parent process has exited.
         #[arg(long, hide = true)]
         stop_with_input: bool,
     },
-    /// Loads venues, events and performances from a file into a node that is stopped.
+    /// Import venues, events and performances into a stopped node.
     ///
-    /// A file is a catalog document of ours, a seating plan of pretix (`--venue`, and `--hall` for its name), JSON-LD events of
-    /// schema.org or a web page that has them, a CSV table of performances, or an iCalendar of an event's performances (`--event`,
-    /// `--hall`). What a file does not say of prices is said by `--currency` and `--prices`, or as the event was sold last.
+    /// Supported formats are a Marquee catalog document, a pretix seating plan (with `--venue`, and `--hall`
+    /// for its name), schema.org events as JSON-LD or in a web page, a CSV table of performances, and an
+    /// iCalendar file of one event's performances (with `--event` and `--hall`). Prices missing from the file
+    /// come from `--currency` and `--prices`, or from the event's most recent prices.
     ///
-    /// A table has a line for each performance below one with the names of its columns: event, hall, `starts_at` (or date and
-    /// time), currency, prices (`stalls=45.00; stalls/child=20.00`, or one for all), and whatever else an export has. `--event` and
-    /// `--hall` stand for what it does not name.
+    /// A CSV file has a header row and one row per performance. Its columns are event, hall, `starts_at` (or
+    /// date and time), currency, prices (`stalls=45.00; stalls/child=20.00`, or a single price), and any
+    /// other column that an export has. `--event` and `--hall` supply values that the file omits.
     ///
-    /// What has a key and is there already is left as it is, so a file can be imported again after it grew.
+    /// Entries whose key already exists are left unchanged, so you can import a file again after adding to
+    /// it.
     #[command(
         after_help = "Examples:\n  marquee import config/demo --data data/demo --owner organizer@marquee.example --dry-run\n  marquee import catalog.json --config node.toml --owner me@example.com\n  marquee import plan.json --data data/demo --owner me@example.com --venue fox --hall 'Main hall'\n  marquee import dates.ics --data data/demo --owner me@example.com --event hamlet --hall fox-hall --currency USD --prices 'stalls=45.00; stalls/child=20.00'"
     )]
     Import {
-        /// A file; of catalog documents also a folder.
+        /// The file to import, or a directory of catalog documents.
         file: PathBuf,
-        /// What the file is: catalog, pretix, jsonld, csv or ics; by its name and content unless it is said.
+        /// File format: catalog, pretix, jsonld, csv or ics. Default: detected from the name and content.
         #[arg(long, value_name = "FORMAT")]
         format: Option<Format>,
-        /// How its text is encoded, such as windows-1252; found out unless it is said.
+        /// Text encoding, such as windows-1252. Default: detected automatically.
         #[arg(long, value_name = "NAME")]
         encoding: Option<Encoding>,
         #[command(flatten)]
         given: import::GivenArguments,
         #[command(flatten)]
         folder: Folder,
-        /// Whose the catalog will be: the e-mail address of an organizer's account.
+        /// E-mail address of the organizer account that will own the imported entries.
         #[arg(long, value_name = "EMAIL")]
         owner: String,
-        /// Writes anew what is there and differs, instead of leaving it as it is.
+        /// Update existing entries that differ, instead of leaving them unchanged.
         #[arg(long)]
         update: bool,
-        /// Makes the events as drafts, to be published on the organizer's pages.
+        /// Create the events as drafts, to be published from the organizer's pages.
         #[arg(long)]
         draft: bool,
-        /// Checks everything and says what would be done, with each date and price as it was understood.
+        /// Validate the input and show what would be imported, including each parsed date and price.
         #[arg(long)]
         dry_run: bool,
-        /// Prints what was done as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Writes what a node that is stopped has, in the formats of others.
+    /// Export a stopped node's data in third-party formats.
     #[command(subcommand)]
     Export(export::Command),
-    /// Copies everything that a node has, also while it sells.
+    /// Back up a running or stopped node.
     ///
-    /// The copy is of one moment, sealed with a key, and read again before it counts. Without `--key`, a key is made beside the
-    /// folder: keep it elsewhere.
+    /// The backup is a consistent snapshot. It is encrypted, and verified after writing. Without `--key`, a
+    /// key is generated next to the backup directory; store it separately.
     #[command(
         after_help = "Example:\n  marquee backup --to /backups/monday --key /root/backup.key --config node.toml"
     )]
     Backup {
-        /// A new folder for it.
+        /// A new directory for the backup.
         #[arg(long, value_name = "FOLDER")]
         to: PathBuf,
-        /// The key that it is sealed with; made if it is missing. FOLDER.key unless it is said.
+        /// The encryption key file, generated if it does not exist. Default: FOLDER.key.
         #[arg(long, value_name = "FILE")]
         key: Option<PathBuf>,
         #[command(flatten)]
         folder: Folder,
-        /// Prints what was copied as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Makes a node's data folder out of a backup.
+    /// Restore a node's data directory from a backup.
     ///
-    /// The node stands alone, or begins its cluster anew: it never comes back among nodes that know more than it. For a node of a
-    /// cluster that goes on, remove it and let it join anew instead.
+    /// The restored node runs standalone or starts a new cluster; it never rejoins nodes that have newer
+    /// data. To replace a node in a working cluster, remove it and join it again instead.
     #[command(
         after_help = "Example:\n  marquee restore --from /backups/monday --key /root/backup.key --config node.toml"
     )]
     Restore {
-        /// The backup. May be repeated, for a cluster whose nodes hold different groups.
+        /// The backup directory. Repeat it for a cluster whose nodes hold different groups.
         #[arg(long, value_name = "FOLDER", required = true)]
         from: Vec<PathBuf>,
-        /// Its key: FOLDER.key unless it is said.
+        /// The backup's key file. Default: FOLDER.key.
         #[arg(long, value_name = "FILE")]
         key: Option<PathBuf>,
         #[command(flatten)]
         folder: Folder,
-        /// Prints what was restored as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Says that this machine's clock is right.
+    /// Confirm the system time after a clock warning.
     #[command(subcommand)]
     Clock(ClockCommand),
-    /// Looks into the ledger of a node that is stopped.
+    /// Verify the ledger of a stopped node.
     #[command(subcommand)]
     Ledger(LedgerCommand),
-    /// Makes accounts on a node that is stopped.
+    /// Create accounts on a stopped node.
     #[command(subcommand)]
     Account(AccountCommand),
-    /// Begins, joins, looks at and changes a cluster.
+    /// Create, join, inspect and change a cluster.
     #[command(subcommand)]
     Cluster(cluster::Command),
-    /// Looks at payments that wait, and compares the gateway with the books.
+    /// List pending payments and reconcile the ledger with the gateway.
     #[command(subcommand)]
     Payments(payments::Command),
-    /// Makes the key that letters are signed with, and says what keeps them from arriving.
+    /// Generate a DKIM key and check e-mail delivery.
     #[command(subcommand)]
     Mail(mail::Command),
-    /// Looks at a node's search index, makes it anew, and imports places.
+    /// Inspect or rebuild the search index, and import place names.
     #[command(subcommand)]
     Search(search::Command),
-    /// Runs the sandbox payment gateway alone.
+    /// Run the sandbox payment gateway on its own.
     ///
-    /// It has test cards, keeps everything in memory and moves no money.
+    /// It accepts test cards, keeps all data in memory and moves no money.
     Gateway {
-        /// Where it listens.
+        /// Listen address.
         #[arg(long, default_value = "127.0.0.1:8081", value_name = "ADDRESS", value_parser = address)]
         listen: SocketAddr,
-        /// The node that its webhooks go to.
+        /// URL of the node that receives the gateway's webhooks.
         #[arg(long, value_name = "URL")]
         node: Option<String>,
-        /// The address that browsers reach it by, if it is another one.
+        /// The URL that browsers use, if it differs from the listen address.
         #[arg(long, value_name = "URL")]
         public_url: Option<String>,
     },
-    /// Prints a script that completes this command's words in a shell.
+    /// Print a shell completion script.
     #[command(after_help = "Example:\n  marquee completions bash > /etc/bash_completion.d/marquee")]
     Completions {
-        /// Which shell.
+        /// The shell to generate the script for.
         shell: Shell,
     },
 }
 
 #[derive(Debug, Args)]
 struct DemoArguments {
-    /// The data folder; made if it is missing.
+    /// The data directory, created if it does not exist.
     #[arg(long, default_value = "data/demo", value_name = "DIR")]
     data: PathBuf,
-    /// Where the first node serves pages and the API. The gateway takes the next port, the other nodes those after it;
-    /// port 0 lets the system choose all.
+    /// Listen address of the first node. The gateway uses the next port, and the other nodes the ports after
+    /// that. Port 0 lets the operating system choose all of them.
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "ADDRESS", value_parser = address)]
     listen: SocketAddr,
-    /// Prints one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
+    /// Print one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
     json: bool,
-    /// Leaves the catalog empty.
+    /// Start with an empty catalog.
     #[arg(long)]
     empty: bool,
-    /// Runs one node instead of three.
+    /// Run one node instead of three.
     #[arg(long)]
     single: bool,
-    /// Lets messages between the nodes take as long as between their regions.
+    /// Simulate the network latency between the nodes' regions.
     #[arg(long, conflicts_with = "single")]
     wan: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum ClockCommand {
-    /// Says that this machine's clock is right, once.
+    /// Confirm that this machine's clock is currently correct.
     ///
-    /// A node that stands alone sells nothing while its clock is far beyond its last entry, until this is said. And where a clock
-    /// was ahead once, sales end too early: the time of the groups that are at home at this node becomes that of the clock.
+    /// A standalone node stops selling if its clock is far ahead of its last log entry, until you run this
+    /// command. The command also resets the time of the groups that this node leads, which fixes sales ending
+    /// early after a clock ran fast.
     #[command(after_help = "Example:\n  date && marquee clock confirm --config node.toml")]
     Confirm {
         #[command(flatten)]
         folder: Folder,
-        /// Prints what was set as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
@@ -242,13 +249,13 @@ enum ClockCommand {
 
 #[derive(Debug, Subcommand)]
 enum LedgerCommand {
-    /// Proves a data folder whole: every seat has one owner, all money adds up, the hash chain is unbroken.
+    /// Verify that every seat has one owner, all amounts balance and the hash chain is intact.
     ///
-    /// Exits with 3 if something is wrong, and says what.
+    /// Lists any violations and exits with 3 if there are some.
     Verify {
         #[command(flatten)]
         folder: Folder,
-        /// Prints the report as JSON.
+        /// Print the report as JSON.
         #[arg(long)]
         json: bool,
     },
@@ -256,7 +263,7 @@ enum LedgerCommand {
 
 #[derive(Debug, Subcommand)]
 enum AccountCommand {
-    /// Makes an account with roles, such as the first operator's.
+    /// Create an account with roles, such as the first operator.
     ///
     /// The password is read from the terminal, or from standard input with --password-stdin.
     #[command(
@@ -265,32 +272,32 @@ enum AccountCommand {
     Create {
         #[command(flatten)]
         folder: Folder,
-        /// The e-mail address to sign in with.
+        /// E-mail address to sign in with.
         #[arg(long)]
         email: String,
-        /// The name.
+        /// The account holder's name.
         #[arg(long)]
         name: String,
-        /// What it may do beside buying: organizer, `box_office`, support, operator. May be repeated.
+        /// Role to grant: organizer, `box_office`, support or operator. Can be repeated.
         #[arg(long = "role", value_name = "ROLE")]
         roles: Vec<marquee_state::accounts::Role>,
-        /// Reads the password from standard input, its first line.
+        /// Read the password from the first line of standard input.
         #[arg(long)]
         password_stdin: bool,
-        /// Prints the account as JSON.
+        /// Print the account as JSON.
         #[arg(long)]
         json: bool,
     },
 }
 
-/// A node's data folder, by itself or by the settings that name it.
+/// A node's data directory, given directly or through its configuration file.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Folder {
-    /// The settings of the node.
+    /// The node's configuration file.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// The data folder, if everything else is as usual.
+    /// The data directory, with default values for all other settings.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }
@@ -301,7 +308,7 @@ impl Folder {
             return load(file);
         }
         let settings = self.new_settings()?;
-        // A folder that is mistyped must not be made.
+        // Do not create a data directory for a mistyped path.
         if !settings.storage.data_dir.join("state.redb").is_file() {
             let folder = settings.storage.data_dir.display();
             return Err(Failed::usage(format!(
@@ -312,7 +319,7 @@ impl Folder {
         Ok(settings)
     }
 
-    /// The same for a folder that may not be there.
+    /// Like `settings`, but the data directory need not exist.
     fn new_settings(&self) -> Result<Settings, Failed> {
         if let Some(file) = &self.config {
             return load(file);
@@ -323,7 +330,7 @@ impl Folder {
     }
 }
 
-/// An address as the settings take it: also `8080` and `localhost:8080`.
+/// Parses a listen address as the configuration does, so `8080` and `localhost:8080` are accepted.
 fn address(text: &str) -> Result<SocketAddr, NotAListenAddress> {
     text.parse().map(ListenAddress::socket_addr)
 }
@@ -332,7 +339,7 @@ fn load(file: &std::path::Path) -> Result<Settings, Failed> {
     Settings::load(file).map_err(|error| Failed::usage(words(&error)))
 }
 
-/// Why a command failed, and its exit status.
+/// A command's error message and exit status.
 #[derive(Debug)]
 struct Failed {
     words: String,
@@ -340,12 +347,12 @@ struct Failed {
 }
 
 impl Failed {
-    /// The command line or the settings are wrong.
+    /// Creates an error for invalid arguments or configuration (exit status 2).
     const fn usage(words: String) -> Self {
         Self { words, status: 2 }
     }
 
-    /// It could not be done.
+    /// Creates an error for a failed operation (exit status 1).
     fn because(error: &dyn std::error::Error) -> Self {
         Self { words: words(error), status: 1 }
     }
@@ -361,13 +368,13 @@ impl<E: std::error::Error> From<E> for Failed {
     }
 }
 
-/// An error with its causes, in one line.
+/// Formats an error and its causes on one line.
 fn words(error: &dyn std::error::Error) -> String {
     let mut words = error.to_string();
     let causes = std::iter::successors(error.source(), |cause| cause.source());
     for cause in causes {
         let cause = cause.to_string();
-        // Transparent errors say what their cause says.
+        // Skip a cause that the message already includes.
         if !words.ends_with(&cause) {
             words.push_str(": ");
             words.push_str(&cause);
@@ -376,13 +383,13 @@ fn words(error: &dyn std::error::Error) -> String {
     words
 }
 
-/// Runs the command that the arguments name; the first is the program's name.
+/// Runs the command in `arguments`. The first argument is the executable's name.
 #[must_use]
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
-            // Help and version are no mistakes: clap knows where and how they end.
+            // This includes `--help` and `--version`; clap picks the right stream and exit code.
             _ = error.print();
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
@@ -431,7 +438,7 @@ fn execute(command: Command) -> Result<ExitCode, Failed> {
     }
 }
 
-/// The runtime of commands that serve or open a node.
+/// Builds the Tokio runtime for commands that serve or open a node.
 fn runtime() -> Result<tokio::runtime::Runtime, Failed> {
     Ok(tokio::runtime::Builder::new_multi_thread().enable_all().build()?)
 }

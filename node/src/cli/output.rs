@@ -1,4 +1,4 @@
-//! The one place that prints.
+//! All terminal output goes through this module.
 
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command line prints")]
 
@@ -6,7 +6,7 @@ use std::io::{IsTerminal, Write};
 
 use serde::Serialize;
 
-/// Prints text as it is. A reader that is gone, as in `marquee … | head`, is no failure.
+/// Prints text unchanged. A closed pipe, as in `marquee … | head`, is not an error.
 pub(super) fn text(text: &str) {
     _ = std::io::stdout().write_all(text.as_bytes());
 }
@@ -18,23 +18,23 @@ pub(super) fn line(line: &str) {
 
 /// Prints a value as one line of JSON.
 pub(super) fn json(value: &impl Serialize) {
-    // What is printed are structs of text and numbers.
+    // Serialization cannot fail: the values are structs of strings and numbers.
     let text = serde_json::to_string(value).unwrap_or_default();
     line(&text);
     _ = std::io::stdout().flush();
 }
 
-/// Tells why a command failed.
+/// Prints an error message to standard error.
 pub(super) fn error(words: &str) {
     eprintln!("marquee: {words}");
 }
 
-/// Something that a person who looks on should know.
+/// Prints an informational message to standard error.
 pub(super) fn notice(words: &str) {
     eprintln!("{words}");
 }
 
-/// A progress bar on standard error; it shows nothing if that is no terminal.
+/// Creates a progress bar on standard error. It is hidden if that is not a terminal.
 pub(super) fn progress(total: u64, what: &'static str) -> indicatif::ProgressBar {
     if !std::io::stderr().is_terminal() {
         return indicatif::ProgressBar::hidden();

@@ -1,4 +1,5 @@
-//! `marquee payments …`: what waits at the payment gateway, what it tells against the books, and where its wallets are offered.
+//! `marquee payments …`: lists pending payments, reconciles the ledger with the gateway, and registers wallet
+//! domains.
 
 use std::process::ExitCode;
 
@@ -12,48 +13,48 @@ use super::cluster::client::Client;
 use super::cluster::table::Table;
 use super::{Failed, output, runtime};
 
-/// What waits so long will not end by itself.
+/// A payment pending for this long is unlikely to finish by itself.
 const STUCK_MINUTES: u64 = 60;
 
-/// What to do with payments.
+/// Payment commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Lists payments and refunds that the gateway has not finished.
+    /// List payments and refunds that are pending at the gateway.
     #[command(
         after_help = "Examples:\n  marquee payments list --stuck --email ops@example.com\n  marquee payments list --order ord_01kc0000000000000000000000 --email ops@example.com"
     )]
     List {
-        /// Only those that wait for an hour or longer. Exits with 1 if there are any.
+        /// List only those pending for an hour or more. Exits with 1 if there are any.
         #[arg(long)]
         stuck: bool,
-        /// What the gateway said of this order's money, call by call.
+        /// Show the gateway's response to each call for this order.
         #[arg(long, value_name = "ORDER", conflicts_with = "stuck")]
         order: Option<OrderId>,
         #[command(flatten)]
         asking: Asking,
     },
-    /// Has the gateway tell once more what happened, and mends what the books do not have.
+    /// Compare the gateway's records with the ledger, and add what the ledger is missing.
     ///
-    /// Exits with 1 if something differs that a person must look at.
+    /// Exits with 1 if a difference needs manual review.
     #[command(
         after_help = "Examples:\n  marquee payments reconcile --plan --email ops@example.com\n  marquee payments reconcile --days 30 --email ops@example.com"
     )]
     Reconcile {
-        /// How many days back, from 1 to 30.
+        /// Number of past days to compare, from 1 to 30.
         #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=30))]
         days: u32,
-        /// Says what differs, and changes nothing.
+        /// Show the differences without changing anything.
         #[arg(long)]
         plan: bool,
         #[command(flatten)]
         asking: Asking,
     },
-    /// Registers the nodes' domains at the gateway, so that Apple Pay and Google Pay are offered there.
+    /// Register the nodes' domains with the gateway to enable Apple Pay and Google Pay.
     #[command(
         after_help = "Examples:\n  marquee payments domains --email ops@example.com\n  marquee payments domains tickets.example.com --email ops@example.com"
     )]
     Domains {
-        /// Those of all nodes that are reached by https, unless it is said.
+        /// Domains to register. Default: those of all nodes with an HTTPS public URL.
         #[arg(value_name = "DOMAIN")]
         domains: Vec<String>,
         #[command(flatten)]
@@ -110,7 +111,7 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
     Ok(if is_fine { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What the gateway said of an order's money.
+/// Prints the recorded gateway calls for an order.
 async fn calls(asking: &Asking, order: OrderId) -> Result<ExitCode, Failed> {
     let mut client = Client::new(asking)?;
     let told = client.ask("GET", &format!("/v1/payments?order_id={order}"), None).await;
@@ -165,7 +166,7 @@ async fn reconcile(asking: &Asking, days: u32, plan: bool) -> Result<ExitCode, F
     Ok(if is_whole { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// All parts together.
+/// The combined result of all pages of a reconciliation.
 #[derive(Default)]
 struct Comparison {
     events: usize,
@@ -174,7 +175,7 @@ struct Comparison {
     differences: Vec<DifferenceBody>,
 }
 
-/// Every part of the gateway's story and of the books, one after the other.
+/// Runs a reconciliation page by page.
 async fn compare(client: &mut Client, days: u32, plan: bool) -> Result<Comparison, Failed> {
     let (mut all, mut after) = (Comparison::default(), String::new());
     loop {

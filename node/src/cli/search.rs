@@ -1,4 +1,4 @@
-//! `marquee search …`: looks at a running node's search index, has it made anew, and imports places.
+//! `marquee search …`: inspects or rebuilds a running node's search index, and imports place names.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,19 +12,20 @@ use super::cluster::Asking;
 use super::cluster::client::Client;
 use super::{Failed, Folder, output, runtime};
 
-/// How often it is asked how far a rebuild is.
+/// Polling interval for a rebuild's progress.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// What to do with a search index.
+/// Search index commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Tells what a node's search index holds.
+    /// Show the size and status of a node's search index.
     #[command(after_help = "Example:\n  marquee search status --email ops@example.com")]
     Status {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Makes a node's search index anew from its catalog; what there is goes on serving until it is done.
+    /// Rebuild a node's search index from its catalog. The old index keeps serving until the rebuild
+    /// finishes.
     #[command(
         after_help = "Example:\n  marquee search rebuild --node https://london-1.example.com --email ops@example.com"
     )]
@@ -32,25 +33,25 @@ pub(super) enum Command {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Adds postal codes and towns from files of geonames.org to those that a node comes with.
+    /// Add postal codes and towns from geonames.org files to the built-in ones.
     ///
-    /// They take the place of what was imported before, and count from the node's next start. Each node has its own.
+    /// The import replaces any earlier import and takes effect at the node's next start. Run it on each node.
     #[command(
         after_help = "Example:\n  marquee search import-places DE.zip cities500.zip --config node.toml"
     )]
     ImportPlaces {
-        /// Postal codes or gazetteers, zipped or as text.
+        /// Postal code or gazetteer files, zipped or as plain text.
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
         folder: Folder,
-        /// Prints what was imported as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
 }
 
-/// What a node says of its index.
+/// The index status that a node reports.
 #[derive(Debug, Serialize, Deserialize)]
 struct Index {
     node: String,
@@ -100,7 +101,7 @@ fn import_places(files: &[PathBuf], folder: &Folder, json: bool) -> Result<ExitC
     Ok(ExitCode::SUCCESS)
 }
 
-/// Has the index made anew, and waits until it is.
+/// Starts a rebuild and waits for it to finish.
 async fn rebuild(client: &mut Client) -> Result<Index, Failed> {
     let mut index: Index = client.ask("POST", "/v1/search/index/rebuild", None).await?;
     let bar = output::progress(0, "indexing");

@@ -20,7 +20,7 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         output::line(&format!("{} is fine", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    // Settings that came through a pipe cannot be read a second time.
+    // A configuration read from a pipe could not be read again after the restart.
     if config.is_file() && is_box_office(&settings) {
         allocator::restart_frugal();
     }
@@ -42,7 +42,8 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
     })
 }
 
-/// A data folder that cannot be read is complained of when the node is opened.
+/// Returns whether the node is a box office. An unreadable data directory is reported later, when the node
+/// opens.
 fn is_box_office(settings: &Settings) -> bool {
     settings.node.group == NodeGroup::Solo
         || Belonging::read(&settings.storage.data_dir)
@@ -66,7 +67,7 @@ async fn serve(
     until_asked_to_stop(node, listener, asked).await
 }
 
-/// A state with damaged pages makes way for that of the other nodes, if there are any that have it too.
+/// Moves a corrupt state file aside, if other nodes can supply the state.
 fn make_way(settings: &Settings, options: &StoreOptions) {
     let belonging = Belonging::read(&settings.storage.data_dir).ok().flatten();
     if !is_kept_elsewhere(settings, belonging.as_ref()) {
@@ -103,7 +104,7 @@ pub(super) async fn listen(settings: &Settings) -> Result<TcpListener, Failed> {
     })
 }
 
-/// Serves until it is asked to stop or the storage breaks, then stops in order.
+/// Serves until `asked` resolves or the storage fails, then shuts down gracefully.
 pub(super) async fn until_asked_to_stop(
     node: Node,
     listener: TcpListener,
@@ -124,11 +125,11 @@ pub(super) async fn until_asked_to_stop(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Stops the node when standard input ends. A thread of its own, since reading it cannot be called off.
+/// Stops the node when standard input closes. Uses its own thread, because the read cannot be cancelled.
 fn stop_at_end_of_input(stopping: CancellationToken) {
     std::thread::spawn(move || {
         let mut input = std::io::stdin().lock();
-        // What is written there means nothing; an error is an end too.
+        // Discard the input, and treat an error as its end.
         let _ = std::io::copy(&mut input, &mut std::io::sink());
         stopping.cancel();
     });

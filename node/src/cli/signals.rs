@@ -1,14 +1,14 @@
-//! Signals that end a process politely.
+//! Signals for graceful shutdown.
 
 use std::io;
 
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Listens from now on; what it gives resolves with the first SIGINT or SIGTERM. To be called before anybody is told that the
-/// process is there.
+/// Installs the signal handlers and returns a future that resolves on the first SIGINT or SIGTERM. Call it
+/// before announcing that the process is ready.
 ///
 /// # Errors
-/// When the system does not tell of signals.
+/// If the handlers cannot be installed.
 pub(super) fn asked_to_stop() -> io::Result<impl Future<Output = ()> + Send + 'static> {
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     Ok(async move {

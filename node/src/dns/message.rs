@@ -1,4 +1,4 @@
-//! A question's bytes to its answer's.
+//! Parses a DNS query and encodes its response.
 
 use std::net::SocketAddr;
 
@@ -12,24 +12,24 @@ use marquee_cluster::geo::{Geo, Sight};
 use super::subnet::Subnet;
 use super::zone::{Answer, Zone};
 
-/// The largest datagram that we send, which no path tears apart (DNS flag day 2020). Whoever can take less says so.
+/// Maximum UDP response size, which avoids fragmentation (DNS flag day 2020). A client may request less.
 const DATAGRAM_BYTES_MAX: u16 = 1_232;
-/// What fits without EDNS (RFC 1035).
+/// Maximum UDP response size without EDNS (RFC 1035).
 const DATAGRAM_BYTES_USUAL: u16 = 512;
 
-/// What carries a message.
+/// The transport of a DNS message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Carrier {
-    /// A datagram: the answer must fit, or else it is cut and says so.
+    /// UDP: a response that does not fit is truncated and flagged.
     Udp,
-    /// A connection.
+    /// TCP: responses may use the full message size.
     Tcp,
 }
 
-/// The answer to what `peer` sent; `None` if that deserves none.
+/// Returns the response to a packet from `peer`, or `None` if it should be ignored.
 ///
-/// Bytes that are no question get no answer, or, if they look as if they were meant as one, an answer that is not longer
-/// than they are: nobody can have others flooded.
+/// An invalid query gets either no response or one no longer than the query, so it cannot be used for
+/// amplification.
 #[must_use]
 pub fn reply(zone: &Zone, geo: &Geo, packet: &[u8], peer: SocketAddr, carrier: Carrier) -> Option<Vec<u8>> {
     let header = Header::read(&mut BinDecoder::new(packet)).ok()?;
@@ -39,7 +39,7 @@ pub fn reply(zone: &Zone, geo: &Geo, packet: &[u8], peer: SocketAddr, carrier: C
     if header.metadata.op_code != OpCode::Query {
         return refusal(&header.metadata, ResponseCode::NotImp);
     }
-    // Whoever announces thousands of questions is not read further.
+    // Check the count first, to avoid parsing a packet that claims thousands of questions.
     if header.counts.queries != 1 {
         return refusal(&header.metadata, ResponseCode::FormErr);
     }
@@ -54,7 +54,7 @@ pub fn reply(zone: &Zone, geo: &Geo, packet: &[u8], peer: SocketAddr, carrier: C
     written(&request, &answer, edns.as_ref(), carrier)
 }
 
-/// What to answer, and the EDNS part of it if the question has one (RFC 6891 wants one for one).
+/// Builds the answer, and an EDNS record if the query has one, as RFC 6891 requires.
 fn answer(zone: &Zone, geo: &Geo, request: &Request, peer: SocketAddr) -> (Answer, Option<Edns>) {
     let failed = |code| Answer { code, ..Answer::default() };
     let mut edns = None;
@@ -109,7 +109,7 @@ fn written(request: &Request, answer: &Answer, edns: Option<&Edns>, carrier: Car
     }
 }
 
-/// An answer of nothing but a header.
+/// Encodes a header-only error response.
 fn refusal(asked: &Metadata, code: ResponseCode) -> Option<Vec<u8>> {
     let mut metadata = Metadata::new(asked.id, MessageType::Response, asked.op_code);
     metadata.recursion_desired = asked.recursion_desired;

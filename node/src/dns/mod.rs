@@ -1,24 +1,24 @@
-//! The name servers of the cluster: whoever asks for its name is told the nodes nearest to them.
+//! The built-in DNS server, which resolves the cluster's domain name to the nodes nearest to the client.
 //!
-//! The parent zone hands the cluster's name over to the nodes that have a `dns` section. They are authoritative for that
-//! one zone and for nothing else:
+//! The parent zone delegates the name to the nodes that have a `dns` section. They are authoritative for that
+//! zone only:
 //!
-//! | asked for | answered with |
+//! | query | response |
 //! |---|---|
-//! | `A`, `AAAA` of the zone | the healthy nodes nearest to who asks |
+//! | `A`, `AAAA` of the zone | the healthy nodes nearest to the client |
 //! | `A`, `AAAA` of `NODE.zone` | that node, healthy or not |
 //! | `NS`, `SOA` of the zone | the zone's own records |
-//! | anything else that is there | no data (`SOA` in the authority section) |
+//! | another type for an existing name | no data (`SOA` in the authority section) |
 //! | another name in the zone | `NXDOMAIN` |
-//! | another zone, a transfer, another class | `REFUSED`: this is no resolver |
+//! | another zone, a zone transfer, another class | `REFUSED`: this is not a resolver |
 //!
-//! Who asks is the client whose subnet the resolver tells (EDNS client subnet, RFC 7871), or else the resolver. The answer
-//! says for which addresses it is the same (the scope), so that resolvers keep it apart from others'. Answers name nodes of
-//! one region, since resolvers shuffle what they hand on; the settings can say otherwise.
+//! The client is located by the EDNS client subnet option (RFC 7871) if present, and otherwise by the
+//! resolver's IP address. The response includes its scope, so that resolvers cache it separately for each
+//! subnet. By default, a response lists nodes of one region only, because resolvers shuffle records.
 //!
-//! [`reply`] is the whole of it, from bytes to bytes, on hickory's reading and writing of messages. The sockets are our own:
-//! here every packet is counted before it is read, connections are bounded, and what cannot be read costs nobody else
-//! anything.
+//! [`reply`] maps query bytes to response bytes, using hickory to parse and encode messages. This module
+//! manages its own sockets, so that packets are rate-limited before parsing, connections are bounded, and
+//! malformed input cannot affect other clients.
 
 mod message;
 mod server;

@@ -1,6 +1,8 @@
-//! The sockets: every packet is counted before it is read, and connections are few, short and patient with nobody.
+//! The DNS sockets. Packets are rate-limited before parsing, and TCP connections are limited in number and
+//! duration.
 //!
-//! A host may have several addresses. An answer comes from the one that was asked, or resolvers do not take it for the answer.
+//! On a host with several IP addresses, the response is sent from the one that was queried. Resolvers would
+//! discard it otherwise.
 
 use std::io::{self, IoSliceMut};
 use std::net::{IpAddr, SocketAddr};
@@ -20,20 +22,22 @@ use tokio_util::sync::CancellationToken;
 use super::message::{Carrier, reply};
 use super::zone::Zone;
 
-/// A question is seldom above 100 bytes; what is longer than this is none.
+/// Maximum query size. Real queries are rarely above 100 bytes.
 const QUESTION_BYTES_MAX: usize = 4_096;
-/// The system may hand over several datagrams of one sender at once: as much as one can have.
+/// Receive buffer size. The kernel may deliver several datagrams from one sender at once, up to the maximum
+/// datagram size.
 const BUFFER_BYTES: usize = 1 << 16;
-/// Connections at a time; more are closed at once. A resolver only connects when an answer was cut.
+/// Maximum concurrent TCP connections. Further ones are closed immediately. Resolvers use TCP only after a
+/// truncated response.
 const CONNECTIONS_MAX: usize = 256;
-/// Questions of one connection.
+/// Maximum queries per connection.
 const QUESTIONS_PER_CONNECTION: usize = 64;
-/// How long a connection may take for a question, from its start or the answer before.
+/// Timeout for each query on a connection, measured from its opening or from the previous response.
 const QUESTION_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to rest after an accept that failed, for the lack of file descriptors most likely.
+/// Pause after a failed accept, which most likely means that file descriptors are exhausted.
 const ACCEPT_REST: Duration = Duration::from_millis(50);
 
-/// Answers the cluster's name, by UDP and by TCP.
+/// The DNS server for the cluster's zone, on UDP and TCP.
 pub struct Responder {
     udp: Datagrams,
     tcp: TcpListener,
@@ -41,20 +45,20 @@ pub struct Responder {
     answering: Arc<Answering>,
 }
 
-/// Why the sockets are not there.
+/// Error returned when a DNS socket cannot be bound.
 #[derive(Debug, thiserror::Error)]
 #[error("dns.listen: cannot listen at {address} by {by}")]
 pub struct BindError {
-    /// Where.
+    /// The configured listen address.
     pub address: SocketAddr,
     /// `UDP` or `TCP`.
     pub by: &'static str,
-    /// Why not.
+    /// The underlying I/O error.
     #[source]
     pub source: io::Error,
 }
 
-/// A socket that tells which address of this host was asked, and answers from it.
+/// A UDP socket that reports the local IP address of each query and responds from it.
 struct Datagrams {
     socket: UdpSocket,
     state: UdpSocketState,
@@ -68,10 +72,10 @@ struct Answering {
 }
 
 impl Responder {
-    /// Takes the sockets that the settings name. Of port 0 the system chooses one, the same for both.
+    /// Binds the configured address. For port 0, the operating system chooses one port for both UDP and TCP.
     ///
     /// # Errors
-    /// [`BindError`] if the port is taken, or is not for this process to have.
+    /// [`BindError`] if the port is in use or the process lacks permission.
     pub async fn bind(settings: &Dns, zone: Zone, geo: Arc<Geo>) -> Result<Self, BindError> {
         let wanted = settings.listen.socket_addr();
         let failed = |by| move |source| BindError { address: wanted, by, source };
@@ -89,13 +93,13 @@ impl Responder {
         Ok(Self { udp, tcp, address, answering })
     }
 
-    /// Where it listens.
+    /// Returns the bound address.
     #[must_use]
     pub const fn local_addr(&self) -> SocketAddr {
         self.address
     }
 
-    /// Answers until `stopping` is cancelled.
+    /// Serves queries until `stopping` is cancelled.
     pub async fn serve(self, stopping: CancellationToken) {
         let Self { udp, tcp, address, answering } = self;
         tracing::info!(%address, "answering DNS");
@@ -109,8 +113,8 @@ impl Responder {
 }
 
 impl Answering {
-    /// The answer, if there is to be one. The address is counted first, so that one that asks too much takes nothing from
-    /// the others.
+    /// Returns the response, if any. The limit per IP address is checked first, so that one noisy client
+    /// cannot use up the global limit.
     fn reply(&self, packet: &[u8], peer: SocketAddr, carrier: Carrier) -> Option<Vec<u8>> {
         if peer.port() == 0 || !is_answerable(peer.ip()) {
             return None;
@@ -119,7 +123,7 @@ impl Answering {
             tracing::trace!(%peer, "too many questions");
             return None;
         }
-        // Reading has no state that a panic could leave half done, and one packet must not end all answers.
+        // A panic here leaves no inconsistent state, and one packet must not take down the server.
         let read = AssertUnwindSafe(|| reply(&self.zone, &self.geo, packet, peer, carrier));
         std::panic::catch_unwind(read).unwrap_or_else(|_panic| {
             tracing::error!(%peer, packet = data_encoding::HEXLOWER.encode(packet), "a packet broke the DNS responder");
@@ -128,7 +132,7 @@ impl Answering {
     }
 }
 
-/// Whether an answer can go to one host there: the sender of a datagram is what its sender says.
+/// Returns whether `address` is a single host. The source address of a datagram can be forged.
 fn is_answerable(address: IpAddr) -> bool {
     let broadcast = match address {
         IpAddr::V4(address) => address.is_broadcast(),
@@ -144,7 +148,7 @@ impl Datagrams {
         Ok(Self { socket, state })
     }
 
-    /// Waits for datagrams; the answer tells how long each is, who sent them, and to which address.
+    /// Receives datagrams, and returns their length, sender and local destination address.
     async fn receive(&self, buffer: &mut [u8]) -> io::Result<RecvMeta> {
         let read = || {
             let mut told = [RecvMeta::default()];
@@ -154,7 +158,7 @@ impl Datagrams {
         self.socket.async_io(Interest::READABLE, read).await
     }
 
-    /// Answers from the address that was asked, if there is room for it.
+    /// Sends a response from the queried IP address, unless the send buffer is full.
     fn answer(&self, contents: &[u8], asked: &RecvMeta) -> io::Result<()> {
         let answer = Transmit {
             destination: asked.addr,
@@ -173,17 +177,17 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
         let asked = match socket.receive(&mut buffer).await {
             Ok(received) => received,
             Err(error) => {
-                // On some systems this is an earlier answer that could not be delivered.
+                // On some systems, this reports an earlier response that could not be delivered.
                 tracing::debug!(%error, "a datagram was not received");
                 tokio::task::yield_now().await;
                 continue;
             }
         };
         for packet in buffer[..asked.len].chunks(asked.stride.max(1)) {
-            // What is longer is cut, and then cannot be read.
+            // An oversized packet is truncated and then fails to parse.
             let packet = &packet[..packet.len().min(QUESTION_BYTES_MAX)];
             if let Some(answer) = answering.reply(packet, asked.addr, Carrier::Udp) {
-                // A full buffer drops the answer, as the network could; resolvers ask again.
+                // If the buffer is full, drop the response as the network might. Resolvers retry.
                 if let Err(error) = socket.answer(&answer, &asked) {
                     tracing::debug!(peer = %asked.addr, %error, "an answer was not sent");
                 }
@@ -226,14 +230,14 @@ async fn answer_connections(
     }
 }
 
-/// Answers the questions of one connection, each behind its length (RFC 1035, 4.2.2).
+/// Serves the length-prefixed queries of one TCP connection (RFC 1035, 4.2.2).
 async fn converse(mut stream: TcpStream, peer: SocketAddr, answering: &Answering) -> io::Result<()> {
     for _question in 0..QUESTIONS_PER_CONNECTION {
         let Some(question) = tokio::time::timeout(QUESTION_TIMEOUT, question(&mut stream)).await?? else {
             return Ok(());
         };
         let Some(answer) = answering.reply(&question, peer, Carrier::Tcp) else { return Ok(()) };
-        // Answers are bounded by what a message can be.
+        // The encoder limits responses to `u16::MAX` bytes.
         let length = u16::try_from(answer.len()).unwrap_or(0);
         let mut message = length.to_be_bytes().to_vec();
         message.extend_from_slice(&answer[..usize::from(length)]);
@@ -242,7 +246,7 @@ async fn converse(mut stream: TcpStream, peer: SocketAddr, answering: &Answering
     Ok(())
 }
 
-/// The next question; `None` at the end, or if it is too long to be one.
+/// Reads the next query. Returns `None` at the end of the stream or if the query is too long.
 async fn question(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
     let mut length = [0; 2];
     match stream.read_exact(&mut length).await {

@@ -1,4 +1,4 @@
-//! EDNS client subnet (RFC 7871): what a resolver tells of the client that it asks for.
+//! EDNS client subnet (RFC 7871): the client's IP prefix, as forwarded by a resolver.
 
 use std::net::IpAddr;
 
@@ -6,23 +6,23 @@ use hickory_server::proto::op::Edns;
 use hickory_server::proto::rr::rdata::opt::{ClientSubnet, EdnsCode, EdnsOption};
 use marquee_cluster::geo::{Geography, Sight};
 
-/// The option of a question.
+/// A query's client subnet option.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Subnet {
     address: IpAddr,
     source_bits: u8,
 }
 
-/// An option that the document forbids.
+/// Error for an option that RFC 7871 forbids.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Forbidden;
 
 impl Subnet {
-    /// The option, if the question has one.
+    /// Reads the query's client subnet option, if it has one.
     ///
     /// # Errors
-    /// [`Forbidden`] for one with a scope, or with bits beyond its source prefix (RFC 7871, 7.1.2 and 7.2.1), and for
-    /// more than one.
+    /// [`Forbidden`] if there are several, or if the option has a scope or bits beyond its source prefix (RFC
+    /// 7871, 7.1.2 and 7.2.1).
     pub(super) fn read(edns: &Edns) -> Result<Option<Self>, Forbidden> {
         let options = edns.options().get_all(EdnsCode::Subnet);
         let option = match options[..] {
@@ -46,13 +46,13 @@ impl Subnet {
         }
     }
 
-    /// What it tells of the client; `None` if that is nothing, since the client wants to stay unknown.
+    /// Returns the client's prefix, or `None` if the client opted out with a zero-length prefix.
     pub(super) fn sight(self) -> Option<Sight> {
         (self.source_bits > 0).then(|| Sight::prefix(self.address, self.source_bits))
     }
 
-    /// The option of the answer, which says for which addresses it is the same: for all, if it does not depend on the
-    /// client.
+    /// Builds the response's option. Its scope is the prefix length that the response depends on, or 0 if it
+    /// is the same for all clients.
     pub(super) fn echo(self, geography: &Geography, depends_on_client: bool) -> EdnsOption {
         let scope =
             self.sight().filter(|_sight| depends_on_client).map_or(0, |sight| geography.scope_bits(sight));

@@ -1,4 +1,4 @@
-//! The one zone that the cluster is authoritative for, and what is in it.
+//! The cluster's DNS zone and its records.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -9,20 +9,20 @@ use hickory_server::proto::rr::{DNSClass, LowerName, Name, RData, Record, Record
 use marquee_cluster::geo::{Candidate, Geo, Sight};
 use marquee_config::{Dns, DomainName, Settings};
 
-/// What is never transferred needs no serial that grows.
+/// The zone is never transferred, so the serial can be constant.
 const SERIAL: u32 = 1;
-/// For secondaries, which there are none of: values that RIPE-203 recommends.
+/// SOA timers recommended by RIPE-203. They are unused, because there are no secondaries.
 const REFRESH_SECONDS: i32 = 86_400;
 const RETRY_SECONDS: i32 = 7_200;
 const EXPIRE_SECONDS: i32 = 3_600_000;
 
-/// The zone.
+/// The DNS zone for which the cluster is authoritative.
 #[derive(Debug, Clone)]
 pub struct Zone {
     apex: Name,
     lower: LowerName,
     name_servers: Vec<Name>,
-    /// The name of the node that answers.
+    /// This node's name.
     own: String,
     soa: Record,
     ttl_seconds: u32,
@@ -30,24 +30,24 @@ pub struct Zone {
     fill_from_other_regions: bool,
 }
 
-/// Why there is no zone.
+/// Error returned when the configured zone has an invalid name.
 #[derive(Debug, thiserror::Error)]
 #[error("dns: {name} is no name of the DNS: {reason}")]
 pub struct ZoneError {
-    /// The name.
+    /// The invalid name.
     pub name: String,
-    /// What is wrong with it.
+    /// The reason it is invalid.
     pub reason: String,
 }
 
-/// What a question is answered with.
+/// The response code and records for a query.
 #[derive(Debug)]
 pub(super) struct Answer {
     pub(super) code: ResponseCode,
     pub(super) answers: Vec<Record>,
     pub(super) authorities: Vec<Record>,
     pub(super) additionals: Vec<Record>,
-    /// Whether another client could have got another answer.
+    /// Whether the answer depends on the client's location.
     pub(super) depends_on_client: bool,
 }
 
@@ -63,7 +63,7 @@ impl Default for Answer {
     }
 }
 
-/// Which of a node's addresses are asked for.
+/// The requested IP address families.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Family {
     V4,
@@ -73,7 +73,7 @@ enum Family {
 
 impl Family {
     fn of(kind: RecordType) -> Option<Self> {
-        // ANY is answered with what is asked for most, as RFC 8482 allows.
+        // Answer ANY with only the address records, as RFC 8482 allows.
         let families =
             [(RecordType::A, Self::V4), (RecordType::AAAA, Self::V6), (RecordType::ANY, Self::Both)];
         families.into_iter().find(|(of, _family)| *of == kind).map(|(_of, family)| family)
@@ -89,10 +89,10 @@ impl Family {
 }
 
 impl Zone {
-    /// The zone of the settings; `None` if they name none.
+    /// Builds the zone from the configuration. Returns `None` if no zone is configured.
     ///
     /// # Errors
-    /// [`ZoneError`] for names that are too long together.
+    /// [`ZoneError`] if a combined name is too long.
     pub fn new(settings: &Settings) -> Result<Option<Self>, ZoneError> {
         let Dns { zone, ttl, answers_max, name_servers, contact, fill_from_other_regions, .. } =
             &settings.dns;
@@ -105,9 +105,9 @@ impl Zone {
         };
         let usual_contact = format!("hostmaster.{zone}");
         let contact = name(contact.as_ref().map_or(usual_contact.as_str(), DomainName::as_str))?;
-        // The settings' rules bound it.
+        // Configuration validation limits the TTL.
         let ttl_seconds = u32::try_from(ttl.as_secs()).unwrap_or(u32::MAX);
-        // There is at least one.
+        // The list is never empty.
         let primary = name_servers.first().cloned().unwrap_or_else(|| apex.clone());
         let soa = SOA::new(
             primary,
@@ -116,7 +116,7 @@ impl Zone {
             REFRESH_SECONDS,
             RETRY_SECONDS,
             EXPIRE_SECONDS,
-            // How long it is kept that something is not there.
+            // The TTL for negative caching.
             ttl_seconds,
         );
         let soa = Record::from_rdata(apex.clone(), ttl_seconds, RData::SOA(soa));
@@ -132,7 +132,7 @@ impl Zone {
         }))
     }
 
-    /// Answers one question.
+    /// Answers one query.
     pub(super) fn answer(
         &self,
         geo: &Geo,
@@ -167,7 +167,7 @@ impl Zone {
         }
         let Some(family) = Family::of(kind) else { return self.no_data() };
         let Some(answers) = self.nearest(geo, family, client) else {
-            // No node takes customers, as far as this one knows: another name server may know better.
+            // This node knows of no healthy node. SERVFAIL makes the resolver try another name server.
             return Answer { code: ResponseCode::ServFail, ..Answer::default() };
         };
         let answer =
@@ -175,8 +175,9 @@ impl Zone {
         Answer { depends_on_client: true, ..answer }
     }
 
-    /// The nearest nodes, at most so many as the settings say; `None` if no healthy node has an address. The region is
-    /// chosen without regard to the family, or else whoever speaks both would be sent to where the rarer one is.
+    /// Returns records for up to `answers_max` nearest nodes, or `None` if no healthy node has an IP address.
+    /// The region is chosen regardless of address family. Otherwise, a dual-stack client could be sent to a
+    /// distant region that has the rarer family.
     fn nearest(&self, geo: &Geo, family: Family, client: Sight) -> Option<Vec<Record>> {
         let nearest = geo.nearest(&geo.geography().at_address(client));
         let reachable = |node: &Candidate| !node.addresses.is_empty();
@@ -219,7 +220,7 @@ impl Zone {
         self.name_servers.iter().map(record).collect()
     }
 
-    /// The addresses of name servers that have their names in the zone.
+    /// Returns glue records for the name servers within the zone.
     fn glue(&self, geo: &Geo) -> Vec<Record> {
         let all = geo.all();
         self.name_servers
@@ -229,26 +230,26 @@ impl Zone {
             .collect()
     }
 
-    /// The node that a name in the zone leads to. A name server that is called otherwise than a node, such as `ns1`, is the node
-    /// that is asked: it answers.
+    /// Returns the node that a name in the zone refers to. A name server that is not named after a node, such
+    /// as `ns1`, resolves to this node, which is known to be up.
     fn named<'n>(&self, all: &'n [Arc<Candidate>], name: &Name) -> Option<&'n Arc<Candidate>> {
         let node = all.iter().find(|node| self.node_name(node).as_ref() == Some(name));
         let is_server = || self.name_servers.contains(name) && self.lower.zone_of(&LowerName::from(name));
         node.or_else(|| if is_server() { all.iter().find(|node| node.name == self.own) } else { None })
     }
 
-    /// A node's own name in the zone.
+    /// Returns a node's host name in the zone.
     fn node_name(&self, node: &Candidate) -> Option<Name> {
         self.apex.prepend_label(node.name.as_bytes()).ok()
     }
 
-    /// The name is there, but not with what is asked for.
+    /// Builds the answer for a name that exists but has no records of the requested type.
     fn no_data(&self) -> Answer {
         Answer { authorities: vec![self.soa.clone()], ..Answer::default() }
     }
 }
 
-/// A name with its dot at the end.
+/// Parses a fully qualified name, adding the trailing dot.
 fn name(text: &str) -> Result<Name, ZoneError> {
     let read = Name::from_ascii(format!("{text}."));
     read.map_err(|error| ZoneError { name: text.to_owned(), reason: error.to_string() })

@@ -1,4 +1,4 @@
-//! Orders of performances, a page at a time; only those that have all of some words, if there are any.
+//! Paginated listing and keyword search of the orders of performances.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -13,53 +13,53 @@ use serde::{Deserialize, Serialize};
 use super::{CHUNK, LOOKED_MAX};
 use crate::replica::Failure;
 
-/// Where a list of orders goes on: in this performance, after this order.
+/// Pagination cursor: a performance and the last order scanned in it.
 pub type OrderCursor = (PerformanceId, OrderId);
 
-/// Before the first order of a performance.
+/// Cursor position before the first order of a performance.
 pub const FROM_FIRST: OrderId = OrderId(0);
 
-/// Which orders.
+/// An order search request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderWish {
-    /// Of these performances, in this order.
+    /// The performances to search, in this order.
     pub performances: Vec<PerformanceId>,
-    /// In the first of them, after this order.
+    /// In the first performance, start after this order.
     pub after: OrderId,
-    /// That have all of these words somewhere: in their number, a name, an e-mail address, or the places of their tickets.
+    /// Keywords that must all appear in the order's number, names, e-mail addresses or seat labels.
     pub words: Words,
-    /// How many at the most.
+    /// Maximum number of orders to return.
     pub limit: usize,
 }
 
-/// Words that an order must have, folded.
+/// Normalized search keywords.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Words(Vec<String>);
 
-/// Orders that were found.
+/// One page of matching orders.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct OrdersFound {
-    /// In the order of the performances, and of their placing.
+    /// Sorted by performance, then by the time they were placed.
     pub orders: Vec<Order>,
-    /// Where to go on, if not everything was looked at.
+    /// Cursor for the next page, if the scan stopped early.
     pub next: Option<OrderCursor>,
 }
 
 impl Words {
-    /// Takes what somebody wrote apart.
+    /// Normalizes `text` and splits it into keywords.
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self(fold(text).split(' ').filter(|word| !word.is_empty()).map(str::to_owned).collect())
     }
 
-    /// Whether there are none.
+    /// Returns whether there are no keywords.
     #[must_use]
     pub const fn are_none(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether all of them are in a text. One or two letters are a row or a seat, which are in every number: they are words
-    /// of their own there.
+    /// Returns whether `text` contains every keyword. Keywords of one or two characters must match a whole
+    /// word: they denote a row or seat, and would otherwise match almost any order number.
     #[must_use]
     pub fn are_in(&self, text: &str) -> bool {
         self.0.iter().all(|word| match word.chars().count() {
@@ -69,10 +69,10 @@ impl Words {
     }
 }
 
-/// Finds orders.
+/// Returns one page of matching orders.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn find(ledger: &Reader<'_>, wish: &OrderWish) -> Result<OrdersFound, Failure> {
     let mut found = OrdersFound::default();
     let mut halls = PlaceNames::default();
@@ -80,7 +80,7 @@ pub fn find(ledger: &Reader<'_>, wish: &OrderWish) -> Result<OrdersFound, Failur
     let mut after = wish.after;
     for performance in &wish.performances {
         loop {
-            // One more than is wanted tells whether there are more.
+            // Read one extra order to detect whether there is a next page.
             let chunk = if wish.words.0.is_empty() { (wish.limit + 1).min(CHUNK) } else { CHUNK };
             let orders = ledger.orders_of(*performance, Some(after), chunk)?;
             let is_end = orders.len() < chunk;
@@ -104,7 +104,7 @@ pub fn find(ledger: &Reader<'_>, wish: &OrderWish) -> Result<OrdersFound, Failur
     Ok(found)
 }
 
-/// What is written on the places of halls, folded; read when the first order of a hall is looked at.
+/// Cache of normalized seat and area labels, loaded on first use for each hall.
 #[derive(Default)]
 struct PlaceNames {
     terms: BTreeMap<PerformanceId, Option<(HallId, u32)>>,
@@ -118,7 +118,7 @@ struct Names {
 }
 
 impl PlaceNames {
-    /// Everything of an order that one may look for.
+    /// Returns the searchable text of an order.
     fn text_of(&mut self, ledger: &Reader<'_>, order: &Order) -> Result<String, Failure> {
         let given = order.tickets.iter().flat_map(|ticket| {
             let holder = ticket.gift.as_ref().map(|gift| &gift.holder);
@@ -174,7 +174,7 @@ impl Names {
             let row_label = fold(&row.label);
             row.seats.iter().map(move |seat| {
                 let seat = fold(&seat.label);
-                // `C12` and `C 12` are looked for as well as the seat 12.
+                // Match `C12` and `C 12` as well as `seat 12`.
                 format!("{before} seat {seat} {row_label}{seat}")
             })
         });

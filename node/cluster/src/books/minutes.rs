@@ -1,4 +1,4 @@
-//! How many orders were placed, minute by minute.
+//! Order counts per minute.
 
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::read::Reader;
@@ -7,15 +7,16 @@ use marquee_ledger::{OrderId, PerformanceId};
 use super::{CHUNK, LOOKED_MAX};
 use crate::replica::Failure;
 
-/// The minutes that are told.
+/// Number of minutes reported.
 pub const MINUTES: usize = 30;
 const MINUTE_MS: u64 = 60_000;
 
-/// Orders placed in each of the last [`MINUTES`] minutes, the present one last. Those that were not paid do not count. Of
-/// a rush of more than [`LOOKED_MAX`] orders the later ones are missing.
+/// Counts the orders placed in each of the last [`MINUTES`] minutes, ending with the current one. Expired,
+/// declined and unfulfilled orders are excluded. Only the first [`LOOKED_MAX`] orders in the period are
+/// scanned.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn placed(
     ledger: &Reader<'_>,
     performance: PerformanceId,
@@ -24,7 +25,7 @@ pub fn placed(
     let mut minutes = [0; MINUTES];
     let this = now_ms / MINUTE_MS;
     let first = (this + 1).saturating_sub(MINUTES as u64);
-    // Ids begin with the instant at which they were made.
+    // Ids begin with their creation time.
     let mut after = OrderId::from_parts(first * MINUTE_MS, 0, 0);
     for _ in 0..LOOKED_MAX / CHUNK {
         let orders = ledger.orders_of(performance, Some(after), CHUNK)?;
@@ -34,7 +35,7 @@ pub fn placed(
                 OrderStatus::Lapsed | OrderStatus::Declined | OrderStatus::Unfulfilled => false,
             };
             let minute = (order.placed_at_ms / MINUTE_MS).clamp(first, this) - first;
-            // At most `MINUTES`.
+            // The index is below `MINUTES`.
             if counts && let Some(count) = minutes.get_mut(minute as usize) {
                 *count += 1;
             }

@@ -1,14 +1,14 @@
-//! The organizer's books, as a group's ledger has them: orders found, what they brought, and how sales went.
+//! Reports for organizers, read from a group's ledger: order search, revenue and sales statistics.
 //!
-//! Both are read from the ledger's tables in key order, some at a time: nothing is written for them, and however many orders
-//! there are, a reading ends after [`LOOKED_MAX`] of them and says where to go on.
+//! Reports scan the ledger's tables in key order, in chunks, and write nothing. A search stops after
+//! [`LOOKED_MAX`] orders and returns a cursor.
 
 pub mod finding;
 pub mod minutes;
 pub mod sales;
 pub mod takings;
 
-/// How many orders one reading looks at.
+/// Maximum number of orders that one request scans.
 pub const LOOKED_MAX: usize = 20_000;
-/// How many orders are read at once.
+/// Number of orders read at a time.
 const CHUNK: usize = 500;

@@ -1,4 +1,4 @@
-//! How sales went: what the ledger counted of performances, added up at their home.
+//! Sales statistics, summed on the leader from the ledger's counters per performance.
 
 use std::collections::BTreeMap;
 
@@ -9,19 +9,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::replica::Failure;
 
-/// What some performances sold together.
+/// Combined sales of a set of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SalesSum {
-    /// How many of them have sold something that is not counted yet, so that it is missing here.
+    /// Number of performances whose sales are not counted yet, and so are missing from these totals.
     pub uncounted: u64,
-    /// Holds that were made since holds are counted.
+    /// Number of holds placed since counting of holds began.
     pub holds: u64,
-    /// Those of them whose places were bought.
+    /// Number of those holds that led to a purchase.
     pub holds_bought: u64,
-    /// What was sold in each currency.
+    /// Sales by currency.
     pub sales: BTreeMap<Currency, Sales>,
-    /// How often their seat maps were seen. Nodes that do not know level 6 are sent none.
+    /// Number of seat map views. Never sent to nodes that do not support feature level 6.
     #[serde(skip_serializing_if = "is_zero")]
     pub views: u64,
 }
@@ -30,12 +30,12 @@ const fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-/// The days that are told, both included.
+/// An inclusive range of days.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Period {
-    /// The first.
+    /// The first day.
     pub from: Day,
-    /// The last.
+    /// The last day.
     pub until: Day,
 }
 
@@ -45,10 +45,10 @@ impl Period {
 }
 
 impl SalesSum {
-    /// Adds what a performance sold.
+    /// Adds a performance's sales. Daily figures are limited to `period`.
     pub fn add(&mut self, turnover: Turnover, period: Period) {
         self.views += turnover.views();
-        // None is negative once it is complete.
+        // Counts are never negative once the turnover is complete.
         self.holds += u64::try_from(turnover.holds).unwrap_or(0);
         self.holds_bought += u64::try_from(turnover.holds_bought).unwrap_or(0);
         for (currency, sales) in turnover.sales {
@@ -56,7 +56,7 @@ impl SalesSum {
         }
     }
 
-    /// Adds what others sold.
+    /// Adds the totals of `other`.
     pub fn merge(&mut self, other: &Self) {
         self.uncounted += other.uncounted;
         self.views += other.views;
@@ -88,10 +88,10 @@ fn add_sales(all: &mut Sales, more: &Sales, period: Period) {
     }
 }
 
-/// What each set of performances sold. Nothing is read but what the ledger has counted.
+/// Returns the totals for each set of performances, using only the ledger's counters.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn add_up(
     ledger: &Reader<'_>,
     sets: &[Vec<PerformanceId>],
@@ -110,22 +110,22 @@ pub fn add_up(
     sets.iter().map(add_up).collect()
 }
 
-/// How often the places of a hall were sold.
+/// How often each seat and area of a hall was sold.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SoldPlaces {
-    /// At how many performances; those at which nothing was sold say nothing of places.
+    /// Number of performances counted. Performances without sales are skipped.
     pub performances: u32,
-    /// By seat: at how many of them it was sold.
+    /// For each seat, the number of performances at which it was sold.
     pub seats: Vec<u32>,
-    /// By area: how many places were sold, at all of them together.
+    /// For each area, the tickets sold across all performances.
     pub areas: Vec<u64>,
 }
 
-/// How often the places were sold at performances that have the same seat map.
+/// Counts how often each seat and area was sold. The performances must share a seat map.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn sold_places(ledger: &Reader<'_>, performances: &[PerformanceId]) -> Result<SoldPlaces, Failure> {
     use marquee_ledger::change::SeatStatus;
     let mut sold = SoldPlaces::default();

@@ -1,4 +1,4 @@
-//! What orders brought.
+//! Revenue and order totals.
 
 use std::collections::BTreeMap;
 
@@ -10,25 +10,25 @@ use serde::{Deserialize, Serialize};
 use super::CHUNK;
 use crate::replica::Failure;
 
-/// What the orders of one or more performances brought.
+/// Revenue and order totals of one or more performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Takings {
-    /// Orders that are paid and have valid tickets.
+    /// Number of paid orders with valid tickets.
     pub booked: u64,
-    /// Their valid tickets.
+    /// Number of valid tickets.
     pub tickets: u64,
-    /// Orders whose payment is under way.
+    /// Number of orders with a pending payment.
     pub waiting: u64,
-    /// Orders of which every ticket was cancelled.
+    /// Number of orders whose tickets were all cancelled.
     pub cancelled: u64,
-    /// Refunds that the gateway has not carried out yet.
+    /// Number of refunds pending at the gateway.
     pub refunds_under_way: u64,
-    /// Refunds that the gateway refused.
+    /// Number of refunds that the gateway rejected.
     pub refunds_failed: u64,
-    /// The money, by currency: a performance may have been sold in several.
+    /// Amounts by currency. A performance may have been sold in several currencies.
     pub money: BTreeMap<Currency, Sums>,
-    /// Valid tickets by the index of their price category, for one performance.
+    /// Valid tickets by price category index. Meaningful only for a single performance.
     pub categories: BTreeMap<u8, CategoryTakings>,
 }
 
@@ -36,21 +36,21 @@ pub struct Takings {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Sums {
-    /// What came and stays: what was captured, less what went back or is on its way.
+    /// Net revenue: captured payments minus completed and pending refunds.
     pub net: i64,
-    /// What went back or is on its way.
+    /// Completed and pending refunds.
     pub refunded: i64,
-    /// What goes back if the seller cancels every valid ticket.
+    /// The amount to refund if the seller cancels every valid ticket.
     pub at_stake: i64,
 }
 
-/// What the valid tickets of a price category were sold for.
+/// Totals of the valid tickets in one price category.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CategoryTakings {
-    /// How many.
+    /// Number of tickets.
     pub tickets: u64,
-    /// Their prices, in minor units of the order's currency.
+    /// Sum of their prices, in minor units of the order's currency.
     pub amount: i64,
 }
 
@@ -90,9 +90,9 @@ impl Takings {
         sums.at_stake += back_from_seller(order, valid);
     }
 
-    /// Adds what the ledger has counted of a performance.
+    /// Adds the ledger's counters for a performance.
     pub fn add_turnover(&mut self, turnover: &Turnover) {
-        // None is negative once it is complete.
+        // Counts are never negative once the turnover is complete.
         let number = |count: i64| u64::try_from(count).unwrap_or(0);
         self.booked += number(turnover.booked);
         self.waiting += number(turnover.waiting);
@@ -113,7 +113,7 @@ impl Takings {
         }
     }
 
-    /// Adds what others brought.
+    /// Adds the totals of `other`.
     pub fn merge(&mut self, other: &Self) {
         self.booked += other.booked;
         self.tickets += other.tickets;
@@ -135,16 +135,18 @@ impl Takings {
     }
 }
 
-/// What goes back of valid tickets of this price if the seller cancels them: all of it, but nothing twice.
+/// Returns the refund if the seller cancels valid tickets worth `price`: the full price, capped at the
+/// order's unrefunded amount.
 #[must_use]
 pub fn back_from_seller(order: &Order, price: i64) -> i64 {
     price.min(order.refundable()).max(0)
 }
 
-/// What performances brought: as the ledger has counted it, or else by every order.
+/// Returns the totals of the performances. Uses the ledger's counters where they are complete, and scans the
+/// orders otherwise.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn count(ledger: &Reader<'_>, performances: &[PerformanceId]) -> Result<Takings, Failure> {
     let mut takings = Takings::default();
     for performance in performances {
@@ -156,10 +158,10 @@ pub fn count(ledger: &Reader<'_>, performances: &[PerformanceId]) -> Result<Taki
     Ok(takings)
 }
 
-/// Shows every order of a performance.
+/// Calls `show` for every order of a performance.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn for_each_order(
     ledger: &Reader<'_>,
     performance: PerformanceId,

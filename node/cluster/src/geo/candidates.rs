@@ -1,4 +1,4 @@
-//! The nodes that customers can be sent to.
+//! The nodes that customers can be routed to.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -11,47 +11,47 @@ use parking_lot::RwLock;
 use super::geography::point;
 use super::{Geography, Origin, Ranked, rank};
 
-/// A node that customers can be sent to, as the cluster knows it.
+/// A node that customers can be routed to.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Candidate {
-    /// Its number.
+    /// The node's id.
     pub node: NodeId,
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// Its region.
+    /// The node's region.
     pub region: String,
-    /// Its zone.
+    /// The node's zone.
     pub zone: String,
-    /// Where it stands, if it says so; else where its region is.
+    /// The node's configured coordinates. If `None`, those of its region apply.
     pub location: Option<Point>,
-    /// The address that customers know it by, without a slash at its end.
+    /// Public URL, without a trailing slash.
     pub url: String,
-    /// The IP addresses that customers reach it at.
+    /// Public IP addresses.
     pub addresses: Vec<IpAddr>,
-    /// Whether it is up and takes customers.
+    /// Whether the node is up and accepts customers.
     pub healthy: bool,
-    /// How much it has to do, from 0 for nothing to 1,000 for all that it can.
+    /// Load, from 0 (idle) to 1,000 (at capacity).
     pub load_permille: u16,
 }
 
-/// Nodes, as they were at some moment. A change makes another list.
+/// An immutable snapshot of the node list.
 pub type Nodes = Arc<[Arc<Candidate>]>;
 
-/// Knows the nodes of the cluster as they are.
+/// A source of the cluster's current node list.
 pub trait Candidates: Send + Sync + 'static {
-    /// The number of this node.
+    /// Returns this node's id.
     fn own(&self) -> NodeId;
 
-    /// All nodes, this one included, in any order.
+    /// Returns all nodes, including this one, in any order.
     fn all(&self) -> Nodes;
 }
 
-/// A node without a cluster: it is the nearest, always.
+/// The node list of a standalone node: only the node itself.
 #[derive(Debug, Clone)]
 pub struct Alone(Nodes);
 
 impl Alone {
-    /// The node with these settings; `address` is where it listens for HTTP.
+    /// Creates the list from the node's settings. `address` is its HTTP listen address.
     #[must_use]
     pub fn new(node: NodeId, settings: &Settings, address: SocketAddr) -> Self {
         Self(Arc::from([Arc::new(own_candidate(node, settings, address))]))
@@ -68,7 +68,7 @@ impl Candidates for Alone {
     }
 }
 
-/// What a node says of itself; `address` is where it listens for HTTP.
+/// Describes this node from its settings. `address` is its HTTP listen address.
 #[must_use]
 pub fn own_candidate(node: NodeId, settings: &Settings, address: SocketAddr) -> Candidate {
     let said = &settings.http.public_addresses;
@@ -86,43 +86,43 @@ pub fn own_candidate(node: NodeId, settings: &Settings, address: SocketAddr) -> 
     }
 }
 
-/// Where customers are and which nodes there are, for whoever answers them.
+/// Geographic routing: combines customer locations with the current node list.
 pub struct Geo {
     geography: Geography,
     candidates: RwLock<Arc<dyn Candidates>>,
 }
 
 impl Geo {
-    /// The geography of the settings, with these nodes.
+    /// Creates a router from the configured geography and a source of nodes.
     #[must_use]
     pub fn new(geography: Geography, candidates: Arc<dyn Candidates>) -> Self {
         Self { geography, candidates: RwLock::new(candidates) }
     }
 
-    /// Takes the nodes from `candidates` from here on: a node that joins a cluster is not alone any more.
+    /// Replaces the source of nodes, as when the node becomes part of a cluster.
     pub fn follow(&self, candidates: Arc<dyn Candidates>) {
         *self.candidates.write() = candidates;
     }
 
-    /// Where customers are.
+    /// Returns the geography used to locate customers.
     #[must_use]
     pub const fn geography(&self) -> &Geography {
         &self.geography
     }
 
-    /// This node's number.
+    /// Returns this node's id.
     #[must_use]
     pub fn own(&self) -> NodeId {
         self.candidates().own()
     }
 
-    /// All nodes.
+    /// Returns all nodes.
     #[must_use]
     pub fn all(&self) -> Nodes {
         self.candidates().all()
     }
 
-    /// The healthy nodes, the nearest to `origin` first.
+    /// Returns the healthy nodes, nearest to `origin` first.
     #[must_use]
     pub fn nearest(&self, origin: &Origin) -> Vec<Ranked> {
         rank(&self.geography, &self.all(), origin)
@@ -133,7 +133,7 @@ impl Geo {
     }
 }
 
-/// The address that customers know the node by, without a slash at its end.
+/// Returns the node's public URL, without a trailing slash.
 #[must_use]
 pub fn public_url(settings: &Settings, address: SocketAddr) -> String {
     let http = &settings.http;

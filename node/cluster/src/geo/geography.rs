@@ -1,4 +1,4 @@
-//! Where customers are, as far as the settings and what they say of themselves can tell.
+//! Locates customers from the configured IP ranges or from a location they provide.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -6,43 +6,43 @@ use std::net::IpAddr;
 use marquee_config::{Location, Network, Settings};
 use marquee_search::places::Point;
 
-/// The regions of the settings with their places and addresses, and the node's own place.
+/// The configured regions with their coordinates and IP ranges, and this node's location.
 #[derive(Debug, Clone)]
 pub struct Geography {
-    /// Where regions are.
+    /// Coordinates by region name.
     points: BTreeMap<String, Point>,
-    /// The ranges of addresses with their regions, the narrowest first.
+    /// IP ranges and their regions, narrowest first.
     ranges: Vec<(Network, String)>,
     own_region: String,
     own_point: Option<Point>,
 }
 
-/// Where a customer is.
+/// A customer's location.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Origin {
-    /// How that is known.
+    /// How the location was determined.
     pub kind: OriginKind,
-    /// The region that they belong to, if that is known.
+    /// The customer's region, if known.
     pub region: Option<String>,
-    /// The point that they are at or near.
+    /// Approximate coordinates.
     pub point: Option<Point>,
 }
 
-/// How a customer's place is known.
+/// How a customer's location was determined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OriginKind {
-    /// They said so.
+    /// The customer gave coordinates.
     Point,
-    /// By the zip code that they named.
+    /// The customer gave a zip code.
     Zip,
-    /// By a range that their address is in.
+    /// The customer's IP address is in a configured range.
     AddressRange,
-    /// Not at all: the node's own region stands in for it.
+    /// The location is unknown, so this node's region is used.
     OwnRegion,
 }
 
 impl OriginKind {
-    /// The word for it in answers.
+    /// Returns the name used in API responses.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -54,7 +54,7 @@ impl OriginKind {
     }
 }
 
-/// What was seen of somebody's address: a resolver may tell only its first bits.
+/// A client IP address or a prefix of one. A DNS resolver may reveal only a prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sight {
     address: IpAddr,
@@ -62,27 +62,27 @@ pub struct Sight {
 }
 
 impl Sight {
-    /// A whole address. An IPv4 address that came mapped into IPv6 counts as the IPv4 address it is.
+    /// Creates one from a full IP address. An IPv4-mapped IPv6 address is treated as IPv4.
     #[must_use]
     pub fn whole(address: IpAddr) -> Self {
         let address = address.to_canonical();
         Self { address, known_bits: width(address) }
     }
 
-    /// The first bits of an address.
+    /// Creates one from the first `known_bits` bits of an IP address.
     #[must_use]
     pub fn prefix(address: IpAddr, known_bits: u8) -> Self {
         Self { address, known_bits: known_bits.min(width(address)) }
     }
 
-    /// Whether it is known to be in `range`.
+    /// Returns whether the known bits are enough to place the IP address in `range`.
     fn is_in(self, range: Network) -> bool {
         range.prefix_bits() <= self.known_bits && range.contains(self.address)
     }
 }
 
 impl Geography {
-    /// What the settings say.
+    /// Builds the geography from the configuration.
     #[must_use]
     pub fn new(settings: &Settings) -> Self {
         let regions = &settings.cluster.regions;
@@ -100,25 +100,26 @@ impl Geography {
         Self { points, ranges, own_region, own_point }
     }
 
-    /// Where a region is.
+    /// Returns a region's coordinates.
     #[must_use]
     pub fn region_point(&self, region: &str) -> Option<Point> {
         self.points.get(region).copied()
     }
 
-    /// Somebody who said where they are.
+    /// Returns the origin of a customer who gave coordinates.
     #[must_use]
     pub const fn at_point(point: Point) -> Origin {
         Origin { kind: OriginKind::Point, region: None, point: Some(point) }
     }
 
-    /// Somebody under a zip code, whose middle is `point`.
+    /// Returns the origin of a customer who gave a zip code centered at `point`.
     #[must_use]
     pub const fn at_zip(point: Point) -> Origin {
         Origin { kind: OriginKind::Zip, region: None, point: Some(point) }
     }
 
-    /// Somebody with this address: by the narrowest range that it is known to be in, or else where this node is.
+    /// Returns the origin for an IP address: the region of the narrowest matching range, or else this node's
+    /// location.
     #[must_use]
     pub fn at_address(&self, sight: Sight) -> Origin {
         let found = self.ranges.iter().find(|(range, _region)| sight.is_in(*range));
@@ -132,26 +133,27 @@ impl Geography {
         )
     }
 
-    /// Somebody of whom nothing is known.
+    /// Returns this node's location, the fallback for customers whose location is unknown.
     #[must_use]
     pub fn here(&self) -> Origin {
         Origin { kind: OriginKind::OwnRegion, region: Some(self.own_region.clone()), point: self.own_point }
     }
 
-    /// How many of the first bits of an address [`at_address`](Self::at_address) depends on: everybody who shares them is
-    /// in the same place. This is the scope of RFC 7871, and may be more than is known of the address.
+    /// Returns the prefix length that [`at_address`](Self::at_address) depends on: all IP addresses with that
+    /// prefix have the same origin. This is the scope of RFC 7871, and it may exceed the number of known
+    /// bits.
     #[must_use]
     pub fn scope_bits(&self, sight: Sight) -> u8 {
         let needed = self.ranges.iter().map(|(range, _region)| {
             let shared = shared_bits(range.address(), sight.address);
-            // To be told apart from a range, an address must be known up to the first bit that differs.
+            // Ruling out a range requires all bits up to and including the first one that differs.
             shared.map_or(0, |shared| shared.saturating_add(1).min(range.prefix_bits()))
         });
         needed.max().unwrap_or(0)
     }
 }
 
-/// The point that settings name; there always is one, since both types hold the same ranges.
+/// Converts a configured location to a point. Always `Some`, because both types accept the same ranges.
 pub(super) fn point(location: Location) -> Option<Point> {
     Point::new(location.lat_deg(), location.lon_deg())
 }
@@ -163,7 +165,7 @@ const fn width(address: IpAddr) -> u8 {
     }
 }
 
-/// How many bits two addresses begin with alike; `None` if they are of different families.
+/// Returns the length of the common prefix of two IP addresses, or `None` if their families differ.
 fn shared_bits(a: IpAddr, b: IpAddr) -> Option<u8> {
     let bits = match (a, b) {
         (IpAddr::V4(a), IpAddr::V4(b)) => (u32::from(a) ^ u32::from(b)).leading_zeros(),
@@ -203,7 +205,7 @@ mod tests {
             ("10.64.0.1", 32, "eu address", 22),
             ("10.64.7.1", 32, "ap address", 24),
             ("10.64.7.0", 24, "ap address", 24),
-            // Known to be in Europe's range, perhaps in Asia's: the longer scope says what is lacking.
+            // In Europe's range, and possibly in Asia's. The longer scope shows that more bits are needed.
             ("10.64.0.0", 16, "eu address", 22),
             ("10.0.0.0", 8, "us address", 10),
             ("10.0.0.0", 7, "us region", 10),
@@ -234,7 +236,7 @@ mod tests {
         let place = |bits: u32| geography.at_address(Sight::whole(IpAddr::from(bits.to_be_bytes())));
         let mut random = 0x2545_f491_u32;
         for _ in 0..20_000 {
-            // Xorshift, with the first octet that the ranges are about.
+            // Xorshift. The first octet is then set to match the configured ranges.
             random ^= random << 13;
             random ^= random >> 17;
             random ^= random << 5;

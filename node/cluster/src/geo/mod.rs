@@ -1,16 +1,17 @@
-//! Which nodes are nearest to a customer.
+//! Finds the nodes nearest to a customer.
 //!
-//! A customer is somewhere: at a point, under a zip code, or in a range of addresses that the settings give to a region
-//! (the narrowest of several counts). Of whom nothing is known stands where the node that is asked stands, since whoever
-//! brought them here thought that it was near. That place is an [`Origin`], found by a [`Geography`].
+//! A [`Geography`] determines a customer's [`Origin`] from coordinates, a zip code, or the narrowest
+//! configured IP range that matches. If none is available, it uses this node's location, on the assumption
+//! that the customer was routed to a nearby node.
 //!
-//! [`rank`] puts the healthy [`Candidate`]s in order from there: those of the customer's own region, if it is known, and
-//! then by the great circle; nodes of one town are as near as each other, and the one with less to do comes first.
+//! [`rank`] sorts the healthy [`Candidate`]s: the customer's own region first, if known, then by great-circle
+//! distance. Nodes in the same city count as equally near and are sorted by load.
 //!
-//! All of this is pure. Who the candidates are, and who is healthy, a [`Candidates`] knows: the cluster, or a lone node.
+//! These functions are pure. The node list and node health come from a [`Candidates`] implementation: the
+//! cluster, or a standalone node.
 //!
-//! **Architecture invariant**: this is a hint for customers. Nothing that must be right depends on it: any node takes any
-//! request.
+//! **Architecture invariant**: the ranking is only a hint. Correctness never depends on it, because any node
+//! can serve any request.
 
 mod candidates;
 mod geography;

@@ -1,4 +1,4 @@
-//! The order of nodes from a customer's place.
+//! Sorts nodes by distance from a customer.
 
 use std::sync::Arc;
 
@@ -6,23 +6,23 @@ use marquee_search::places::Point;
 
 use super::{Candidate, Geography, Origin};
 
-/// Nodes within so many kilometres of each other are as near as each other: a millisecond's way, and less than what is
-/// known of a customer's place.
+/// Granularity of distance comparisons. 50 km is about a millisecond of latency, and finer than customer
+/// locations are known.
 const AS_NEAR_KM: f64 = 50.0;
 
-/// A healthy node, and how far it is.
+/// A healthy node and its distance from the customer.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ranked {
     /// The node.
     pub candidate: Arc<Candidate>,
-    /// The length of the great circle to it, if both places are known.
+    /// Great-circle distance, if both locations are known.
     pub distance_km: Option<f64>,
 }
 
-/// The healthy nodes, the nearest to `origin` first.
+/// Returns the healthy nodes, nearest to `origin` first.
 ///
-/// Nodes of the origin's own region come first; then those whose place is known, by distance in steps of 50 km; of those
-/// that are as near, the one with less to do; and then by their numbers, so that the order is always the same.
+/// The sort keys are: being in the origin's region; distance in steps of 50 km, with unknown locations last;
+/// load; and node id, which makes the order deterministic.
 #[must_use]
 pub fn rank(geography: &Geography, candidates: &[Arc<Candidate>], origin: &Origin) -> Vec<Ranked> {
     let place = |candidate: &Candidate| -> Option<Point> {
@@ -75,7 +75,7 @@ mod tests {
         Geography::new(&Settings::parse(settings, "x.toml").unwrap())
     }
 
-    /// Nodes as `number region [lat,lon] [load=…] [down]`, separated by semicolons.
+    /// Parses nodes written as `number region [lat,lon] [load=…] [down]`, separated by semicolons.
     fn nodes(text: &str) -> Vec<Arc<Candidate>> {
         let node = |line: &str| {
             let mut words = line.split_whitespace();
@@ -106,7 +106,7 @@ mod tests {
         text.split(';').map(node).collect()
     }
 
-    /// `1 2 3`: the numbers in order, for somebody at an address or at `lat,lon`.
+    /// Returns the ranked node ids, such as `1 2 3`, for a customer at an IP address or at `lat,lon`.
     fn order(geography: &Geography, candidates: &str, from: &str) -> String {
         let origin = match from.split_once(',') {
             Some((lat, lon)) => {
@@ -129,22 +129,22 @@ mod tests {
             (world, "41.9,-87.6", "1 2 3"),
             (world, "1.35,103.8", "3 2 1"),
             (world, "-33.9,151.2", "3 1 2"),
-            // By address, and by the node's own region when the address says nothing.
+            // By IP address, falling back to this node's region if no range matches.
             (world, "10.2.9.9", "2 1 3"),
             (world, "10.3.9.9", "3 2 1"),
             (world, "203.0.113.1", "1 2 3"),
             (world, "", "1 2 3"),
-            // Who is down is not there at all.
+            // Unhealthy nodes are omitted.
             ("1 us-east;2 eu-west down;3 ap-south", "10.2.9.9", "1 3"),
             ("1 us-east down;2 eu-west down", "10.2.9.9", ""),
-            // A node's own place counts more than its region's.
+            // A node's own location overrides its region's.
             ("1 us-east 37.4,-122.1;2 us-east", "37.8,-122.3", "1 2"),
-            // As near as each other: the one with less to do, then the lower number.
+            // At equal distance: lower load first, then lower id.
             ("1 eu-west load=800;2 eu-west load=100;3 eu-west load=100", "10.2.9.9", "2 3 1"),
             ("1 eu-west 53.34,-6.26 load=9;2 eu-west 53.30,-6.20", "53.35,-6.26", "2 1"),
-            // The customer's own region, though another one's node is nearer to its middle.
+            // The customer's region wins, even if another region's node is closer to its center.
             ("1 us-east 53.3,-6.3;2 eu-west 37.9,23.7", "10.2.9.9", "2 1"),
-            // Who does not say where they are comes last.
+            // Nodes without a location come last.
             ("1 mars;2 ap-south", "52.5,13.4", "2 1"),
         ];
         for (candidates, from, expected) in table {

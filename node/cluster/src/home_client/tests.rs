@@ -1,4 +1,4 @@
-//! Three nodes over a network in memory, on virtual time. Who is home is what a test says.
+//! Tests with three nodes on an in-memory network and virtual time. Each test scripts the leadership.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -13,18 +13,18 @@ use super::*;
 
 const GROUP: GroupId = GroupId(7);
 
-/// What a node does with requests.
+/// How a mock node responds to requests.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Does {
-    /// It is home.
+    /// Answers as the leader.
     Answers,
-    /// It was elected, and takes over when it has been asked so often.
+    /// Was just elected, and becomes ready after this many requests.
     TakesOverAfter(u32),
-    /// It is home, and hands over to another.
+    /// Is the leader, but is transferring leadership to this node.
     HandsOverTo(u64),
-    /// It is a replica, and says whom it takes for home.
+    /// Is a follower, and redirects to this leader and term.
     Names(Option<u64>, u64),
-    /// It never answers.
+    /// Never responds.
     Nothing,
 }
 
@@ -66,7 +66,7 @@ struct Stage {
     _nodes: Vec<(Arc<MemoryTransport>, Arc<Switch>)>,
 }
 
-/// The client is node 1's.
+/// Sets up three nodes, with the client on node 1.
 fn stage(does: [Does; 3]) -> Stage {
     let network = MemoryNetwork::new();
     let views = Arc::<Views>::default();
@@ -88,7 +88,7 @@ fn stage(does: [Does; 3]) -> Stage {
 }
 
 impl Stage {
-    /// Who answered, and after how many milliseconds.
+    /// Sends a request. Returns the node that answered and the elapsed milliseconds.
     async fn send(&self, again: bool) -> Result<(u64, u128), RpcError> {
         let (begun, request) = (Instant::now(), RpcRequest::Query(Query::GroupStatus));
         let response = self.home_client.send(GROUP, &request, begun + Duration::from_secs(5), again).await?;
@@ -114,7 +114,7 @@ async fn a_node_that_becomes_home_answers_what_it_had_sent_to_the_one_before() {
         async move { stage.send(true).await }
     });
     tokio::time::sleep(Duration::from_millis(100)).await;
-    // It is elected, and has taken over a moment later.
+    // Node 1 is elected and becomes ready a moment later.
     stage.home_client.hint(GROUP, NodeId(1), 4);
     tokio::time::sleep(Duration::from_millis(35)).await;
     *stage.posts[&1].does.lock() = Does::Answers;

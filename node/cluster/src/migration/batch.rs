@@ -1,8 +1,8 @@
-//! Reads what a round of a move sends, and cuts it into pieces of bounded size.
+//! Reads the data for one round of a move, in batches of bounded size.
 //!
-//! Reading blocks, and a venue may be larger than memory likes: a thread of its own reads one snapshot and hands over
-//! piece after piece, never more than a few ahead of what is sent. In a runtime of one thread, as a simulation's is, all is
-//! read where it is asked for, so that it does not depend on another thread when it is there.
+//! Reads block, and a venue may be too large for memory. A separate thread therefore reads one snapshot and
+//! stays at most a few batches ahead of the sender. On a single-threaded runtime, as in simulations,
+//! everything is read inline to keep the timing deterministic.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,30 +16,30 @@ use tokio::sync::{Semaphore, mpsc};
 use super::Halt;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// A piece has about so many bytes; a larger row has one of its own.
+/// Approximate size of a batch. A larger row gets its own batch.
 const PIECE_BYTES: usize = 256 << 10;
-/// How many pieces are read ahead.
+/// Number of batches read ahead.
 const PIECES_AHEAD: usize = 2;
-/// Answers to keys go along if they are younger than this: whoever repeats a request does it sooner.
+/// Maximum age of the idempotency records that move with the venue. Clients retry well within this time.
 const ANSWERS_MS: u64 = 3_600_000;
-/// And at most so many, the latest.
+/// Maximum number of idempotency records that move with the venue. The newest are kept.
 const ANSWERS_MAX: usize = 200_000;
 
-/// Where a venue is read.
+/// The source that a venue is read from.
 #[derive(Clone)]
 pub(super) struct Origin {
     replica: Replica,
-    /// What is read whenever it is; without it, what there is just then.
+    /// A fixed snapshot to read from. If `None`, each read takes a new snapshot.
     copy: Option<Arc<Snapshot>>,
 }
 
 impl Origin {
-    /// The home that has it.
+    /// Reads the live state of the leader that owns the venue.
     pub(super) fn replica(replica: &Replica) -> Self {
         Self { replica: replica.clone(), copy: None }
     }
 
-    /// A replica, as it is just now.
+    /// Reads a fixed snapshot of `replica`, taken now.
     pub(super) fn copy_of(replica: &Replica) -> Result<Self, Failure> {
         Ok(Self { replica: replica.clone(), copy: Some(Arc::new(replica.snapshot()?)) })
     }
@@ -52,29 +52,29 @@ impl Origin {
     }
 }
 
-/// What one command of the destination's log brings.
+/// The payload of one command in the destination's log.
 #[derive(Debug, Default)]
 pub(super) struct Batch {
     pub(super) rows: Vec<Row>,
     pub(super) answers: Vec<KeptAnswer>,
     pub(super) items: Vec<Item>,
-    /// Answers of the parts beside the ledger.
+    /// Idempotency records of the state parts other than the ledger.
     pub(super) part_answers: Vec<KeptAnswer>,
-    /// What the destination has with this crate, the round's last.
+    /// The source log index that the destination reaches with this batch. Set only on a round's last batch.
     pub(super) through: Option<u64>,
     bytes: usize,
 }
 
-/// What the destination has.
+/// The data that the destination already has.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Known {
-    /// Everything of the ledger that changed up to this entry; 0 before all was copied once.
+    /// The destination has all ledger changes up to this log index. 0 until the first full copy is done.
     pub(super) through: u64,
-    /// Entities of the catalog, by the hash of their records.
+    /// Catalog entities, with the hash of each record.
     pub(super) items: BTreeMap<ItemName, u128>,
 }
 
-/// What a venue that settles must be.
+/// The source's final state, which the destination must match before it takes ownership.
 #[derive(Debug)]
 pub(super) struct SourceState {
     pub(super) digest: Digest,
@@ -88,7 +88,7 @@ impl Batch {
     }
 }
 
-/// Reads what the destination lacks, crate by crate; the last one has its `through`.
+/// Streams the data that the destination lacks, in batches. The last batch has `through` set.
 pub(super) fn read(origin: &Origin, venue: u32, known: Known) -> mpsc::Receiver<Result<Batch, Halt>> {
     let is_here = is_one_thread();
     let (loaded, crates) = mpsc::channel(if is_here { Semaphore::MAX_PERMITS } else { PIECES_AHEAD });
@@ -96,7 +96,7 @@ pub(super) fn read(origin: &Origin, venue: u32, known: Known) -> mpsc::Receiver<
     let reading = move || {
         let mut dock = Dock { loaded, is_here, next: Batch::default() };
         if let Err(Left::Broke(halt)) = load(&origin, venue, &known, &mut dock) {
-            // Who does not wait for crates any more does not wait for this either.
+            // If the receiver is gone, nobody needs the error either.
             _ = dock.send(Err(halt));
         }
     };
@@ -112,7 +112,7 @@ fn is_one_thread() -> bool {
     matches!(Handle::current().runtime_flavor(), RuntimeFlavor::CurrentThread)
 }
 
-/// What the venue is just now. It must be frozen.
+/// Returns the venue's current state. The venue must be frozen.
 pub(super) async fn bill(origin: &Origin, venue: u32) -> Result<SourceState, Halt> {
     let origin = origin.clone();
     let reading = move || {
@@ -126,21 +126,21 @@ pub(super) async fn bill(origin: &Origin, venue: u32) -> Result<SourceState, Hal
     if is_one_thread() {
         return reading();
     }
-    // A task that panicked has told why; whoever is home goes on.
+    // A panic has already been logged. The leader will retry the move.
     tokio::task::spawn_blocking(reading).await.unwrap_or(Err(Halt::Overtaken))
 }
 
-/// Where crates are loaded.
+/// Collects rows into batches and sends them.
 struct Dock {
     loaded: mpsc::Sender<Result<Batch, Halt>>,
-    /// There is room for everything, and nobody who could make some.
+    /// Whether reading runs inline. The channel is then effectively unbounded, and sending must not block.
     is_here: bool,
     next: Batch,
 }
 
-/// Why loading ends early.
+/// The reason reading stopped early.
 enum Left {
-    /// Nobody waits for crates any more.
+    /// The receiver was dropped.
     Alone,
     Broke(Halt),
 }
@@ -152,7 +152,7 @@ impl<E: Into<Halt>> From<E> for Left {
 }
 
 impl Dock {
-    /// Makes room for so many bytes more.
+    /// Reserves `bytes` in the current batch, sending it first if it is full.
     fn room(&mut self, bytes: usize) -> Result<(), Left> {
         if self.next.bytes > 0 && self.next.bytes + bytes > PIECE_BYTES {
             self.ship()?;
@@ -191,7 +191,7 @@ fn load(origin: &Origin, venue: u32, known: &Known, dock: &mut Dock) -> Result<(
     }
     for name in ledger.noted(venue, known.through)? {
         let row = ledger.row(name)?;
-        // What was copied whole lacks only what has gone since an earlier attempt.
+        // After a full copy, only rows deleted since an earlier attempt still need to be sent.
         if known.through > 0 || row.value.is_none() {
             dock.row(row)?;
         }

@@ -16,20 +16,21 @@ use super::progress::Phase;
 use crate::queries::venues::{VenueItems, VenueStanding};
 use crate::replica::{Failure, Replica};
 
-/// A round that sent no more than this is short enough for the venue to be frozen for the next one.
+/// If a round sends at most this many rows and entities, the venue is frozen for the next one.
 const SHORT_ROUND: u64 = 200;
-/// After so many rounds it is frozen whatever the last one sent: a rush that outruns the copying never ends by itself.
+/// Maximum rounds before the venue is frozen anyway. Otherwise, a rush of sales could outrun the copy
+/// forever.
 const ROUNDS_MAX: u32 = 12;
-/// How often a venue that does not settle is copied anew before it stays where it is.
+/// Maximum attempts to pass the destination's completeness check before the move is cancelled.
 const COPIES_MAX: u32 = 3;
-/// How many rows one step removes.
+/// Number of rows deleted per step.
 const CLEARED_AT_ONCE: u32 = 1_000;
-/// How long to wait between two removals: those who sell have the log first.
+/// Pause between deletion steps, so that sales get priority in the log.
 const CLEARING_PAUSE: Duration = Duration::from_millis(5);
-/// How long the directory may take to write down that a venue has moved, before it is told again.
+/// Pause before retrying to record a finished move in the directory.
 const DIRECTORY_PAUSE: Duration = Duration::from_millis(20);
 
-/// See the module.
+/// Drives one attempt to move a venue.
 pub(super) struct Coordinator<'h> {
     replica: &'h Replica,
     origin: Origin,
@@ -37,22 +38,22 @@ pub(super) struct Coordinator<'h> {
     epoch: u64,
     to: GroupId,
     attempt: u64,
-    /// How many pieces the destination has of this attempt.
+    /// Number of batches that the destination has received in this attempt.
     pieces: u64,
     known: Known,
-    /// The rules by which the destination went when it was last asked. It never goes back to earlier ones.
+    /// The destination's feature level when last queried. It never decreases.
     level_there: Level,
 }
 
-/// Where an attempt begins.
+/// The state in which an attempt finds the venue.
 enum Begun {
-    /// The venue sells here.
+    /// The venue is still selling here.
     Selling,
-    /// It is frozen by an earlier attempt.
+    /// An earlier attempt froze the venue.
     Frozen,
-    /// It has settled at the destination.
+    /// The destination already owns the venue.
     Settled,
-    /// The destination has shut it out: an earlier attempt was calling it off.
+    /// The destination has fenced off this epoch, because an earlier attempt began to cancel the move.
     ShutOut,
 }
 
@@ -61,7 +62,7 @@ impl<'h> Coordinator<'h> {
         Self::from_copy(replica, Origin::replica(replica), venue, (epoch, to))
     }
 
-    /// One that takes what a copy has.
+    /// Creates a coordinator that reads from `origin`.
     pub(super) fn from_copy(
         replica: &'h Replica,
         origin: Origin,
@@ -72,7 +73,7 @@ impl<'h> Coordinator<'h> {
         Self { replica, origin, venue, epoch, to, attempt: 0, pieces: 0, known, level_there }
     }
 
-    /// Moves the venue, from wherever an earlier attempt came to.
+    /// Moves the venue, resuming from wherever an earlier attempt stopped.
     pub(super) async fn run(mut self) -> Result<(), Halt> {
         let (venue, moves) = (self.venue, &self.replica.context().moves);
         match self.begin().await? {
@@ -106,7 +107,7 @@ impl<'h> Coordinator<'h> {
         self.forget().await
     }
 
-    /// Begins an attempt here and there.
+    /// Starts an attempt at both the source and the destination.
     async fn begin(&mut self) -> Result<Begun, Halt> {
         let stage = self.here(Act::Prepare).await?.stage;
         let (copying, begun) = match stage {
@@ -137,7 +138,7 @@ impl<'h> Coordinator<'h> {
         }
     }
 
-    /// Takes note of what is there.
+    /// Records the data that the destination already has.
     async fn learn(&mut self, arrival: Arrival) -> Result<(), Halt> {
         self.pieces = arrival.pieces;
         let items = self.replica.context().query(self.to, VenueItems(self.venue)).await?;
@@ -145,7 +146,8 @@ impl<'h> Coordinator<'h> {
         Ok(())
     }
 
-    /// Begins an attempt that sends everything, to a destination that has nothing but of the same copy.
+    /// Starts an attempt that sends everything. Any data already at the destination must come from the same
+    /// snapshot.
     pub(super) async fn begin_from_copy(&mut self, attempt: u64) -> Result<(), Halt> {
         self.attempt = attempt;
         self.replica.context().moves.begin(self.venue, self.epoch, attempt);
@@ -165,7 +167,7 @@ impl<'h> Coordinator<'h> {
         Ok(standing.epoch >= self.epoch && matches!(standing.stage, Stage::Leaving | Stage::Gone))
     }
 
-    /// Copies the venue while it sells, in ever shorter rounds.
+    /// Copies the venue while it keeps selling. Each round sends the changes since the previous one.
     async fn copy(&mut self) -> Result<(), Halt> {
         for _round in 0..ROUNDS_MAX {
             let mut crates = batch::read(&self.origin, self.venue, self.known.clone());
@@ -181,7 +183,7 @@ impl<'h> Coordinator<'h> {
         Ok(())
     }
 
-    /// Sends the rest of the frozen venue and lets it settle; tells whether it did.
+    /// Sends the rest of the frozen venue and transfers ownership. Returns whether that succeeded.
     async fn settle(&mut self) -> Result<bool, Halt> {
         for _copy in 0..COPIES_MAX {
             let origin = self.origin.clone();
@@ -199,7 +201,7 @@ impl<'h> Coordinator<'h> {
                     );
                     self.known = Known::default();
                 }
-                // It may be long until the destination is there, and buyers wait.
+                // The destination may take long to reach this feature level, and buyers are waiting.
                 Err(Halt::EarlierRules { .. }) => return Ok(false),
                 Err(halt) => return Err(halt),
             }
@@ -225,7 +227,8 @@ impl<'h> Coordinator<'h> {
         self.there(act, last, Some(manifest)).await
     }
 
-    /// Whether the destination can read what was read here before the call: a replica of an earlier version would stop at it.
+    /// Checks that the destination's feature level can read all data read here so far. A replica running an
+    /// older version would halt on newer data.
     async fn check_level(&mut self) -> Result<(), Halt> {
         let here = self.replica.group().level();
         if self.level_there < here {
@@ -237,7 +240,7 @@ impl<'h> Coordinator<'h> {
         Ok(())
     }
 
-    /// Sends a crate; tells how many rows and entities it had.
+    /// Sends a batch and returns the number of rows and entities in it.
     async fn send(&mut self, mut full: Batch) -> Result<u64, Halt> {
         self.check_level().await?;
         let count = full.count();
@@ -270,7 +273,7 @@ impl<'h> Coordinator<'h> {
         Piece::new(self.attempt, self.pieces, rows, answers, of.through)
     }
 
-    /// Has the directory write down that the venue has moved.
+    /// Records the finished move in the directory.
     pub(super) async fn tell_directory(&self) -> Result<(), Halt> {
         let (venue, epoch, to) = (self.venue, self.epoch, self.to);
         loop {
@@ -280,7 +283,7 @@ impl<'h> Coordinator<'h> {
                     told?;
                     return Ok(());
                 }
-                // Buyers wait for this: it is tried for as long as this node is home.
+                // Buyers are waiting for this, so retry for as long as this node is the leader.
                 Err(failure) if self.replica.is_home() => {
                     tracing::debug!(venue, %failure, "the directory is told again");
                     tokio::time::sleep(DIRECTORY_PAUSE).await;
@@ -290,7 +293,7 @@ impl<'h> Coordinator<'h> {
         }
     }
 
-    /// Removes the venue's rows here.
+    /// Deletes the venue's rows from this group.
     pub(super) async fn forget(self) -> Result<(), Halt> {
         self.replica.context().moves.enter(self.venue, Phase::Clearing);
         while self.treat_here(Act::Forget { limit: CLEARED_AT_ONCE }).await? == CLEARED_AT_ONCE {
@@ -300,7 +303,7 @@ impl<'h> Coordinator<'h> {
         Ok(())
     }
 
-    /// Has the destination shut the move out for ever, and rid of what came.
+    /// Makes the destination permanently reject this move and delete the data it received.
     pub(super) async fn discard_there(&self) -> Result<(), Halt> {
         while self.treat_there(Act::Discard { limit: CLEARED_AT_ONCE }).await? == CLEARED_AT_ONCE {
             tokio::time::sleep(CLEARING_PAUSE).await;
@@ -308,8 +311,8 @@ impl<'h> Coordinator<'h> {
         Ok(())
     }
 
-    /// Ends the move where it began. First the destination, for ever; then the venue sells here again; and the directory
-    /// gives the epoch to nobody else.
+    /// Cancels the move. The order matters: fence off the destination permanently, resume sales here, then
+    /// abort the move in the directory so that no other group gets this epoch.
     pub(super) async fn call_off(self) -> Result<(), Halt> {
         self.discard_there().await?;
         self.here(Act::Stay).await?;
@@ -343,7 +346,7 @@ impl<'h> Coordinator<'h> {
         let ledger = Step { venue: self.venue, epoch: self.epoch, act };
         let step =
             catalog::migration::Step { ledger, items: with.items, manifest, answers: with.part_answers };
-        // Nobody's account: the cluster itself.
+        // Account 0 stands for the cluster itself.
         let by = By { account: marquee_ledger::AccountId(0), operator: true };
         let command = catalog::Command { by, action: Action::Transfer(Box::new(step)) };
         encode_command(&Command::Catalog { key: None, command })

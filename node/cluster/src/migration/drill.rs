@@ -1,8 +1,9 @@
-//! Plays the loss of a box office through on a copy.
+//! Simulates the loss of a box office on a copy of its data.
 //!
-//! Two groups are made in memory, which have no network, no feed and no outbox: nothing that they do is heard of anywhere. One
-//! stands in for the box office, and gets the venue as a real replica has it. The other takes it over from that one, by the code
-//! of a real takeover. Then both sell to made-up buyers, one seat twice; the box office yields, and its conflicts are settled.
+//! The drill creates two in-memory groups with no network, feed or outbox, so it has no external effects. One
+//! stands in for the box office and gets the venue from a real replica. The other takes the venue over, using
+//! the real takeover code. Both then sell to fake buyers, including one seat twice. Finally, the box office
+//! yields the venue and its conflicts are resolved.
 
 use std::sync::{Arc, Weak};
 
@@ -33,38 +34,38 @@ use crate::rpc::RpcRequest;
 
 const OFFICE: GroupId = GroupId(2);
 const HEIR: GroupId = GroupId(3);
-/// The epoch at which the venue is taken over; at the one before, it came to the stand-in.
+/// The epoch of the takeover. The stand-in receives the venue one epoch earlier.
 const EPOCH: u64 = 2;
 
-/// A drill has its venue in memory several times, so a node plays one at a time.
+/// Limits a node to one drill at a time, because a drill holds several copies of the venue in memory.
 static STAGE: Semaphore = Semaphore::const_new(1);
 
-/// Why a drill ends early.
+/// An error that aborts a drill.
 type Stop = Box<dyn std::error::Error + Send + Sync>;
 
-/// What came of a drill.
+/// The result of a drill.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Played {
-    /// How many real orders were taken over.
+    /// Number of real orders taken over.
     pub orders: u64,
-    /// How many valid tickets they have.
+    /// Number of valid tickets in those orders.
     pub tickets: u64,
-    /// How long taking over took, in milliseconds, without network and disk.
+    /// Duration of the takeover in milliseconds, excluding network and disk.
     pub takeover_ms: u64,
-    /// The made-up orders, each as it was listed and with how its conflict ended. None if nothing is on sale.
+    /// The fake orders as they were listed, each with its resolved conflict. Empty if nothing is on sale.
     pub conflicts: Vec<(Conflict, Order)>,
-    /// Who had the seats of each at the venue's new owner when it was listed: see [`SeatOwners`].
+    /// For each conflict, the holders of its seats at the new owner when it was listed; see [`SeatOwners`].
     pub owners: Vec<Option<Vec<(u8, u128)>>>,
-    /// What is wrong with the two ledgers at the end.
+    /// Audit violations found in the two ledgers at the end.
     pub violations: Vec<String>,
 }
 
-/// Plays it for a venue, of which a replica of its solo group is read once.
+/// Runs the drill for a venue, using one snapshot of a replica of its solo group.
 ///
 /// # Errors
-/// In words, when it could not be played to its end.
+/// The reason, if the drill could not be completed.
 pub async fn play(copy: Replica, venue: u32) -> Result<Played, String> {
-    // A task of its own puts everything away also when nobody waits for the answer any more.
+    // Use a separate task so that cleanup runs even if the caller is cancelled.
     let played = tokio::spawn(async move { on_stage(&copy, venue).await.map_err(|stop| stop.to_string()) });
     played.await.unwrap_or_else(|error| Err(error.to_string()))
 }
@@ -149,7 +150,8 @@ impl Drill {
         })
     }
 
-    /// The box office sells two places of the first performance that has any; its successor, asked alike, the first of them.
+    /// Sells two tickets at the box office, for the first performance with availability. The successor then
+    /// sells the first of those seats again.
     async fn sell_on_both_sides(&self) -> Result<(), Stop> {
         for wish in self.wishes()? {
             if sell(&self.office, &wish, 1).await? {
@@ -161,7 +163,7 @@ impl Drill {
         Ok(())
     }
 
-    /// Wishes for one place of the performances whose sale has not ended.
+    /// Returns single-ticket selections for each performance whose sale has not ended.
     fn wishes(&self) -> Result<Vec<(PerformanceId, Selection)>, Stop> {
         let state = self.office.snapshot()?;
         let (ledger, items) = (state.ledger()?, state.catalog().manifest(self.venue)?);
@@ -185,7 +187,7 @@ impl Drill {
         Ok(wishes)
     }
 
-    /// As an operator would: every order is kept that can be, and the others are paid back.
+    /// Resolves the conflicts as an operator would: keeps every order that can be kept, and refunds the rest.
     async fn settle(&self) -> Result<(), Stop> {
         for verdict in [Verdict::Keep, Verdict::Refund] {
             let mut open = self.conflicts().await?;
@@ -214,7 +216,7 @@ impl Drill {
     }
 }
 
-/// Sells to the made-up buyer of a number, whose payment nobody is asked for; tells whether there was a place.
+/// Sells to the fake buyer `number` without calling a gateway. Returns whether a ticket was available.
 async fn sell(
     at: &Replica,
     (performance, selection): &(PerformanceId, Selection),
@@ -241,7 +243,7 @@ async fn audited(replica: &Replica) -> Result<Report, Stop> {
     Ok(tokio::task::spawn_blocking(auditing).await??)
 }
 
-/// Answers what the groups of a drill ask each other.
+/// Handles requests between the drill's two groups.
 struct StandIns(Weak<NodeContext>);
 
 impl Local for StandIns {

@@ -1,22 +1,22 @@
-//! Moves venues from one group to another while they sell.
+//! Moves venues between groups while they keep selling.
 //!
-//! The directory's placement says that a venue is to move; the home of the group that it leaves does it. Whoever becomes
-//! home next looks at the placement and at where the venue stands with its own ledger, and goes on from there: what is to
-//! be done follows from these two (`next_step`), and every step may be repeated. The steps themselves, and why no order of
-//! them lets two groups sell, are told in [`marquee_ledger::migration`].
+//! A venue's placement in the directory requests the move, and the leader of the source group carries it out.
+//! The next step depends only on the placement and on the venue's stage in the local ledger (`next_step`).
+//! Every step is idempotent, so a new leader can resume the move. [`marquee_ledger::migration`] describes the
+//! steps and why two groups can never sell at once.
 //!
-//! | module | what it does |
+//! | module | purpose |
 //! |---|---|
-//! | `next_step` | what a home owes a venue |
-//! | `coordinator` | one attempt to move a venue |
-//! | `batch` | reads what is to be sent, cut into pieces |
-//! | `progress` | how far moves are, for operators |
-//! | `takeover` | takes a venue over from a copy, when its box office is lost or cut off |
-//! | `reconciling` | settles what the box office sold meanwhile, once it is back |
-//! | `drill` | plays both through on a copy in memory |
+//! | `next_step` | decides the leader's next action for a venue |
+//! | `coordinator` | drives one attempt to move a venue |
+//! | `batch` | reads the data to send, in batches |
+//! | `progress` | tracks progress for operators |
+//! | `takeover` | takes a venue over from a replica when its box office is lost or offline |
+//! | `reconciling` | resolves the sales that the box office made meanwhile, once it is back |
+//! | `drill` | simulates takeover and reconciliation in memory |
 //!
-//! Buyers of a frozen venue wait: see [`Failure::Moved`]. They wait for one commit at the
-//! source, one at the destination and one in the directory, and for the last rows to be read and compared.
+//! Buyers wait while a venue is frozen; see [`Failure::Moved`]. The freeze lasts for one commit each at the
+//! source, the destination and the directory, plus the time to read and verify the last rows.
 
 mod batch;
 mod coordinator;
@@ -41,39 +41,39 @@ use next_step::{NextStep, next_step};
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 
-/// How often everything is looked at, whatever happens in between.
+/// Interval between checks of all placements, even without changes.
 const ROUND: Duration = Duration::from_millis(500);
-/// How soon a move is tried again that stopped while its venue was frozen.
+/// Retry delay for a move that was interrupted while its venue is frozen.
 const FROZEN_ROUND: Duration = Duration::from_millis(25);
 
-/// Why a move does not go on. Whoever is home looks again and goes on from what is there.
+/// The reason a move was interrupted. The leader resumes it from the stored state.
 #[derive(Debug, thiserror::Error)]
 enum Halt {
-    /// A group did not answer.
+    /// A request to a group failed.
     #[error(transparent)]
     Failed(#[from] Failure),
-    /// A step was refused.
+    /// A step was rejected.
     #[error("a step was refused: {0}")]
     Refused(#[from] Refusal),
-    /// The directory refused.
+    /// The directory rejected a command.
     #[error("the directory refused: {0}")]
     Directory(#[from] marquee_state::directory::Refusal),
     /// The replica has no copy of the venue.
     #[error("this node's copy of the group does not have the venue")]
     NoCopy,
-    /// Another attempt, or another home, is at work.
+    /// Another attempt or another leader has superseded this one.
     #[error("another attempt is under way")]
     Overtaken,
-    /// The destination could not read what this group wrote.
+    /// The destination's feature level is too low to read this group's data.
     #[error(
         "group {to} goes by the rules of level {there}, earlier ones than this group's, which are of level {here}"
     )]
     EarlierRules {
-        /// The destination.
+        /// The destination group.
         to: GroupId,
-        /// This group's level.
+        /// This group's feature level.
         here: Level,
-        /// The destination's.
+        /// The destination's feature level.
         there: Level,
     },
 }
@@ -84,7 +84,7 @@ impl From<marquee_ledger::Broken> for Halt {
     }
 }
 
-/// Moves a group's venues whenever this node is its home. Runs until it is dropped.
+/// Drives the group's venue moves while this node is the leader. Runs until dropped.
 pub async fn look_after(replica: Replica) {
     let worker = replica.worker("venue-moves");
     worker.run(|| move_venues(&worker, &replica)).await;
@@ -107,7 +107,7 @@ async fn move_venues(worker: &Worker, replica: &Replica) {
     }
 }
 
-/// Does what is owed; tells whether a venue waits for it, frozen.
+/// Runs the next step for each venue. Returns whether an interrupted move left a venue frozen.
 async fn tend(replica: &Replica) -> bool {
     let view = replica.context().views.now();
     let standings = match standings(replica) {

@@ -1,48 +1,48 @@
-//! What the home of a group owes a venue.
+//! Decides a group leader's next migration action for a venue.
 
 use marquee_ledger::migration::{Departure, Stage, Standing};
 use marquee_replication::GroupId;
 use marquee_state::directory::Placement;
 
-/// What is to be done.
+/// The next migration action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NextStep {
-    /// Nothing, or nothing yet: the placement that this node knows may be older than what it did itself.
+    /// Nothing to do for now. This node's view of the placement may lag behind its own ledger.
     Nothing,
-    /// To move the venue.
+    /// Move the venue.
     Move {
-        /// The epoch that the move leads to.
+        /// The venue's epoch after the move.
         epoch: u64,
-        /// The group that it leads to.
+        /// The destination group.
         to: GroupId,
     },
-    /// To tell the directory that the move was called off.
+    /// Record in the directory that the move was cancelled.
     CallOff {
-        /// The epoch that it would have led to.
+        /// The epoch of the cancelled move.
         epoch: u64,
-        /// The group that it would have led to.
+        /// The destination of the cancelled move.
         to: GroupId,
     },
-    /// To remove the venue's rows.
+    /// Delete the venue's rows.
     Forget {
-        /// The epoch at which they became another group's, or nobody's.
+        /// The epoch at which the rows became obsolete in this group.
         epoch: u64,
     },
-    /// To sell it no more, since it was taken over.
+    /// Stop selling, because the venue was taken over.
     Yield {
-        /// The epoch at which it became another group's.
+        /// The epoch of the takeover.
         epoch: u64,
-        /// The copy that it was taken over from.
+        /// The snapshot that the takeover was based on.
         base: Departure,
     },
-    /// To settle what it sold after that copy, then to remove the venue's rows and tell the directory.
+    /// Resolve the sales made after that snapshot, then delete the venue's rows and update the directory.
     Reconcile {
-        /// The epoch at which it became another group's.
+        /// The epoch of the takeover.
         epoch: u64,
     },
 }
 
-/// What a group owes a venue that is placed so, and stands so with it.
+/// Returns the next action for `group`, given a venue's placement and its stage in the group's ledger.
 #[must_use]
 pub fn next_step(group: GroupId, placement: Placement, standing: Standing) -> NextStep {
     if let Some(owed) = after_seizure(group, placement, standing) {
@@ -50,13 +50,13 @@ pub fn next_step(group: GroupId, placement: Placement, standing: Standing) -> Ne
     }
     let at = standing.epoch;
     match (placement.group == group, placement.moving_to, standing.stage) {
-        // Who takes it over does so without its home.
+        // A takeover runs without this group's leader.
         (true, Some(_to), _stage) if placement.under_seizure().is_some() => NextStep::Nothing,
         (true, Some(to), stage) => {
             let epoch = placement.epoch + 1;
             match stage {
                 Stage::Owned if at < epoch => NextStep::Move { epoch, to },
-                // It stays, and the directory was not told: the home was lost in between.
+                // The move was cancelled, but the leader failed before updating the directory.
                 Stage::Owned if at == epoch => NextStep::CallOff { epoch, to },
                 Stage::Copied(_) | Stage::Departed(_) if at == epoch => NextStep::Move { epoch, to },
                 Stage::Owned
@@ -69,9 +69,9 @@ pub fn next_step(group: GroupId, placement: Placement, standing: Standing) -> Ne
             }
         }
         (true, None, _stage) => NextStep::Nothing,
-        // The directory gives an epoch to another group only when the venue has settled there.
+        // The directory assigns an epoch to another group only after that group has the complete venue.
         (false, _, Stage::Departed(_)) if at <= placement.epoch => NextStep::Forget { epoch: at },
-        // It left, or a move to this group was called off.
+        // The venue has left, or a move to this group was cancelled.
         (false, _, Stage::Leaving) if at <= placement.epoch => NextStep::Forget { epoch: at },
         (
             false,
@@ -87,19 +87,20 @@ pub fn next_step(group: GroupId, placement: Placement, standing: Standing) -> Ne
     }
 }
 
-/// What a group owes a venue that was taken over from it; nothing special if it was not.
+/// Returns the next action for a venue that was taken over from `group`, or `None` if no takeover applies.
 fn after_seizure(group: GroupId, placement: Placement, standing: Standing) -> Option<NextStep> {
     let seizure = placement.seized().filter(|seizure| seizure.from == group)?;
     let (at, epoch) = (standing.epoch, seizure.epoch);
     match standing.stage {
-        // It may be in the middle of a move that came to nothing.
+        // The venue may be in the middle of an abandoned move.
         Stage::Owned | Stage::Copied(_) | Stage::Departed(_) if at < epoch => {
             seizure.base.map(|base| NextStep::Yield { epoch, base })
         }
         Stage::Yielded(_) | Stage::Leaving | Stage::Gone if at == epoch => {
             Some(NextStep::Reconcile { epoch })
         }
-        // It has come back since, which it cannot before all is settled: the directory was not told.
+        // The venue has since moved back, so all conflicts were resolved. Only the directory update is
+        // missing.
         Stage::Owned
         | Stage::Copied(_)
         | Stage::Departed(_)
@@ -154,7 +155,7 @@ mod tests {
             (moving, at(5, Stage::Copied(copying)), go),
             (moving, at(5, Stage::Departed(copying)), go),
             (moving, at(5, Stage::Owned), NextStep::CallOff { epoch: 5, to: THERE }),
-            // What is known of the directory is older than what was done here.
+            // The local view of the directory lags behind the local ledger.
             (moving, at(6, Stage::Owned), NextStep::Nothing),
             (moving, at(6, Stage::Departed(copying)), NextStep::Nothing),
             (moving, at(5, Stage::Leaving), NextStep::Nothing),
@@ -184,20 +185,20 @@ mod tests {
         let over = taken(placed(THERE, 5, None), HERE);
         let back = taken(placed(HERE, 6, None), HERE);
         for (placement, standing, owed) in [
-            // It sells until it is over, and begins no move of its own.
+            // The group keeps selling until the takeover completes, and starts no move of its own.
             (under_way, Standing::FIRST, NextStep::Nothing),
             (under_way, at(4, Stage::Copied(copying)), NextStep::Nothing),
             (over, Standing::FIRST, lost),
             (over, at(4, Stage::Owned), lost),
             (over, at(4, Stage::Copied(copying)), lost),
-            // A move that was given up for the seizure took nothing away.
+            // A move that the takeover aborted did not transfer ownership.
             (over, at(4, Stage::Departed(copying)), lost),
             (over, at(5, Stage::Yielded(base)), settle),
             (over, at(5, Stage::Leaving), settle),
             (over, at(5, Stage::Gone), settle),
             (back, at(6, Stage::Owned), settle),
             (taken(placed(THERE, 5, Some(HERE)), HERE), at(6, Stage::Arriving(arrival)), settle),
-            // Another group's loss is none of ours.
+            // A takeover from another group needs no action here.
             (taken(placed(THERE, 5, None), THERE), Standing::FIRST, NextStep::Nothing),
             (taken(placed(HERE, 5, None), THERE), at(5, Stage::Owned), NextStep::Nothing),
             (placed(THERE, 5, None), at(5, Stage::Yielded(base)), NextStep::Nothing),

@@ -1,4 +1,5 @@
-//! How far moves are, for operators. Kept by the home that moves, in memory: a later home counts anew.
+//! Progress of venue moves, for operators. The coordinating leader keeps it in memory, so it resets on
+//! failover.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,47 +7,47 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-/// How many moves are remembered.
+/// Number of tracked moves above which finished ones are evicted.
 const REMEMBERED_MAX: usize = 1_000;
 
-/// How far a move is.
+/// Progress of one move.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Progress {
-    /// The epoch that the move leads to.
+    /// The venue's epoch after the move.
     pub epoch: u64,
-    /// What happens.
+    /// The current phase.
     pub phase: Phase,
-    /// The attempt.
+    /// The attempt number.
     pub attempt: u64,
-    /// How many rows and entities were sent, in all rounds of this attempt.
+    /// Rows and entities sent in all rounds of this attempt.
     pub sent: u64,
-    /// How many rounds there were.
+    /// Number of completed copy rounds.
     pub rounds: u32,
-    /// For how many milliseconds nobody could buy; known when it is over.
+    /// How long sales were frozen, in milliseconds. Set when the freeze ends.
     pub frozen_ms: Option<u64>,
-    /// Why it stopped last.
+    /// The reason for the latest interruption.
     pub halted: Option<String>,
 }
 
-/// What happens in a move.
+/// The phase of a move.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
-    /// The venue is copied while it sells.
+    /// The venue is being copied while it keeps selling.
     #[default]
     Copying,
-    /// It is frozen, and the rest is sent.
+    /// Sales are frozen while the remaining data is sent.
     Frozen,
-    /// It sells at its new home, and its rows go at the old one.
+    /// The venue sells at the destination, and its rows are being deleted at the source.
     Clearing,
-    /// It is over.
+    /// The move is complete.
     Done,
-    /// It stays.
+    /// The move was cancelled.
     CalledOff,
 }
 
 impl Phase {
-    /// As operators read it.
+    /// Returns the name shown to operators.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -59,12 +60,12 @@ impl Phase {
     }
 }
 
-/// The moves that this node's homes carry out, or did.
+/// Current and recent moves coordinated by this node.
 #[derive(Default)]
 pub struct Moves(Mutex<BTreeMap<u32, Progress>>);
 
 impl Moves {
-    /// How far the last move of a venue is.
+    /// Returns the progress of a venue's latest move.
     #[must_use]
     pub fn of(&self, venue: u32) -> Option<Progress> {
         self.0.lock().get(&venue).cloned()
@@ -74,7 +75,7 @@ impl Moves {
         let mut moves = self.0.lock();
         let earlier = moves.get(&venue).filter(|earlier| earlier.epoch == epoch);
         let halted = earlier.and_then(|earlier| earlier.halted.clone());
-        // What was frozen in an earlier attempt is frozen still; how long it was is not known any more.
+        // A venue frozen by an earlier attempt stays frozen, but the duration so far is lost.
         moves.insert(venue, Progress { epoch, attempt, halted, ..Progress::default() });
         if moves.len() > REMEMBERED_MAX {
             let over = moves.iter().find(|(known, progress)| {

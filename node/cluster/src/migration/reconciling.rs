@@ -1,13 +1,13 @@
-//! Settles what a home sold after its venue had been taken over.
+//! Resolves the sales that a group made after its venue was taken over.
 //!
-//! What needs no person is done at once: an order of which nothing came is shown to its buyer by the venue's owner, and one
-//! that both have alike is no conflict. All others wait for an operator's verdict. Every step is one entry of one log and
-//! may be repeated. The owner's answer to an adoption is kept under the verdict's key there, so a message that comes late
-//! cannot take over an order that was given up since.
+//! Two cases are automatic. An order that came to nothing is copied to the new owner so that its buyer can
+//! still see it. An order that is the same in both groups is not a conflict. All other orders wait for an
+//! operator's verdict. Each step is a single idempotent log entry. The new owner stores its response to an
+//! adoption under a key specific to the verdict, so a delayed message cannot adopt an order that has since
+//! been given up.
 //!
-//! Halls and performances that were written here meanwhile, seats that were taken out of sale, receipts, scans and reservations are not
-//! merged: the owner's count. But they are listed, and the rows
-//! stay until an operator has seen that.
+//! Changes to halls and performances, kills, receipts, scans and reservations are not merged: the new owner's
+//! version wins. They are listed, and the rows are kept until an operator has reviewed them.
 
 use std::collections::BTreeMap;
 
@@ -29,12 +29,13 @@ use crate::queries::orders::Orders;
 use crate::queries::venues::VenueItems;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// How many orders the owner is asked for at once.
+/// Number of orders fetched from the new owner per query.
 const ORDERS_AT_ONCE: usize = 200;
-/// What an adoption's key is made of, beside the order and the verdict.
+/// Constant mixed with the order id and the verdict count to form an adoption's idempotency key.
 const KEY: u128 = 0x6164_6f70_7469_6f6e_0000_0000_0000_0000;
 
-/// Settles what can be; when all is, removes the venue's rows and tells the directory.
+/// Resolves as many conflicts as possible. Once none remain, deletes the venue's rows and updates the
+/// directory.
 pub(super) async fn reconcile(replica: &Replica, placement: Placement, epoch: u64) -> Result<(), Halt> {
     let venue = placement.venue;
     let standing = replica.snapshot()?.ledger()?.standing(venue)?;
@@ -52,19 +53,19 @@ pub(super) async fn reconcile(replica: &Replica, placement: Placement, epoch: u6
     Ok(())
 }
 
-/// Settles those of a yielded venue's orders that can be.
+/// Resolves as many order conflicts of a yielded venue as possible.
 pub(super) async fn settle_orders(replica: &Replica, venue: u32, epoch: u64) -> Result<(), Halt> {
     Account { replica, venue, epoch }.settle().await.map(drop)
 }
 
-/// The orders in conflict of a venue.
+/// The conflicting orders of one venue.
 struct Account<'b> {
     replica: &'b Replica,
     venue: u32,
     epoch: u64,
 }
 
-/// An order in conflict.
+/// A conflicting order.
 struct Entry {
     conflict: Conflict,
     order: Order,
@@ -72,7 +73,7 @@ struct Entry {
 }
 
 impl Account<'_> {
-    /// Settles what can be; tells whether nothing is left.
+    /// Resolves as many conflicts as possible. Returns whether none remain.
     async fn settle(&self) -> Result<bool, Halt> {
         let open = self.open()?;
         let known = self.owners(&open).await?;
@@ -95,8 +96,8 @@ impl Account<'_> {
         Ok(open)
     }
 
-    /// Whether the owner lacks what was written here of the venue's halls and performances. It stays until an operator has seen it,
-    /// who has the rows go then.
+    /// Returns whether the new owner lacks local changes to the venue's halls and performances. If so, the
+    /// rows are kept until an operator has reviewed the changes and triggers their deletion.
     async fn has_differences(&self, base: Departure) -> Result<bool, Halt> {
         let changed = changed_since(&self.replica.snapshot()?, self.venue, base.link.now_ms)?;
         if changed.is_empty() {
@@ -108,7 +109,7 @@ impl Account<'_> {
         Ok(differing(changed, &items).next().is_some())
     }
 
-    /// What the venue's owner has of the orders that it knows and nobody has judged.
+    /// Fetches the new owner's version of each order that both groups know and that has no verdict.
     async fn owners(&self, open: &[Entry]) -> Result<BTreeMap<OrderId, Order>, Halt> {
         let unknown =
             |entry: &&Entry| entry.conflict.origin == Origin::Changed && entry.conflict.verdict.is_none();
@@ -126,7 +127,7 @@ impl Account<'_> {
         Ok(known)
     }
 
-    /// Settles an order if nothing is to be waited for; tells whether it did.
+    /// Resolves an order's conflict unless it must wait for a verdict or a refund. Returns whether it did.
     async fn settle_one(&self, entry: &Entry, owners: Option<&Order>) -> Result<bool, Halt> {
         let Entry { conflict, order, .. } = entry;
         let end = match (conflict.verdict, conflict.origin) {
@@ -140,7 +141,7 @@ impl Account<'_> {
         match end {
             End::Left | End::Same => {}
             End::Void | End::Refunded => {
-                // Only the page of its buyer is missing then.
+                // If this fails, the only consequence is that the buyer cannot view the order.
                 if let Err(refusal) = self.adopt(entry).await? {
                     tracing::warn!(order = %order.id, %refusal, "an order is not shown by its venue's owner");
                 }
@@ -158,13 +159,13 @@ impl Account<'_> {
         Ok(true)
     }
 
-    /// Has the venue's owner take an order over.
+    /// Asks the venue's new owner to adopt an order.
     async fn adopt(&self, entry: &Entry) -> Result<Result<Outcome, Refusal>, Halt> {
         let Entry { conflict, order, layout_version } = entry;
         let adoption = Adoption { order: order.clone(), layout_version: *layout_version, keeps_day: false };
         let step = Step { venue: self.venue, epoch: self.epoch, act: Act::Adopt(Box::new(adoption)) };
         let command = marquee_ledger::Command::Transfer(Box::new(step));
-        // Each verdict is another question.
+        // Each verdict gets its own idempotency key.
         let id = order.id.0 ^ KEY ^ u128::from(conflict.verdicts);
         let key = Some(Key { id, body: u128::from(conflict.verdicts) });
         let command = marquee_state::machine::Command::Ledger(Request { key, command });
@@ -187,7 +188,7 @@ impl Account<'_> {
     }
 }
 
-/// An order, and the version of the layout that its places are of.
+/// Loads an order and the layout version that its seats refer to.
 fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), Failure> {
     let missing =
         || marquee_ledger::Broken::Contradiction { what: format!("{id} is in conflict and not there") };
@@ -196,16 +197,17 @@ fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), F
     Ok((order, performance.terms.layout_version))
 }
 
-/// What was written of a venue's halls and performances after an instant, what was taken out of sale, and what its office did.
+/// Returns a venue's changes after `after_ms`: edits to halls and performances, kills, and box office
+/// activity.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<Vec<ChangedItem>, Failure> {
     let mut changed = snapshot.catalog().changed_since(venue, after_ms)?;
     for (performance, killed) in snapshot.ledger()?.killed_since(venue, after_ms)? {
         let name = ItemName { kind: ItemKind::Performance, id: performance.0, version: 0 };
         let label = format!("({} seats out of sale: {})", killed.seats.len(), killed.reason);
-        // No record has this hash: the owner does not have it so.
+        // No record has hash 0, so this always counts as a difference from the new owner.
         changed.push(ChangedItem { name, hash: 0, label, updated_ms: killed.at_ms });
     }
     let own =
@@ -225,7 +227,7 @@ pub fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<V
             ),
             Activity::Scans(performance) => (of(performance), format!("({count} tickets used at the door)")),
             Activity::Reservations(performance) => (of(performance), format!("({count} reservations)")),
-            // A branch stays with its group.
+            // A branch does not move with the venue.
             Activity::Sales(_branch) => continue,
         };
         changed.extend(name.map(|name| ChangedItem { name, hash: 0, label, updated_ms }));
@@ -233,7 +235,7 @@ pub fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<V
     Ok(changed)
 }
 
-/// What of the entities that were written here the owner does not have so.
+/// Filters `changed` to the entities that are missing or different at the new owner.
 pub fn differing(
     changed: Vec<ChangedItem>,
     owners: &[(ItemName, u128)],
@@ -241,7 +243,7 @@ pub fn differing(
     changed.into_iter().filter(|item| !owners.contains(&(item.name, item.hash)))
 }
 
-/// Whether two groups have the same of an order, as far as anybody can tell outside.
+/// Returns whether two versions of an order are the same in all externally visible respects.
 fn are_alike(one: &Order, other: &Order) -> bool {
     let refunds = |of: &Order| -> Vec<_> {
         of.refunds.iter().map(|refund| (refund.amount, refund.status.clone())).collect()
@@ -255,21 +257,22 @@ fn are_alike(one: &Order, other: &Order) -> bool {
         && refunds(one) == refunds(other)
 }
 
-/// Whose books tell what became of an order's money.
+/// The ledger that must record an order's payment and refund results.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Books {
-    /// Those of the venue's owner.
+    /// The ledger of the venue's owner.
     Partition,
-    /// This group's: it yielded the venue at that epoch, and the owner knows nothing of the order, or something older.
+    /// This group's ledger. It yielded the venue at this epoch, and the new owner has no version of the
+    /// order, or an older one.
     Here(u64),
-    /// That is not known yet: the venue was taken over, and this group is about to yield it.
+    /// Not determined yet: the venue was taken over, and this group is about to yield it.
     NotYet,
 }
 
-/// Whose books tell what became of an order's money.
+/// Returns the ledger that must record an order's payment and refund results.
 ///
 /// # Errors
-/// When the storage failed.
+/// If reading the state fails.
 pub fn books_of(replica: &Replica, order: OrderId) -> Result<Books, Failure> {
     let venue = order.partition();
     let snapshot = replica.snapshot()?;
@@ -311,7 +314,7 @@ mod tests {
             (Standing::FIRST, false, seizure(here), Books::NotYet),
             (Standing::FIRST, false, seizure(there), Books::Partition),
             (yielded, true, seizure(here), Books::Here(1)),
-            // The owner has the same order, and the same task.
+            // The new owner has the same order and the same pending task.
             (yielded, false, seizure(here), Books::Partition),
         ] {
             assert_eq!(books(here, standing, is_listed, seizure), expected, "{standing:?}");

@@ -1,13 +1,15 @@
-//! Takes a venue over from a copy of its solo group, without that group's home.
+//! Takes a venue over from a replica of its solo group, without that group's leader.
 //!
-//! An operator has decided it, and the directory names the node whose replica is the copy. That node is the coordinator: it
-//! looks at its copy once, has the directory write down what that is (the *base*), and sends it to the group that is to own
-//! the venue, by the steps of an ordinary move. The base stands in the directory before anything settles, so whatever
-//! settles at an epoch is the copy that is written there: the old home learns from it what is missing.
+//! An operator requests the takeover, and the directory names the node whose replica to use. That node
+//! coordinates. It takes one snapshot, records its position (the *base*) in the directory, and sends it to
+//! the new owner using the steps of a normal move. The base is recorded before ownership transfers, so the
+//! data transferred at an epoch always matches the recorded base. The old leader uses the base to find the
+//! changes that the new owner lacks.
 //!
-//! A coordinator that starts again goes on if its copy is the same. If that has come further meanwhile, or another node was
-//! named, or the venue was on an ordinary move, the destination first shuts the epoch out for ever; the directory then gives
-//! the next one. If the venue has settled instead, it is only told to the directory.
+//! After a restart, the coordinator resumes if its snapshot is unchanged. If the replica has advanced,
+//! another node was named, or a normal move was in progress, the destination first fences off the epoch
+//! permanently and the directory assigns the next one. If ownership has already transferred, only the
+//! directory is updated.
 
 use marquee_ledger::migration::{Departure, Stage, Standing};
 use marquee_replication::{GroupId, NodeId};
@@ -22,13 +24,14 @@ use crate::queries::venues::VenueStanding;
 use crate::replica::Replica;
 use crate::workers::Worker;
 
-/// The source goes on giving out ids that nobody else knows of: whoever takes over leaves room for so many of them, of an id's
-/// 2^40.
+/// Number of ids that the new owner skips, out of 2^40, because the source may keep allocating ids while
+/// disconnected.
 const COUNTER_GAP: u64 = 1 << 28;
-/// And it goes on telling news; those of the new owner have higher stamps than any of these.
+/// Gap added to change event stamps, so that the new owner's stamps exceed any that the source still
+/// produces.
 const STAMP_GAP: u64 = 1 << 32;
 
-/// Takes venues of a replica's group over whenever the directory says that this node is to. Runs until it is dropped.
+/// Runs the takeovers that the directory assigns to this node for the replica's group. Runs until dropped.
 pub async fn look_after(replica: Replica, own: NodeId) {
     let worker = replica.worker("venue-takeovers");
     worker.run(|| take_over_venues(&worker, &replica, own)).await;
@@ -61,7 +64,8 @@ async fn take_over_venues(worker: &Worker, replica: &Replica, own: NodeId) {
     }
 }
 
-/// Sends a venue from a copy that does not change to the group that is to own it at an epoch, and lets it settle there.
+/// Sends a venue from a fixed snapshot to the group that will own it at the given epoch, and transfers
+/// ownership.
 pub(super) async fn send(
     replica: &Replica,
     copy: &Origin,
@@ -81,7 +85,7 @@ pub(super) async fn send(
     Ok(())
 }
 
-/// One attempt.
+/// One takeover attempt.
 struct Taking<'t> {
     replica: &'t Replica,
     placement: &'t Placement,
@@ -116,14 +120,15 @@ impl Taking<'_> {
             | Stage::Gone
             | Stage::Yielded(_) => 0,
         };
-        // Chance keeps two coordinators apart that see the same: the later attempt shuts the other one out.
+        // Randomness separates two coordinators that see the same state: the higher attempt number fences off
+        // the other.
         let [chance] = marquee_state::keys::random::<1>();
         send(self.replica, &origin, self.placement.venue, (epoch, self.to), earlier + 1 + u64::from(chance))
             .await?;
         self.finish().await
     }
 
-    /// What the copy is. It must be one of a venue that its group has.
+    /// Returns the snapshot's position. Fails unless the group owns the venue in that snapshot.
     fn base(&self, origin: &Origin) -> Result<Departure, Halt> {
         let copy = origin.look()?;
         let ledger = copy.ledger()?;
@@ -133,7 +138,7 @@ impl Taking<'_> {
         Ok(ledger.departure()?)
     }
 
-    /// Has the directory write down that the venue is where it has settled.
+    /// Records the completed takeover in the directory.
     async fn finish(&self) -> Result<(), Halt> {
         let coordinator = self.coordinator(Origin::copy_of(self.replica)?);
         coordinator.tell_directory().await?;

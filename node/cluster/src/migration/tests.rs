@@ -1,4 +1,4 @@
-//! Whole machines pass a venue on: the catalog's part and the ledger's, step by step.
+//! Moves a venue step by step between complete state machines, covering both catalog and ledger.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ const VENUE: u32 = 7;
 const EPOCH: u64 = 1;
 const BY: By = By { account: AccountId(1), operator: false };
 
-/// What a group tells, with stamps.
+/// Collects the change events that a group publishes, with their stamps.
 #[derive(Default)]
 struct News(Mutex<Vec<(u64, Public)>>);
 
@@ -118,7 +118,7 @@ impl Bench {
         rows
     }
 
-    /// The settlement, with everything of the ledger in its last piece.
+    /// Builds the `Settle` step, with the given ledger rows in its last batch.
     fn settlement(&self, number: u64, rows: Vec<Row>) -> Act {
         let state = self.snapshot();
         let ledger = marquee_ledger::read::Reader::open(&state, &self.group.namespace()).unwrap();
@@ -126,7 +126,7 @@ impl Bench {
         Act::Settle(Settlement { last: Piece::new(1, number, rows, Vec::new(), None), digest, departure })
     }
 
-    /// The epoch at which the venue stands here.
+    /// Returns the epoch at which this group owns the venue.
     fn owned_at(&self) -> u64 {
         let state = self.snapshot();
         let ledger = marquee_ledger::read::Reader::open(&state, &self.group.namespace()).unwrap();
@@ -163,7 +163,8 @@ fn is_refused(answer: &Result<Outcome, Refusal>, by: &marquee_ledger::Refusal) -
     matches!(answer, Err(Refusal::Sale(refusal)) if refusal == by)
 }
 
-/// A group with a venue that has two halls, and one that has nothing but is further in its log or not.
+/// Returns a source group with a venue that has two halls, an empty destination group, the venue and its main
+/// hall.
 fn pair() -> (Bench, Bench, Created, Created) {
     let (mut from, to) = (Bench::new(2), Bench::new(3));
     let create =
@@ -190,7 +191,7 @@ fn the_catalog_goes_where_the_ledger_goes() {
     to.step(Act::Await { attempt: 1 }, Vec::new(), None).unwrap();
     let piece = Piece::new(1, 0, Vec::new(), Vec::new(), None);
     to.step(Act::Arrive(piece), from.items(), None).unwrap();
-    // It is changed while it is copied, and a hall goes.
+    // During the copy, the venue is renamed and a hall is deleted.
     from.ask(None, rename("Fox Oakland")).unwrap();
     from.ask(None, Action::DeleteHall { hall: main.hall().unwrap(), version: None }).unwrap();
     from.told();
@@ -199,7 +200,7 @@ fn the_catalog_goes_where_the_ledger_goes() {
     assert!(is_refused(&frozen, &marquee_ledger::Refusal::Moved), "{frozen:?}");
     assert!(frozen.unwrap_err().is_transient());
 
-    // What changed is missing: it does not settle, and nothing of it is told.
+    // Without those changes, the handover is rejected and nothing is published.
     let settle = from.settlement(1, from.rows());
     let lacks = to.step(settle.clone(), Vec::new(), Some(from.manifest()));
     assert!(is_refused(&lacks, &marquee_ledger::Refusal::Incomplete), "{lacks:?}");
@@ -222,7 +223,7 @@ fn the_catalog_goes_where_the_ledger_goes() {
     assert_eq!(known.facts.name, "Fox Oakland");
     assert_eq!(to.manifest().items, from.manifest().items);
 
-    // It is written there from then on, and its owner's names for things come along.
+    // The destination now accepts writes, and the organizer's entity keys have moved with the venue.
     assert!(matches!(to.ask(Some(5), rename("In time")), Ok(Outcome::Updated { version: 4 })));
     let again = Action::CreateHall {
         venue,
@@ -267,7 +268,7 @@ fn what_was_taken_over_is_written_and_told_there_no_more() {
     let (mut from, mut to, venue, main) = pair();
     let venue = venue.venue().unwrap();
     let rename = |name: &str| Action::UpdateVenue { venue, version: None, facts: facts(name) };
-    // It is copied as it stands, and the box office goes on.
+    // The venue is taken over from a snapshot while the box office keeps running.
     let base = {
         let state = from.snapshot();
         let ledger = marquee_ledger::read::Reader::open(&state, &from.group.namespace()).unwrap();
@@ -283,7 +284,8 @@ fn what_was_taken_over_is_written_and_told_there_no_more() {
     let hall = Action::RenameHall { hall: main.hall().unwrap(), version: None, name: "Late".to_owned() };
     assert!(is_refused(&from.ask(None, hall), &marquee_ledger::Refusal::Moved));
 
-    // It is not told after a start either, and what differs is known for as long as it is there.
+    // It is not published after a restart either, and the differences can be listed until its rows are
+    // deleted.
     let (state, mut all) = (from.state.begin_write().unwrap(), Vec::new());
     catalog::Catalog::new(&from.group.namespace()).open(&state, &mut all).unwrap();
     assert_eq!(all, []);
@@ -316,14 +318,15 @@ fn a_frozen_venue_is_not_told_by_stamps_that_its_next_group_does_not_know() {
     from.step(Act::Depart { attempt: 1 }, Vec::new(), None).unwrap();
     to.step(Act::Await { attempt: 1 }, Vec::new(), None).unwrap();
     to.step(from.settlement(0, from.rows()), from.items(), Some(from.manifest())).unwrap();
-    // The group that it leaves goes on with something else, and is further than the other one's first news of the venue.
+    // The source applies unrelated commands, so its stamp passes that of the destination's first event for
+    // the venue.
     for _again in 0..5 {
         from.ask(None, Action::CreateEvents { events: Vec::new() }).ok();
     }
     assert!(to.told().iter().any(|(stamp, _change)| *stamp < from.stamp()));
     assert_eq!(told_anew(&from), 0);
 
-    // One that stays after all is told again.
+    // If the move is cancelled, the venue is published again.
     let (mut stays, _to, ..) = pair();
     stays.step(Act::Prepare, Vec::new(), None).unwrap();
     stays.step(Act::Depart { attempt: 1 }, Vec::new(), None).unwrap();

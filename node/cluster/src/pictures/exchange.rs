@@ -1,6 +1,8 @@
-//! Masters between nodes: one request and one reply on a stream of [`Kind::Pictures`], which yields to all that sells.
+//! Transfers master images between nodes: one request and one reply per stream of [`Kind::Pictures`], which
+//! has lower priority than sales traffic.
 //!
-//! A confined box office is given what the catalog names, and can have nothing stored: the copies of its group fetch its files.
+//! A confined box office can only fetch files that the catalog references, and cannot push any. The other
+//! replicas of its group fetch its files instead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,9 +20,9 @@ use super::PictureStore;
 use crate::net::Net;
 use crate::rpc;
 
-/// How long a file may be on its way.
+/// Timeout for one file transfer.
 const EXCHANGE_MAX: Duration = Duration::from_secs(15);
-/// How many requests of full nodes, and how many of confined ones, are answered at once. Others wait, unread.
+/// Maximum concurrent requests, counted separately for full and confined nodes. Further requests wait unread.
 const ANSWERS_MAX: usize = 8;
 
 #[derive(Serialize, Deserialize)]
@@ -58,7 +60,7 @@ impl PictureStore {
         });
     }
 
-    /// Tells whether the master is durable at a node, which may be this one.
+    /// Stores a master on node `to`, which may be this node. Returns whether it is durable there.
     pub(super) async fn send(self: Arc<Self>, to: NodeId, master: Bytes) -> bool {
         match self.net.as_ref().filter(|net| net.belonging.node() != to) {
             Some(net) => matches!(ask(net, to, &Request::Keep(master)).await, Some(Reply::Kept)),
@@ -66,7 +68,8 @@ impl PictureStore {
         }
     }
 
-    /// Asks the replicas of these groups, the nearest first; then the other nodes, from one of which a venue may have come.
+    /// Fetches a master from the replicas of `groups`, nearest first. Then tries the other nodes, because the
+    /// venue may have moved from one of them.
     pub(super) async fn fetch(&self, hash: PictureHash, groups: &[GroupId]) -> Option<Bytes> {
         let (net, view) = (self.net.as_ref()?, self.context.views.now());
         let mut peers = net.others();

@@ -1,9 +1,10 @@
-//! The files of pictures, on this node and among its peers.
+//! Stores image files and replicates them between nodes.
 //!
-//! The log names a picture by the hash of its master, and does so only after [`PictureStore::replicate`] has brought the file to the
-//! disks of a majority of the group: a picture survives whatever its entry survives. Every other replica finds the name in the
-//! catalog and fetches the file (`upkeep`), however it came by the name: by the log, a snapshot or a venue's move. Nodes without a
-//! replica fetch a file when it is asked for, and cache it. A file proves itself by its hash, so any peer may give it (`exchange`).
+//! The log refers to an image by the hash of its master file. It does so only after
+//! [`PictureStore::replicate`] has stored the file on a majority of the group, so an image is as durable as
+//! its log entry. The remaining replicas fetch the file once their catalog references it (`upkeep`), whether
+//! through the log, a snapshot or a venue move. Nodes without a replica fetch it on demand and cache it.
+//! Files are verified by hash, so any peer may serve them (`exchange`).
 
 mod exchange;
 mod upkeep;
@@ -26,17 +27,17 @@ use crate::context::NodeContext;
 use crate::net::Net;
 use crate::replica::Failure;
 
-/// Below the data folder: the masters that this node answers for.
+/// Subdirectory of the data directory for the masters that this node must keep.
 pub const KEPT: &str = "pictures";
-/// Below the data folder: renditions, and the masters of other groups.
+/// Subdirectory of the data directory for cached renditions and other groups' masters.
 const CACHED: &str = "picture-cache";
 const CACHED_BYTES_MAX: u64 = 1 << 30;
-/// What the files' key is derived from the storage's with.
+/// Context string for deriving the image encryption key from the storage key.
 const KEY_PURPOSE: &str = "marquee 2026 pictures";
-/// How long a home may take to name its voters; an election fits.
+/// Timeout for getting the voter list from the leader. Long enough for an election.
 const STATUS_MAX: Duration = Duration::from_secs(6);
 
-/// A node's files of pictures.
+/// A node's image files.
 pub struct PictureStore {
     kept: Folder,
     cache: DiskCache,
@@ -44,30 +45,31 @@ pub struct PictureStore {
     net: Option<Arc<Net>>,
 }
 
-/// Why a file is not safe. No command may name it; the copies that were made are swept.
+/// Error returned when a file could not be made durable. No command may reference it; partial copies are
+/// garbage-collected.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicateError {
-    /// Nodes are down, or their disks are full. A retry is useful.
+    /// Too many nodes are down or out of disk space. Retrying may help.
     #[error("only {copies} of the group's {voters} nodes could store the picture")]
     NoMajority {
-        /// How many have it.
+        /// Number of nodes that stored the file.
         copies: usize,
-        /// How many were asked.
+        /// Number of voters in the group.
         voters: usize,
     },
-    /// The group cannot be asked, or takes no pictures yet.
+    /// The group is unreachable, or its feature level does not support images yet.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
-/// The masters of the node that has this store, encrypted if the store is.
+/// Returns the directory of masters for a store. Its files are encrypted if the store is.
 #[must_use]
 pub fn kept_folder(options: &StoreOptions) -> Folder {
     folder(options, KEPT)
 }
 
 impl PictureStore {
-    /// The files beside a node's store. Peers are answered from here on.
+    /// Opens the image files in the store's data directory and starts serving peers.
     #[must_use]
     pub fn open(options: &StoreOptions, context: Arc<NodeContext>, net: Option<Arc<Net>>) -> Arc<Self> {
         let cache = DiskCache::new(folder(options, CACHED), CACHED_BYTES_MAX);
@@ -76,25 +78,25 @@ impl PictureStore {
         store
     }
 
-    /// The masters that this node answers for, named by their hashes.
+    /// Returns the masters that this node must keep, named by their hashes.
     #[must_use]
     pub const fn kept(&self) -> &Folder {
         &self.kept
     }
 
-    /// What can be made or fetched again.
+    /// Returns the cache of files that can be regenerated or fetched again.
     #[must_use]
     pub const fn cache(&self) -> &DiskCache {
         &self.cache
     }
 
-    /// Whether the catalog names a file. Asks neither disk nor peers.
+    /// Returns whether the catalog references a file. Does no disk or network I/O.
     #[must_use]
     pub fn is_named(&self, hash: PictureHash) -> bool {
         self.context.copy.read().pictures().users(hash).next().is_some()
     }
 
-    /// Resolves when a master is durable at more than half of the voters of the group that decides about `of`.
+    /// Resolves once `master` is durable on a majority of the voters of the group that owns `of`.
     pub async fn replicate(self: &Arc<Self>, of: Pictured, master: Bytes) -> Result<(), ReplicateError> {
         let group = self.context.views.now().group_of_venue(of.partition());
         if self
@@ -110,7 +112,7 @@ impl PictureStore {
         if status.level < levels::SHOWCASE {
             return Err(Failure::TooNew { group, level: status.level }.into());
         }
-        // Tasks of their own: slower voters still get the file after the majority has it.
+        // Use separate tasks so that slower voters still get the file after a majority has it.
         let sends =
             status.voters.iter().map(|voter| tokio::spawn(Arc::clone(self).send(*voter, master.clone())));
         let mut sends: FuturesUnordered<_> = sends.collect();
@@ -124,7 +126,7 @@ impl PictureStore {
         Err(ReplicateError::NoMajority { copies, voters })
     }
 
-    /// A master from this node's disk, or else from a peer; none if nobody who answers has it.
+    /// Returns a master from the local disk or else from a peer, or `None` if no reachable node has it.
     pub async fn master(self: &Arc<Self>, hash: PictureHash) -> Option<Bytes> {
         if let Some(master) = self.read(hash).await {
             return Some(master);
@@ -155,14 +157,14 @@ impl PictureStore {
         self.on_disk(read).await?.map(Bytes::from)
     }
 
-    /// Tells whether the master is durable here.
+    /// Stores a master locally. Returns whether it is durable.
     async fn keep(self: &Arc<Self>, master: Bytes) -> bool {
         self.on_disk(move |store| store.kept.write(&PictureHash::of(&master).to_string(), &master))
             .await
             .is_some()
     }
 
-    /// Works off the async threads. A failure is logged and does not stop the node: it sells without pictures.
+    /// Runs disk I/O on a blocking thread. Errors are only logged, because the node can sell without images.
     async fn on_disk<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce(&Self) -> io::Result<T> + Send + 'static,
@@ -173,7 +175,7 @@ impl PictureStore {
     }
 }
 
-/// The group that has an event or a venue, and the one that it is moving to.
+/// Returns the group that owns an event or a venue, and the group it is moving to, if any.
 fn groups_of(view: &View, user: Pictured) -> impl Iterator<Item = GroupId> {
     let next = view.placements().get(&user.partition()).and_then(|placement| placement.moving_to);
     std::iter::once(view.group_of_venue(user.partition())).chain(next)

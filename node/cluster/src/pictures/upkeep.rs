@@ -1,4 +1,5 @@
-//! Keeps a node's masters in step with the catalog: fetches what its replicas name, and sweeps what nothing names.
+//! Keeps a node's master images in sync with the catalog: fetches the files that its replicas reference and
+//! deletes unreferenced ones.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -13,21 +14,22 @@ use tokio::time::Instant;
 use super::{PictureStore, groups_of};
 use crate::replica::Replica;
 
-/// How often it is looked whether pictures, placements, replicas or peers have changed.
+/// Interval for checking whether images, placements, replicas or peers have changed.
 const LOOK: Duration = Duration::from_millis(500);
-/// How often the folder is compared with the catalog although nothing has changed.
+/// Interval for comparing the directory with the catalog even if nothing has changed.
 const COMPARE: Duration = Duration::from_secs(60);
 const FETCHES_MAX: usize = 4;
-/// Between two sweeps, and before the first: by then a node that has started knows the catalog.
+/// Interval between garbage collections. Also the delay before the first, which gives a starting node time to
+/// load the catalog.
 const SWEEP: Duration = Duration::from_secs(60 * 60);
-/// A file that the catalog names is read, checked and touched this often.
+/// Interval at which each referenced file is read, verified and touched.
 const SCRUB: Duration = Duration::from_secs(24 * 60 * 60);
-/// A file that it does not name goes when it was not touched for this long. Until then its command may still be on its way, or a
-/// backup be copying a state that names it.
+/// An unreferenced file is deleted after being untouched for this long. Until then, its command may still be
+/// in flight, or a backup may be copying a state that references it.
 const GRACE: Duration = Duration::from_secs(3 * 24 * 60 * 60);
 
 impl PictureStore {
-    /// Runs until it is dropped.
+    /// Fetches missing files and collects garbage. Runs until dropped.
     pub async fn keep_up(self: Arc<Self>) {
         let sweeping = async {
             loop {
@@ -38,16 +40,17 @@ impl PictureStore {
         tokio::join!(sweeping, self.follow_catalog());
     }
 
-    /// Fetches the masters that this node's replicas name and lack; tells how many nobody gave.
+    /// Fetches the missing masters that this node's replicas reference. Returns how many are still missing.
     pub async fn replenish(self: &Arc<Self>) -> usize {
         let lacking = self.on_disk(Self::lacking).await.unwrap_or_default();
         let fetches = stream::iter(lacking).map(|hash| Arc::clone(self).obtain(hash));
         fetches.buffer_unordered(FETCHES_MAX).filter(|is_kept| std::future::ready(!is_kept)).count().await
     }
 
-    /// Checks the files that are due, and removes those that nothing has named for long. Blocks.
+    /// Verifies the files that are due and deletes those that have long been unreferenced. Blocks.
     ///
-    /// A file stays while anything names it, also a venue that has left this node: its next group may not have fetched it yet.
+    /// A file is kept while anything references it, even a venue that has left this node, because its new
+    /// group may not have fetched the file yet.
     pub fn sweep(&self, now: SystemTime) -> io::Result<()> {
         for file in self.kept.list()? {
             let age = now.duration_since(file.touched).unwrap_or_default();
@@ -59,7 +62,8 @@ impl PictureStore {
             } else {
                 continue;
             };
-            // The files after it would else never be checked, and lose their grace.
+            // Continue on error. Otherwise the remaining files would never be touched and would lose their
+            // grace period.
             if let Err(error) = swept {
                 tracing::error!(file = %file.name, %error, "a picture's file cannot be checked or removed");
             }
@@ -84,7 +88,7 @@ impl PictureStore {
         }
     }
 
-    /// All that decides which files this node wants, and whether it can get them.
+    /// Returns the inputs that determine which files this node needs and whether it can fetch them.
     fn circumstances(&self, peers: Vec<NodeId>) -> (u64, u64, BTreeSet<GroupId>, Vec<NodeId>) {
         let pictures = self.context.copy.read().pictures().generation();
         let directory = *self.context.views.changes().borrow();

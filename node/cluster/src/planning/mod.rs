@@ -1,6 +1,7 @@
-//! What comes of an operator's decision, worked out beforehand by the rules that the stewards follow.
+//! Predicts the effect of an operator command, using the same rules as the steward.
 //!
-//! A plan is a forecast: it is right as long as nodes stay as they are. An [`Objection`] is why a decision is not taken.
+//! A plan is accurate only as long as the nodes' status does not change. An [`Objection`] is the reason a
+//! command is rejected.
 
 mod promoting;
 #[cfg(test)]
@@ -17,187 +18,187 @@ pub use words::called;
 
 use super::steward::better_replicas;
 
-/// The most replicas of a group; the directory refuses more.
+/// Maximum number of replicas per group. The directory rejects more.
 const REPLICAS_MAX: usize = 7;
 
-/// The cluster as a node sees it.
+/// A node's current view of the cluster.
 pub struct Situation<'s> {
     /// The directory.
     pub view: &'s View,
-    /// Who is home of which group.
+    /// The leader of each group.
     pub homes: &'s BTreeMap<GroupId, NodeId>,
-    /// Which nodes answer.
+    /// The live nodes.
     pub alive: &'s BTreeSet<NodeId>,
-    /// How many replicas a group should have.
+    /// The target number of replicas per group.
     pub replicas_wanted: usize,
 }
 
-/// Something that will happen.
+/// One change that a command will cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// A node gets no more work.
+    /// A node is drained and gets no new work.
     Rests(NodeId),
-    /// A node gets work again.
+    /// A drained node becomes active again.
     Works(NodeId),
-    /// A node is gone for good.
+    /// A node is permanently removed.
     Goes(NodeId),
-    /// The ticket key of a stolen box office is trusted no more.
+    /// The ticket key of a stolen box office is revoked.
     Distrusted(NodeId),
     /// A node gets a replica of a group.
     Copies {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Which node.
+        /// The node that gets the replica.
         to: NodeId,
     },
-    /// A node's replica of a group counts no more.
+    /// A node's replica is removed from a group.
     Drops {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Which node.
+        /// The node that loses the replica.
         from: NodeId,
     },
-    /// A group's home goes to another node.
+    /// A group's leadership moves to another node.
     Moves {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// From whom, if somebody is home.
+        /// The current leader, if any.
         from: Option<NodeId>,
-        /// To whom.
+        /// The new leader.
         to: NodeId,
     },
-    /// A node's replica of a group takes the state of another's, and puts its own aside.
+    /// A replica sets its state aside and copies that of another replica.
     Reconciles {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Whose replica.
+        /// The node whose state is replaced.
         node: NodeId,
-        /// Whose state.
+        /// The node with the correct state.
         right: NodeId,
     },
-    /// A venue goes to another group.
+    /// A venue moves to another group.
     Transfers {
-        /// Which venue.
+        /// The venue's number.
         venue: u32,
-        /// From which group.
+        /// The source group.
         from: GroupId,
-        /// To which group.
+        /// The destination group.
         to: GroupId,
     },
-    /// A venue is taken over without its group.
+    /// A venue is taken over without the cooperation of its group.
     Seizes {
-        /// Which venue.
+        /// The venue's number.
         venue: u32,
-        /// From which group.
+        /// The group that loses the venue.
         from: GroupId,
-        /// To which group.
+        /// The new owner.
         to: GroupId,
-        /// The node whose copy is taken.
+        /// The node whose replica supplies the data.
         by: NodeId,
     },
 }
 
-/// Something that an operator should know before.
+/// A consequence that the operator should know before confirming.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Warning {
-    /// Nothing changes.
+    /// The command changes nothing.
     AlreadySo,
-    /// A group's home cannot go elsewhere.
+    /// No other replica can become the group's leader.
     HomeStays {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Where it is.
+        /// The current leader.
         on: NodeId,
     },
-    /// A solo group stays where it is: its venues must be moved.
+    /// A solo group cannot change leader, so its venues must be moved.
     SoloStays {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Where it is.
+        /// The group's leader.
         on: NodeId,
     },
-    /// A solo group has no home any more: its venues must be taken over.
+    /// A solo group loses its leader, so its venues must be taken over.
     SoloLost {
-        /// Which group.
+        /// The group.
         group: GroupId,
     },
-    /// More than half of a group's replicas do not answer: its members cannot change.
+    /// The group has no quorum, so its membership cannot change.
     NoQuorum {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// How many replicas answer.
+        /// Number of live replicas.
         there: usize,
-        /// How many it has.
+        /// Total number of replicas.
         of: usize,
     },
-    /// A group has fewer replicas than it should.
+    /// The group will have fewer replicas than configured.
     TooFew {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// How many it has then.
+        /// Number of replicas afterwards.
         replicas: usize,
-        /// How many it should have.
+        /// Configured number of replicas.
         wanted: usize,
     },
-    /// An even number of replicas lives through no more losses than one less.
+    /// The group will have an even number of replicas, which tolerates no more failures than one fewer.
     Even {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// How many it has then.
+        /// Number of replicas afterwards.
         replicas: usize,
     },
-    /// All of a group's replicas would be lost with one region.
+    /// All of the group's replicas will be in one region.
     OneRegion {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Which region.
+        /// The region's name.
         region: String,
     },
-    /// Nobody is home of a group.
+    /// The group has no leader.
     NobodyHome {
-        /// Which group.
+        /// The group.
         group: GroupId,
     },
-    /// What a group did after its copy was made is not in it.
+    /// The replica used for a takeover lacks the group's later changes.
     Loss {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// How far the copy is.
+        /// The replica's log position.
         copy: CopyState,
     },
-    /// A replica that does not answer compares with the others when it is back.
+    /// An unreachable replica will compare its state with the others when it returns.
     ComparesLater {
-        /// Of which group.
+        /// The group.
         group: GroupId,
-        /// Whose.
+        /// The unreachable node.
         node: NodeId,
     },
-    /// Another node's copy is further.
+    /// Another node's replica is more up to date.
     BetterCopy {
-        /// Whose.
+        /// The node with the newer replica.
         on: NodeId,
-        /// By so many entries.
+        /// Number of log entries by which it is ahead.
         entries: u64,
     },
-    /// A group waits for a node that does not answer.
+    /// The change must wait for an unreachable node.
     Waits {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// For whom.
+        /// The unreachable node.
         node: NodeId,
     },
 }
 
-/// What will happen.
+/// The predicted effect of a command.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
-    /// In this order, more or less.
+    /// The changes, in approximate order.
     pub steps: Vec<Step>,
-    /// What to think of.
+    /// Consequences to consider.
     pub warnings: Vec<Warning>,
 }
 
-/// Why a decision is not taken. Nothing was done.
+/// The reason a command is rejected. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Objection {
     /// No such node.
@@ -209,77 +210,77 @@ pub enum Objection {
     /// No such venue.
     #[error("there is no such venue")]
     UnknownVenue,
-    /// The venue is on its way already.
+    /// The venue is already moving.
     #[error("the venue is moving to {0} already")]
     AlreadyMoving(GroupId),
-    /// It left for good.
+    /// The node was permanently removed.
     #[error("{0} was removed for good; it can only join anew, under another number")]
     Removed(NodeId),
-    /// Nobody else would be left.
+    /// No other active node would remain.
     #[error("{0} is the only node that takes work; let another one join, or rejoin one that is drained")]
     LastNode(NodeId),
-    /// It answers.
+    /// The node is still running.
     #[error("{0} is alive; drain and stop it first, or ask with force=true")]
     StillAlive(NodeId),
-    /// What it has, nobody else has.
+    /// The node has the only replica of some groups.
     #[error("nobody but {node} has a replica of {}; give them other replicas first", list(.groups))]
     OnlyReplica {
-        /// Who.
+        /// The node.
         node: NodeId,
-        /// Of which groups.
+        /// The groups that have no other replica.
         groups: Vec<GroupId>,
     },
-    /// The home of a solo group is for ever.
+    /// The leader of a solo group cannot change.
     #[error("{group} is a solo group: its home is {on}, which must be named first")]
     HomeStays {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Its home.
+        /// The group's leader.
         on: NodeId,
     },
-    /// Others take the group over by themselves.
+    /// The group is shared, so it fails over automatically.
     #[error("{0} is a shared group: another replica takes over by itself")]
     NotSolo(GroupId),
-    /// Nothing needs to be lost.
+    /// The leader is alive, so the venue can be moved without data loss.
     #[error("{home}, the home of {group}, is there: move the venue instead")]
     HomeAlive {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Its home.
+        /// The group's leader.
         home: NodeId,
     },
-    /// What was sold the last time is not settled.
+    /// Conflicts from the previous takeover are unresolved.
     #[error("orders of venue {0} are in conflict still since it was taken over the last time")]
     InConflict(u32),
-    /// Nobody has a copy who could take over.
+    /// No node is able to take over.
     #[error("no node with a copy of {0} and a shared group of its own answers")]
     NoCopy(GroupId),
-    /// The node cannot take over.
+    /// The requested node cannot take over.
     #[error("{node} does not answer, has no copy of {group}, or has no shared group of its own")]
     UnfitSuccessor {
-        /// Of which group.
+        /// The group to take over from.
         group: GroupId,
-        /// Who.
+        /// The requested node.
         node: NodeId,
     },
-    /// The node has no state of the group.
+    /// The node has no replica of the group.
     #[error("{node} has no replica of {group}")]
     NoReplica {
-        /// Of which group.
+        /// The group.
         group: GroupId,
-        /// Who.
+        /// The node.
         node: NodeId,
     },
-    /// A confined box office holds no replicas of other groups.
+    /// A confined box office cannot hold replicas of other groups.
     #[error("{0} is a box office that is confined to its venues: it holds no replica of another group")]
     Confined(NodeId),
-    /// It knew more than one command can change.
+    /// The node had the cluster's secrets, which one command cannot revoke.
     #[error(
         "{0} is no confined box office: it had all keys of the cluster. Remove it, and see \"A full node is stolen\" in \
          docs/cluster.md"
     )]
     NotConfined(NodeId),
-    /// A group cannot have these replicas.
+    /// The replica list is empty, too long or has duplicates.
     #[error("a group needs 1 to {REPLICAS_MAX} replicas, each on another node")]
     Unfit,
 }
@@ -289,10 +290,10 @@ fn list(groups: &[GroupId]) -> String {
 }
 
 impl Situation<'_> {
-    /// What comes of draining a node.
+    /// Plans draining a node.
     ///
     /// # Errors
-    /// When it should not be done.
+    /// If the node is unknown, removed or the only active one.
     pub fn drain(&self, node: NodeId) -> Result<Plan, Objection> {
         let mut plan = Plan::default();
         if self.member(node)?.status == NodeStatus::Draining {
@@ -321,10 +322,10 @@ impl Situation<'_> {
         Ok(plan)
     }
 
-    /// What comes of letting a drained node work again.
+    /// Plans reactivating a drained node.
     ///
     /// # Errors
-    /// When it cannot be done.
+    /// If the node is unknown or removed.
     pub fn rejoin(&self, node: NodeId) -> Result<Plan, Objection> {
         let mut plan = Plan::default();
         if self.member(node)?.status == NodeStatus::Active {
@@ -345,10 +346,10 @@ impl Situation<'_> {
         Ok(plan)
     }
 
-    /// What comes of removing a node for good. With `force`, one that answers is removed as well.
+    /// Plans permanently removing a node. A live node is removed only with `force`.
     ///
     /// # Errors
-    /// When it should not be done.
+    /// If the node is not a member or removing it is unsafe.
     pub fn remove(&self, node: NodeId, force: bool) -> Result<Plan, Objection> {
         let record = self.member(node)?;
         if self.view.members().all(|other| other.id == node) {
@@ -374,17 +375,17 @@ impl Situation<'_> {
                 continue;
             };
             self.replace(group, &replicas, &mut plan);
-            // The next group's replicas go where there are the fewest.
+            // Update the view, so that the next group's replicas go to the least loaded nodes.
             let group = GroupRecord { preferred: replicas[0], replicas, ..GroupRecord::clone(group) };
             view = view.with(&Change::Group(Arc::new(group)));
         }
         Ok(plan)
     }
 
-    /// What comes of shutting a stolen box office out, whether it answers or not, and whatever it alone has.
+    /// Plans locking out a stolen box office, even if it is alive or has data that no other node has.
     ///
     /// # Errors
-    /// When the node is not confined.
+    /// If the node is not a confined box office.
     pub fn shut_out(&self, node: NodeId) -> Result<Plan, Objection> {
         let office = self.view.offices().get(&node).ok_or(Objection::NotConfined(node))?;
         if office.stolen_ms.is_some() {
@@ -396,10 +397,10 @@ impl Situation<'_> {
         Ok(Plan { steps: vec![Step::Goes(node), Step::Distrusted(node)], warnings })
     }
 
-    /// What comes of giving a group these replicas, the first of which is to be home.
+    /// Plans setting a group's replicas. The first one becomes the leader.
     ///
     /// # Errors
-    /// When it cannot be done.
+    /// If the group is unknown or the replica list is invalid.
     pub fn set_replicas(&self, group: GroupId, replicas: &[NodeId]) -> Result<Plan, Objection> {
         let group = self.view.groups().get(&group).ok_or(Objection::UnknownGroup)?;
         let different: BTreeSet<_> = replicas.iter().collect();
@@ -429,10 +430,10 @@ impl Situation<'_> {
         Ok(plan)
     }
 
-    /// What comes of saying that a node's state of a group is right.
+    /// Plans selecting the state of node `right` as the correct one for a group.
     ///
     /// # Errors
-    /// When it has none.
+    /// If the group is unknown or the node has no replica of it.
     pub fn reconcile(&self, group: GroupId, right: NodeId) -> Result<Plan, Objection> {
         let replicas = &self.view.groups().get(&group).ok_or(Objection::UnknownGroup)?.replicas;
         if !replicas.contains(&right) {
@@ -446,17 +447,17 @@ impl Situation<'_> {
         })
     }
 
-    /// What comes of moving a venue to another group.
+    /// Plans moving a venue to another group.
     ///
     /// # Errors
-    /// When it cannot be done.
+    /// If the venue or group is unknown, or another move or an unresolved takeover prevents it.
     pub fn move_venue(&self, venue: u32, to: GroupId) -> Result<Plan, Objection> {
         let placement = self.view.placements().get(&venue).ok_or(Objection::UnknownVenue)?;
         if !self.view.groups().contains_key(&to) {
             return Err(Objection::UnknownGroup);
         }
         if placement.seized().is_some_and(|seizure| seizure.from == to) {
-            // Its rows of before are there until all is settled.
+            // The destination keeps the venue's old rows until all conflicts are resolved.
             return Err(Objection::InConflict(venue));
         }
         let mut plan = Plan::default();
@@ -474,7 +475,7 @@ impl Situation<'_> {
         Ok(plan)
     }
 
-    /// A group's replicas become others.
+    /// Adds the steps and warnings for changing a group's replicas to `replicas`.
     fn replace(&self, group: &GroupRecord, replicas: &[NodeId], plan: &mut Plan) {
         let id = group.id;
         let copies = replicas.iter().filter(|node| !group.replicas.contains(node));
@@ -490,7 +491,7 @@ impl Situation<'_> {
         plan.steps.extend(drops.map(|node| Step::Drops { group: id, from: *node }));
 
         if group.kind == GroupKind::Solo {
-            // Copies do not vote.
+            // A solo group's other replicas do not vote, so the quorum warnings do not apply.
             return;
         }
         let (there, of) =

@@ -1,4 +1,4 @@
-//! What comes of taking venues over from a solo group.
+//! Plans the takeover of venues from a solo group.
 
 use std::collections::BTreeMap;
 
@@ -7,33 +7,33 @@ use marquee_state::directory::{GroupKind, GroupRecord};
 
 use super::{Objection, Plan, Situation, Step, Warning};
 
-/// How far a node's copy of a group is.
+/// The log position of a node's replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CopyState {
-    /// The last entry of the ledger in it.
+    /// Index of the last ledger entry.
     pub index: u64,
-    /// When that was applied, in milliseconds since 1970.
+    /// Time of that entry, in Unix milliseconds.
     pub at_ms: u64,
 }
 
-/// The copies of a group, by node: of those that answer.
+/// The positions of a group's reachable replicas, by node.
 pub type Copies = BTreeMap<NodeId, CopyState>;
 
-/// Who takes a venue over.
+/// The group and node that take over a venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Succession {
-    /// The group that will own it.
+    /// The new owner.
     pub to: GroupId,
-    /// The node whose copy is taken.
+    /// The node whose replica supplies the data.
     pub by: NodeId,
 }
 
 impl Situation<'_> {
-    /// What comes of taking a venue over from its solo group, by a node or by the one whose copy is the furthest; nobody takes
-    /// it over if that is under way or done.
+    /// Plans taking a venue over from its solo group, using node `wanted` or else the most up-to-date
+    /// replica. Returns no successor if the takeover is already in progress or complete.
     ///
     /// # Errors
-    /// When it should not be done.
+    /// If a takeover is unnecessary or impossible.
     pub fn promote(
         &self,
         venue: u32,
@@ -74,7 +74,7 @@ impl Situation<'_> {
         Ok((Plan { steps, warnings }, Some(succession)))
     }
 
-    /// Who takes over, and how far their copy is.
+    /// Selects the successor, and returns it with its replica's position.
     fn successor(
         &self,
         group: &GroupRecord,
@@ -83,13 +83,13 @@ impl Situation<'_> {
         copies: &Copies,
     ) -> Result<(Succession, CopyState), Objection> {
         let is_copy = |node: &NodeId| group.replicas.contains(node) && *node != group.preferred;
-        // What it was moving to may have it already, or some of it.
+        // Prefer the destination of an interrupted move, which may already have some or all of the data.
         let heir = |node: NodeId| moving_to.or_else(|| self.own_shared(node));
         let candidates = copies.iter().filter(|(node, _copy)| is_copy(node)).filter_map(|(node, copy)| {
             let to = heir(*node)?;
             wanted.is_none_or(|wanted| wanted == *node).then_some((Succession { to, by: *node }, *copy))
         });
-        // Of those that are even, the first that the directory names.
+        // Break ties by the order in the directory.
         let order = |node: &NodeId| group.replicas.iter().position(|replica| replica == node);
         let best = candidates
             .max_by_key(|(succession, copy)| (copy.index, std::cmp::Reverse(order(&succession.by))));
@@ -99,7 +99,7 @@ impl Situation<'_> {
         })
     }
 
-    /// The group that a node founded, if others can take that over.
+    /// Returns the group that a node founded, if it is a shared group.
     fn own_shared(&self, node: NodeId) -> Option<GroupId> {
         let own = self.view.groups().get(&GroupId(node.0))?;
         (own.kind == GroupKind::Shared).then_some(own.id)

@@ -1,10 +1,11 @@
-//! Plans as operators read them.
+//! Tests plans through the text that operators see.
 
 use marquee_state::directory::{NodeFacts, Placement, Seizure};
 
 use super::*;
 
-/// Nodes as `region` or `region:draining`, groups as their replicas' numbers, the preferred first.
+/// Builds a view. Nodes are given as `region` or `region:draining`, and groups as node ids with the preferred
+/// leader first.
 fn view(nodes: &[&str], groups: &[&[u64]]) -> View {
     let mut view = View::default();
     for (id, text) in (1..).map(NodeId).zip(nodes) {
@@ -33,7 +34,7 @@ fn view(nodes: &[&str], groups: &[&[u64]]) -> View {
     view
 }
 
-/// What is told of a decision: its steps, then its warnings behind a `!`.
+/// Renders a plan: its steps, then its warnings prefixed with `!`.
 fn told(
     view: &View,
     homes: &[u64],
@@ -207,7 +208,7 @@ fn replicas_are_copied_before_others_are_dropped() {
     assert_eq!(set(&[9], &[1]), ["refused: there is no such node"]);
 }
 
-/// Node 3 is a box office that has venue 7, with copies on nodes 1 and 2.
+/// Builds a view in which node 3 is a box office that owns venue 7, with replicas on nodes 1 and 2.
 fn counter() -> View {
     let mut view = view(&WORLD, &[&[1, 2, 4], &[2, 1, 4]]);
     let replicas = [3, 1, 2].map(NodeId).to_vec();
@@ -269,7 +270,7 @@ fn a_venue_is_taken_over_by_the_furthest_copy_while_its_home_is_away() {
         refused(promote(&view, &away, Some(2), &[(1, 40)])),
         "refused: n2 does not answer, has no copy of g3, or has no shared group of its own"
     );
-    // The box office's own disk is no successor.
+    // The box office cannot be its own successor.
     assert_eq!(
         refused(promote(&view, &away, None, &[(3, 90)])),
         "refused: no node with a copy of g3 and a shared group of its own answers"

@@ -1,11 +1,11 @@
-//! Plans in sentences.
+//! Renders plans as text for operators.
 
 use marquee_replication::NodeId;
 use marquee_state::directory::View;
 
 use super::{Step, Warning};
 
-/// `n2 (london-1)`: a node as operators call it.
+/// Formats a node for operators, as in `n2 (london-1)`.
 #[must_use]
 pub fn called(view: &View, node: NodeId) -> String {
     match view.nodes().get(&node) {
@@ -15,7 +15,7 @@ pub fn called(view: &View, node: NodeId) -> String {
 }
 
 impl Step {
-    /// The stable word for its kind.
+    /// Returns the stable, machine-readable name of the step's kind.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
@@ -32,7 +32,7 @@ impl Step {
         }
     }
 
-    /// A sentence.
+    /// Describes the step for an operator.
     #[must_use]
     pub fn words(&self, view: &View) -> String {
         let name = |node: NodeId| called(view, node);
@@ -70,7 +70,7 @@ impl Step {
 }
 
 impl Warning {
-    /// The stable word for its kind.
+    /// Returns the stable, machine-readable name of the warning's kind.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
@@ -90,7 +90,7 @@ impl Warning {
         }
     }
 
-    /// A sentence.
+    /// Describes the warning for an operator.
     #[must_use]
     pub fn words(&self, view: &View) -> String {
         let name = |node: NodeId| called(view, node);
@@ -143,10 +143,10 @@ impl Warning {
     }
 }
 
-/// An instant in RFC 3339, UTC, to the second.
+/// Formats a time as RFC 3339 in UTC, to the second.
 fn instant(millis: u64) -> String {
     let instant =
         i64::try_from(millis).ok().and_then(|millis| jiff::Timestamp::from_millisecond(millis).ok());
-    // Out of range are only instants after the year 9999.
+    // Only times after the year 9999 are out of range.
     instant.unwrap_or(jiff::Timestamp::MAX).strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }

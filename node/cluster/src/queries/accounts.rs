@@ -1,4 +1,4 @@
-//! What is read of accounts, at the home of each one's shard.
+//! Account queries, answered by the leader of the account's shard.
 
 use marquee_ledger::{AccountId, EventId, OrderId};
 use marquee_state::accounts::lists::EventList;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// An account.
+/// Looks up an account by id.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountById(pub AccountId);
 
@@ -21,7 +21,7 @@ impl Ask for AccountById {
     }
 }
 
-/// The account that has an e-mail address, folded.
+/// Looks up an account by its normalized e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountByEmail(pub String);
 
@@ -33,14 +33,14 @@ impl Ask for AccountByEmail {
     }
 }
 
-/// At most `limit` ids of an account's orders, the latest first, before one of them.
+/// Lists an account's order ids, newest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrdersOf {
-    /// Whose.
+    /// The account.
     pub account: AccountId,
-    /// Before which.
+    /// Pagination cursor: return only orders before this one.
     pub before: Option<OrderId>,
-    /// How many.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
@@ -52,7 +52,7 @@ impl Ask for OrdersOf {
     }
 }
 
-/// What an account follows.
+/// Lists everything that an account follows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Follows(pub AccountId);
 
@@ -64,7 +64,7 @@ impl Ask for Follows {
     }
 }
 
-/// An account's lists of events.
+/// Fetches an account's event lists.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ListsOf(pub AccountId);
 
@@ -76,12 +76,12 @@ impl Ask for ListsOf {
     }
 }
 
-/// An account's reviews of some events; events that it has not reviewed are left out.
+/// Fetches an account's reviews of some events. Events without a review are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ReviewsBy {
-    /// Whose.
+    /// The reviewer.
     pub account: AccountId,
-    /// Of which events.
+    /// The events to look up.
     pub events: Vec<EventId>,
 }
 

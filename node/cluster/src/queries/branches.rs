@@ -1,4 +1,4 @@
-//! What is read of branches at the home of their venue.
+//! Branch queries, answered by the venue's home node.
 
 use std::collections::BTreeMap;
 
@@ -11,35 +11,35 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// How many grants travel at a time.
+/// Maximum number of grants per response.
 const GRANTS_MAX: usize = 16;
 
-/// What is allotted to a branch.
+/// Fetches a branch's allotments.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AllottedTo {
-    /// Who asks.
+    /// The requesting branch.
     pub branch: OfficeId,
-    /// What it has accepted.
+    /// The allotments that the branch has accepted, with the terms it knows.
     pub accepted: Vec<(AllotmentId, KnownTerms)>,
 }
 
-/// The [`Grant::seq`] and the [`fingerprint`] of the terms that a branch sells on.
+/// The [`Grant::seq`] and the [`fingerprint`] of the terms that a branch currently uses.
 pub type KnownTerms = ((u64, u64), [u8; 8]);
 
-/// What a venue tells its branch.
+/// The venue's response to a branch.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct BranchNews {
-    /// The venue's time, in milliseconds since 1970: the branch's own clock may be wrong.
+    /// The venue's time in Unix milliseconds. The branch's own clock may be wrong.
     pub now_ms: u64,
-    /// What the branch gets of every performance.
+    /// The rule for the branch's automatic allotment of every performance.
     pub rule: Option<StandingRule>,
-    /// Its open allotments, each with whether the venue would like it back.
+    /// The branch's open allotments, each with whether the venue wants it returned.
     pub open: Vec<(Allotment, bool)>,
-    /// Some of those that it has not accepted, or whose terms have changed.
+    /// Up to `GRANTS_MAX` grants that the branch has not accepted or whose terms have changed.
     pub grants: Vec<Grant>,
 }
 
-/// Tells terms from others.
+/// Returns a short hash for detecting changed terms.
 #[must_use]
 pub fn fingerprint(terms: &Terms) -> [u8; 8] {
     let mut print = [0; 8];
@@ -47,7 +47,7 @@ pub fn fingerprint(terms: &Terms) -> [u8; 8] {
     print
 }
 
-/// From when on an allotment is to be relinquished, in milliseconds since 1970.
+/// Returns the time at which an allotment must be returned, in Unix milliseconds.
 #[must_use]
 pub fn due_back_ms(starts_at_ms: u64, back_ms_before: Option<u64>) -> u64 {
     back_ms_before.map_or(starts_at_ms.saturating_add(SELLS_MS_AFTER_START), |before_ms| {
@@ -94,7 +94,7 @@ impl Ask for AllottedTo {
     }
 }
 
-/// The branches of the venue with this number.
+/// Lists the branches of the venue with this number.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BranchesOf(pub u32);
 

@@ -1,4 +1,4 @@
-//! What is read of messages, at the home of their recipient's shard.
+//! Message queries, answered by the leader of the recipient's shard.
 
 use marquee_ledger::{AccountId, OrderId, PerformanceId};
 use marquee_state::accounts::EmailAddress;
@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// What was written to an address about an order.
+/// Lists the messages sent to an e-mail address about an order.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MessagesAbout {
-    /// To whom.
+    /// The recipient.
     pub to: EmailAddress,
-    /// About which order.
+    /// The order.
     pub order: OrderId,
 }
 
@@ -26,12 +26,12 @@ impl Ask for MessagesAbout {
     }
 }
 
-/// At most `limit` orders of guests who were written about them at an address, the latest first.
+/// Lists the guest orders about which an e-mail address received messages, newest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct GuestOrders {
-    /// The address.
+    /// The guest's e-mail address.
     pub of: EmailAddress,
-    /// How many.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
@@ -43,12 +43,13 @@ impl Ask for GuestOrders {
     }
 }
 
-/// Of which orders an address was written, the latest first. Who was given a ticket was written about its order, too.
+/// Lists the orders about which an e-mail address received messages, newest first. This includes orders from
+/// which it received a transferred ticket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrdersAt {
-    /// To whom.
+    /// The recipient.
     pub to: EmailAddress,
-    /// How many at the most.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
@@ -60,12 +61,12 @@ impl Ask for OrdersAt {
     }
 }
 
-/// What an account does not want to be written at a mailbox, or a guest.
+/// Fetches the topics that an account or a guest has unsubscribed from.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct UnwantedAt {
-    /// Where they are written to.
+    /// The recipient's mailbox.
     pub at: Mailbox,
-    /// Which account.
+    /// The account, or `None` for a guest.
     pub account: Option<AccountId>,
 }
 
@@ -77,7 +78,7 @@ impl Ask for UnwantedAt {
     }
 }
 
-/// In which language somebody was written to last at an address; none if nothing is known.
+/// Fetches the language of the last message sent to an e-mail address, if any.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct LanguageOf(pub EmailAddress);
 
@@ -89,17 +90,17 @@ impl Ask for LanguageOf {
     }
 }
 
-/// Whether somebody waits for tickets of a performance still, as far as a shard knows: they have not bought any since they asked, and
-/// did not refuse to hear of it.
+/// Checks whether a waitlist entry is still active, as far as the shard knows: the customer has not bought
+/// tickets since joining and has not unsubscribed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct WaitsStill {
-    /// Where they are written to.
+    /// The customer's e-mail address.
     pub to: EmailAddress,
-    /// Which account.
+    /// The account, or `None` for a guest.
     pub account: Option<AccountId>,
-    /// Which performance.
+    /// The performance waited for.
     pub performance: PerformanceId,
-    /// When they asked, in milliseconds since 1970.
+    /// When the customer joined the waitlist, in Unix milliseconds.
     pub since_ms: u64,
 }
 
@@ -114,12 +115,12 @@ impl Ask for WaitsStill {
     }
 }
 
-/// Those of some accounts that want a further reminder.
+/// Filters accounts to those that opted in to an additional reminder.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct WantReminder {
-    /// All of the group that is asked.
+    /// The accounts to check. All must belong to the queried group.
     pub accounts: Vec<AccountId>,
-    /// Which reminder.
+    /// The reminder's lead time.
     pub lead: Lead,
 }
 

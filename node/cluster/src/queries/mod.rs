@@ -1,8 +1,8 @@
-//! What is read at the home of who decides about it, from whatever node.
+//! Read queries that any node can send to a group's leader.
 //!
-//! A query is a type that says what comes back and how a replica reads it ([`Ask`]); [`NodeContext::query`] brings it to a
-//! group's home. A new one is that type and a place in the list below. The names there travel between nodes of several
-//! versions: they stay.
+//! A query is a type that implements [`Ask`], which defines its result and how a replica reads it.
+//! [`NodeContext::query`] sends it to the leader. To add one, define the type and list it in `queries!`
+//! below. The names in that list are sent between nodes of different versions and must not change.
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
@@ -46,62 +46,63 @@ use crate::migration::progress::Progress;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::rpc::GroupStatus;
 
-/// Something to read.
+/// A read query.
 pub trait Ask {
-    /// What comes back.
+    /// The query's result.
     type Answer;
 
-    /// Whether it takes longer than others who wait for the same thread should wait.
+    /// Whether the query is slow enough to need a blocking thread.
     const READS_MANY: bool = false;
 
-    /// The venues that it is about, if only the group that sells them may answer: what another one has of them may be old.
+    /// Returns the venues that the answering group must currently own. Any other group's data about them may
+    /// be stale.
     fn sold(&self) -> Vec<u32> {
         Vec::new()
     }
 
-    /// Reads it from a replica's state.
+    /// Runs the query on a replica's state.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure>;
 }
 
-/// Something to read that can travel.
+/// A query that can be sent to another node.
 pub trait Travels: Ask + Into<Query> {
-    /// The answer, out of what came back.
+    /// Extracts the typed result from a response.
     ///
     /// # Errors
-    /// When something else came back.
+    /// If the response is of another type.
     fn answer(found: Found) -> Result<Self::Answer, Failure>;
 }
 
 macro_rules! queries {
     ($($(#[$about:meta])* $found:ident($answer:ty) { $($name:ident($query:ty)),+ })*) => {
-        /// Something to read, on its way.
+        /// The wire form of a query.
         #[derive(Debug, Clone, Serialize, Deserialize)]
         pub enum Query {
             $($(
                 #[doc = concat!("See [`", stringify!($query), "`].")]
                 $name($query),
             )+)*
-            /// How far a replica's copy of the group is. Any replica answers for itself.
+            /// Fetches a replica's log position. Any replica answers for itself.
             CopyStatus,
-            /// How the group does. It is answered by a home that has lost its quorum as well.
+            /// Fetches the group's status. A leader answers even if it has lost its quorum.
             GroupStatus,
         }
 
-        /// What was read, on its way.
+        /// The wire form of a query result.
         #[derive(Debug, Clone, Serialize, Deserialize)]
         pub enum Found {
             $($(#[$about])* $found($answer),)*
-            /// To [`Query::CopyStatus`]: the last entry of its ledger, and when that was applied, in milliseconds since 1970.
+            /// The result of [`Query::CopyStatus`].
             CopyStatus {
-                /// The entry.
+                /// Index of the last ledger entry.
                 index: u64,
-                /// When.
+                /// Time of that entry, in Unix milliseconds.
                 at_ms: u64,
             },
-            /// To [`Query::GroupStatus`].
+            /// The result of [`Query::GroupStatus`].
             GroupStatus(Box<GroupStatus>),
         }
 
@@ -155,59 +156,59 @@ macro_rules! queries {
 queries! {
     /// An account, if there is one.
     Account(Option<Box<Account>>) { Account(AccountById), AccountByEmail(AccountByEmail) }
-    /// Ids of accounts.
+    /// Account ids.
     AccountIds(Vec<AccountId>) { WantReminder(WantReminder) }
-    /// Ids of orders.
+    /// Order ids.
     OrderIds(Vec<OrderId>) {
         OrdersOf(OrdersOf), OrderNumbered(OrderNumbered), GuestOrders(GuestOrders), OrdersAt(OrdersAt)
     }
-    /// What somebody follows.
+    /// The events, venues and performers that an account follows.
     Follows(Vec<Follow>) { Follows(Follows) }
-    /// An account's lists of events.
+    /// An account's event lists.
     Lists(Vec<EventList>) { ListsOf(ListsOf) }
     /// Reviews.
     Reviews(Vec<Review>) { ReviewsBy(ReviewsBy) }
     /// Orders with their receipts.
     Orders(Vec<(Order, Option<ChainLink>)>) { Orders(Orders), PaidAfter(PaidAfter) }
-    /// What the catalog has of a venue, each with the hash of its record.
+    /// A venue's catalog entities, each with the hash of its record.
     VenueItems(Vec<(ItemName, u128)>) { VenueItems(VenueItems) }
-    /// Where a venue stands.
+    /// A venue's epoch and migration stage.
     VenueStanding(Standing) { VenueStanding(VenueStanding) }
-    /// How far a venue's move is.
+    /// Progress of a venue's move.
     VenueMove(Option<Progress>) { VenueMove(VenueMove) }
-    /// Orders in conflict.
+    /// Conflicting orders after a takeover.
     Conflicts(Option<ConflictList>) { Conflicts(Conflicts) }
-    /// What a venue tells its branch.
+    /// A branch's allotments.
     BranchNews(BranchNews) { AllottedTo(AllottedTo) }
     /// A venue's branches.
     Branches(Vec<(OfficeId, Branch)>) { BranchesOf(BranchesOf) }
-    /// Who has seats.
+    /// The status and holder of each seat.
     SeatOwners(Vec<Option<Vec<(u8, u128)>>>) { SeatOwners(SeatOwners) }
-    /// Orders that were looked for.
+    /// Order search results.
     PerformanceOrders(OrdersFound) { PerformanceOrders(OrderWish) }
-    /// What performances brought.
+    /// Revenue totals of performances.
     Takings(Box<Takings>) { Takings(TakingsOf) }
-    /// Payments that are under way.
+    /// Pending payments and refunds.
     OpenPayments(Vec<OpenPayment>) { OpenPayments(OpenPayments) }
-    /// What gateways said of orders' money.
+    /// Recorded gateway calls, by order.
     Calls(Vec<(OrderId, Vec<Call>)>) { CallsOf(CallsOf) }
-    /// How sales went.
+    /// Sales statistics.
     Sales(Vec<SalesSum>) { Sales(SalesOf) }
-    /// How often places were sold.
+    /// How often each seat and area was sold.
     SoldPlaces(SoldPlaces) { SoldPlaces(SoldPlacesOf) }
-    /// What people were written.
+    /// Messages sent to a recipient.
     Messages(Vec<Message>) { MessagesAbout(MessagesAbout) }
-    /// A conversation with support.
+    /// A support conversation.
     Conversation(Option<Box<Said>>) { ConversationById(ConversationById) }
-    /// Conversations with support.
+    /// A page of support conversations.
     Conversations(ConversationsFound) { ConversationsOf(ConversationsOf), ConversationWish(ConversationWish) }
-    /// What somebody does not want to be written about.
+    /// The topics that a recipient has unsubscribed from.
     Unwanted(Unwanted) { UnwantedAt(UnwantedAt) }
-    /// In which language somebody is written to.
+    /// A recipient's language.
     Language(Option<String>) { LanguageOf(LanguageOf) }
-    /// Whether it is so.
+    /// Whether the queried condition holds.
     Holds(bool) { WaitsStill(WaitsStill) }
-    /// What somebody's programs hear of.
+    /// The event types that an account's webhook endpoints subscribe to.
     KindsWanted(Kinds) { KindsWanted(KindsWanted) }
 }
 
@@ -219,7 +220,7 @@ impl Replica {
     /// Answers a query from this replica's state.
     ///
     /// # Errors
-    /// When the storage failed, or the group does not sell the venues any more.
+    /// If reading the state fails, or the group no longer sells one of the venues.
     pub fn find(&self, query: Query) -> Result<Found, Failure> {
         let state = self.snapshot()?;
         for venue in query.sold() {
@@ -231,7 +232,7 @@ impl Replica {
     }
 }
 
-/// The venues of some ids, each once.
+/// Sorts and deduplicates venue numbers.
 fn venues_of(ids: impl Iterator<Item = u32>) -> Vec<u32> {
     ids.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
 }

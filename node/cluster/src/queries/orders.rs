@@ -1,4 +1,4 @@
-//! What is read of orders, at the home of the venue that sold them.
+//! Order queries, answered by the venue's home node.
 
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::{Order, OrderId, PerformanceId};
@@ -9,7 +9,7 @@ use crate::books::finding::{self, OrderWish, OrdersFound};
 use crate::books::takings::{self, Takings};
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// Orders with their receipts; those that are unknown are left out.
+/// Fetches orders with their receipts. Unknown ids are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Orders(pub Vec<OrderId>);
 
@@ -44,12 +44,12 @@ impl Ask for OrderWish {
     }
 }
 
-/// The order that a booking number names.
+/// Looks up an order by booking number.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OrderNumbered {
     /// The venue's number.
     pub venue: u32,
-    /// The booking number as it is written.
+    /// The booking number in text form.
     pub number: String,
 }
 
@@ -68,7 +68,7 @@ impl Ask for OrderNumbered {
     }
 }
 
-/// What performances brought.
+/// Fetches the revenue totals of performances.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TakingsOf(pub Vec<PerformanceId>);
 

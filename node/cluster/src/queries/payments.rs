@@ -1,4 +1,4 @@
-//! What is read of payments that are under way, at the home of the group whose outbox carries them out.
+//! Payment queries, answered by the leader of the group whose outbox processes the payments.
 
 use marquee_ledger::calls::Call;
 use marquee_ledger::change::Task;
@@ -10,31 +10,31 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// How many tasks are read at a time.
+/// Number of tasks read at a time.
 const TASKS_READ: usize = 1_000;
-/// How many orders are read at a time.
+/// Number of orders read at a time.
 const ORDERS_READ: usize = 200;
 
-/// Payments and refunds that wait since before then, the longest first.
+/// Lists payments and refunds that have been pending since before `before_ms`, oldest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OpenPayments {
-    /// In milliseconds since 1970.
+    /// Cutoff time, in Unix milliseconds.
     pub before_ms: u64,
-    /// How many at the most.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
-/// The orders after one that the books call paid, of all that is sold here, in the order in which they were placed.
+/// Lists the paid orders of all venues that this group sells, in the order they were placed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct PaidAfter {
-    /// After which.
+    /// Pagination cursor: return only orders after this one.
     pub after: OrderId,
-    /// How many at the most.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
 impl Ask for PaidAfter {
-    /// Without receipts.
+    /// The receipts are always `None`.
     type Answer = Vec<(Order, Option<ChainLink>)>;
 
     const READS_MANY: bool = true;
@@ -60,7 +60,7 @@ impl Ask for PaidAfter {
     }
 }
 
-/// What gateways said of orders' money; those of which nothing was written down are left out.
+/// Fetches the recorded gateway calls of orders. Orders without any are skipped.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CallsOf(pub Vec<OrderId>);
 
@@ -80,20 +80,20 @@ impl Ask for CallsOf {
     }
 }
 
-/// A payment or refund that a gateway has not finished.
+/// A payment or refund that is pending at the gateway.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct OpenPayment {
-    /// Whose money it is.
+    /// The order that it belongs to.
     pub order: OrderId,
-    /// Which of the order's refunds; none for the payment.
+    /// The refund, or `None` for the payment.
     pub refund: Option<RefundId>,
-    /// How much.
+    /// The amount to charge or refund.
     pub amount: Money,
-    /// The gateway.
+    /// The gateway's name.
     pub gateway: String,
-    /// Its name for the payment, once known.
+    /// The gateway's id for the payment, once known.
     pub intent: Option<String>,
-    /// Since when it waits, in milliseconds since 1970.
+    /// When it became pending, in Unix milliseconds.
     pub since_ms: u64,
 }
 

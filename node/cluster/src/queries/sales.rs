@@ -1,4 +1,4 @@
-//! What is read of sales, at the home of the venue that sells.
+//! Sales statistics queries, answered by the venue's home node.
 
 use marquee_ledger::PerformanceId;
 use serde::{Deserialize, Serialize};
@@ -7,12 +7,13 @@ use super::{Ask, venues_of};
 use crate::books::sales::{self, Period, SalesSum, SoldPlaces};
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// What each set of performances sold in a period.
+/// Fetches the sales of each set of performances in a period.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SalesOf {
-    /// The sets. Categories and concessions are told by their numbers: in a set, these mean the same.
+    /// The sets of performances. Categories and concessions are identified by index, so they must match
+    /// within a set.
     pub sets: Vec<Vec<PerformanceId>>,
-    /// The period.
+    /// The days to include.
     pub period: Period,
 }
 
@@ -30,7 +31,7 @@ impl Ask for SalesOf {
     }
 }
 
-/// How often the places of a hall were sold, at performances that have the same seat map.
+/// Counts how often each seat and area was sold, across performances that share a seat map.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SoldPlacesOf(pub Vec<PerformanceId>);
 

@@ -1,4 +1,4 @@
-//! What is read of conversations with support, at the homes of the shards that keep them.
+//! Support conversation queries, answered by the leaders of the shards that store them.
 
 use marquee_ledger::{AccountId, BookingNumber, ConversationId};
 use marquee_search::fold::fold;
@@ -9,21 +9,21 @@ use super::Ask;
 use crate::books::finding::Words;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// How many conversations one reading looks at.
+/// Maximum number of conversations that one request scans.
 const LOOKED_MAX: usize = 5_000;
-/// How many are read at once.
+/// Number of conversations read at a time.
 const CHUNK: usize = 250;
 
-/// A conversation with all that was said in it.
+/// A conversation with all of its messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Said {
-    /// Where it stands.
+    /// The conversation's metadata and status.
     pub conversation: Conversation,
-    /// The first first.
+    /// The messages, oldest first.
     pub lines: Vec<Line>,
 }
 
-/// A conversation.
+/// Looks up a conversation by id.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ConversationById(pub ConversationId);
 
@@ -37,14 +37,14 @@ impl Ask for ConversationById {
     }
 }
 
-/// At most `limit` conversations of an account, the latest first, before one of them.
+/// Lists an account's conversations, newest first.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ConversationsOf {
-    /// Whose.
+    /// The requester's account.
     pub account: AccountId,
-    /// Before which.
+    /// Pagination cursor: return only conversations before this one.
     pub before: Option<ConversationId>,
-    /// How many.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
@@ -57,29 +57,29 @@ impl Ask for ConversationsOf {
     }
 }
 
-/// Conversations that somebody may help with.
+/// Searches the conversations in a support queue.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ConversationWish {
-    /// Where they stand.
+    /// The queue to search.
     pub state: State,
-    /// About events of this organizer only.
+    /// Include only conversations about this organizer's events.
     pub seller: Option<AccountId>,
-    /// Seen to by this account only.
+    /// Include only conversations assigned to this account.
     pub assignee: Option<AccountId>,
-    /// That have all of these words somewhere: in an id, the subject, or the requester's name or address.
+    /// Keywords that must all appear in an id, the subject, or the requester's name or e-mail address.
     pub words: Words,
-    /// After this place.
+    /// Pagination cursor: start after this queue position.
     pub after: Option<Place>,
-    /// How many.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
-/// Conversations that were found.
+/// One page of matching conversations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationsFound {
-    /// As they stand in their queue.
+    /// The conversations, in queue order.
     pub conversations: Vec<Conversation>,
-    /// Up to where was looked, if that is not the end.
+    /// Cursor for the next page, if the scan stopped early.
     pub next: Option<Place>,
 }
 
@@ -126,7 +126,7 @@ impl ConversationWish {
     }
 }
 
-/// Everything of a conversation that one may look for, folded.
+/// Returns the normalized, searchable text of a conversation.
 fn text_of(conversation: &Conversation) -> String {
     let Conversation { id, requester, subject, order, .. } = conversation;
     let order = order.map(|order| format!("{order} {}", BookingNumber::from(order))).unwrap_or_default();

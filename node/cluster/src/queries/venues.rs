@@ -1,5 +1,5 @@
-//! What is read of a venue at a group that has it, will have it or had it: whoever moves one asks both, whichever the directory
-//! names.
+//! Queries about a venue that its past, present or future group can answer. A move queries both source and
+//! destination, regardless of the directory.
 
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::command::Place;
@@ -14,7 +14,7 @@ use crate::migration::progress::Progress;
 use crate::migration::reconciling::changed_since;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// What the catalog has of a venue, each with the hash of its record.
+/// Lists a venue's catalog entities, each with the hash of its record.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueItems(pub u32);
 
@@ -26,7 +26,7 @@ impl Ask for VenueItems {
     }
 }
 
-/// Where a venue stands with the group's ledger.
+/// Fetches a venue's epoch and migration stage in the group's ledger.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueStanding(pub u32);
 
@@ -38,7 +38,7 @@ impl Ask for VenueStanding {
     }
 }
 
-/// How far a move of a venue from this group is.
+/// Fetches the progress of a venue's move out of this group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VenueMove(pub u32);
 
@@ -50,29 +50,29 @@ impl Ask for VenueMove {
     }
 }
 
-/// The orders of a venue that are in conflict with what its owner has; nothing if the venue was not taken over from the group,
-/// or the group does not know it yet.
+/// Lists a venue's orders that conflict with its new owner. The result is `None` if the venue was not taken
+/// over from this group, or the group has not learned of it yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Conflicts {
-    /// Which venue.
+    /// The venue's number.
     pub venue: u32,
-    /// After which order.
+    /// Pagination cursor: return only orders after this one.
     pub after: Option<OrderId>,
-    /// How many at the most.
+    /// Maximum number of results.
     pub limit: usize,
 }
 
-/// What a group sold and changed of a venue after that was taken over from it.
+/// The sales and changes that a group made after its venue was taken over.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConflictList {
-    /// Orders, each as it is here.
+    /// The conflicts, each with this group's version of the order.
     pub conflicts: Vec<(Conflict, Order)>,
-    /// Whether there are no more of them.
+    /// Whether this is the last page.
     pub is_end: bool,
-    /// How many of all are in conflict still.
+    /// Total number of unresolved conflicts.
     pub open: u64,
-    /// Entities of the catalog.
+    /// Changed catalog entities.
     pub changed: Vec<ChangedItem>,
 }
 
@@ -99,8 +99,8 @@ impl Ask for Conflicts {
     }
 }
 
-/// Who has seats, performance by performance: of each seat its status, as its byte, and the id of who has it. Nothing for a
-/// performance that does not exist.
+/// Fetches the status byte and the holder's id of each listed seat, by performance. An unknown performance
+/// yields `None`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeatOwners(pub Vec<(PerformanceId, Vec<u32>)>);
 
@@ -113,7 +113,7 @@ impl Ask for SeatOwners {
     }
 }
 
-/// The seats of an order's valid tickets, in their order.
+/// Returns the seats of an order's valid tickets, in ticket order.
 #[must_use]
 pub fn seats_of(order: &Order) -> Vec<u32> {
     let places = order.valid_tickets().map(|(_index, ticket)| ticket.place.place);

@@ -1,4 +1,4 @@
-//! What is read of webhooks, at the home of their account's shard.
+//! Webhook queries, answered by the leader of the account's shard.
 
 use marquee_ledger::AccountId;
 use marquee_state::webhooks::{Kind, Kinds};
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::Ask;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// What an account's programs hear of, all together.
+/// Fetches the event types that any of an account's webhook endpoints subscribes to.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct KindsWanted(pub AccountId);
 

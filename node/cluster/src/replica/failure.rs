@@ -1,69 +1,75 @@
-//! Why there is no answer.
+//! Errors of commands and reads.
 
 use marquee_ledger::Broken;
 use marquee_replication::{GroupId, Level, NodeId, ProposeError, StoreError};
 use marquee_state::machine::Answer;
 
-/// Why a command has no answer, or a read no result.
+/// The reason a command or a read has no result.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
-    /// Too many commands wait. Nothing was done.
+    /// The command queue is full. The command had no effect.
     #[error("too many commands wait for the log")]
     Overloaded,
-    /// The node's clock may be wrong. Nothing was done.
+    /// The node's clock may be wrong. The command had no effect.
     #[error(
         "it is not sure what time it is: if this machine's clock is right, say so with `marquee clock confirm`"
     )]
     Untimed,
-    /// The node stops. Nothing was done.
+    /// The node is shutting down. The command had no effect.
     #[error("the node is stopping")]
     Stopping,
-    /// This node is not home, or nobody is that could be reached. Nothing was done.
+    /// This node is not the leader, or no leader is reachable. The command had no effect.
     #[error("group {group} has its home elsewhere, or none for a moment")]
     NotHome {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Who is home, if that is known.
+        /// The current leader, if known.
         home: Option<NodeId>,
     },
-    /// The venue is on its way to another group, or belongs to one. Nothing was done; ask again.
+    /// The venue is moving or belongs to another group. The command had no effect and can be retried.
     #[error("the venue moves from group {group}, or has moved")]
     Moved {
-        /// Which group was asked.
+        /// The group that received the request.
         group: GroupId,
     },
-    /// The command may have been carried out: repeat it with its key, or look.
+    /// The command may have been applied. Retry it with the same idempotency key, or check the state.
     #[error("it is not known whether the command was carried out")]
     OutcomeUnknown,
-    /// The key was used for another request. Nothing was done.
+    /// The idempotency key was used for another request. The command had no effect.
     #[error("the idempotency key was used for another request")]
     KeyReused,
-    /// The command is of a level that the group has not reached, or that this version does not know. Nothing was done.
+    /// The command needs a feature level that the group has not reached or this version does not support. It
+    /// had no effect.
+    ///
+    /// Peers recognize this error by its exact text, so the message must not change.
     #[error(
         "group {group} goes by the rules of level {level} until all nodes of the cluster are updated, and this takes a \
          later one"
     )]
     TooNew {
-        /// Which group was asked.
+        /// The group that received the request.
         group: GroupId,
-        /// Its level.
+        /// The group's feature level.
         level: Level,
     },
-    /// This node is a confined box office, and its peers do not take this from it. Nothing was done.
+    /// This node is a confined box office, and its peers reject this request from it. The command had no
+    /// effect.
+    ///
+    /// Peers recognize this error by its exact text, so the message must not change.
     #[error("this node is a box office that is confined to its venues; ask another node")]
     Confined,
-    /// The command is larger than an entry of the log may be. Nothing was done.
+    /// The command exceeds the maximum size of a log entry. It had no effect.
     #[error("the command is too large for the log")]
     TooLarge,
-    /// The storage failed, or contradicts itself.
+    /// The storage failed or is inconsistent.
     #[error("the storage broke")]
     Broken(#[from] Broken),
-    /// The storage gives no snapshot.
+    /// A read snapshot could not be opened.
     #[error("the storage gives no snapshot")]
     Store(#[from] StoreError),
 }
 
-/// What an answer means that does not come from the part that was asked.
+/// Converts a response that did not come from the addressed state part into a failure.
 pub(super) fn misplaced(answer: &Answer, group: GroupId) -> Failure {
     match answer {
         Answer::KeyReused => Failure::KeyReused,
@@ -83,7 +89,7 @@ pub(super) fn misplaced(answer: &Answer, group: GroupId) -> Failure {
     }
 }
 
-/// What it means that the group has no answer.
+/// Converts a proposal error into a failure.
 pub(super) fn failure(group: GroupId, error: ProposeError) -> Failure {
     match error {
         ProposeError::Overloaded => Failure::Overloaded,

@@ -1,8 +1,9 @@
-//! A group as the services see it: they ask it for changes and read its state.
+//! The services' interface to a Raft group: propose commands and read state.
 //!
-//! A change is a command, proposed to the group's log, applied, committed and only then answered; so whoever was answered
-//! reads what they wrote. A command whose owner is another group goes to that group's home. A [`Failure`] says what is
-//! known of a command without an answer. Reads come from a [`Snapshot`]: everything in it was so at one moment.
+//! A command is appended to the group's log, applied and committed before it is answered, so callers can read
+//! their own writes. A command for a partition of another group is forwarded to that group's leader. A
+//! [`Failure`] describes what is known about a command that got no response. Reads use a [`Snapshot`], a
+//! consistent point-in-time view.
 
 mod failure;
 mod snapshot;
@@ -42,16 +43,16 @@ use crate::rpc::GroupStatus;
 use crate::spread::Told;
 use crate::workers::Worker;
 
-/// How long a home may take to tell how its group does.
+/// Timeout for fetching a group's status from its leader.
 const HOME_MAX: Duration = Duration::from_millis(800);
 
-/// A time that is no further ahead of the clock is right.
+/// How far the group's time may be ahead of the clock and still count as correct.
 const TIME_SAME_MS: u64 = 5_000;
 
-/// Tells the time in milliseconds since 1970.
+/// A function that returns the current time in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// A replica of a group; where it is the group's home, changes are made here. Cheap to clone.
+/// A handle to this node's replica of a group. Cheap to clone.
 #[derive(Clone)]
 pub struct Replica(Arc<Parts>);
 
@@ -61,36 +62,37 @@ struct Parts {
     namespace: Arc<str>,
     context: Arc<NodeContext>,
     clock: Clock,
-    /// How far the log's time is ahead of the right one.
+    /// How far the log's timestamps are ahead of the true time.
     ahead_ms: Arc<AtomicU64>,
     ledger: marquee_ledger::Options,
     level_max: Level,
 }
 
-/// How a replica is opened.
+/// Options for opening a replica.
 #[derive(Clone)]
 pub struct ReplicaOptions {
-    /// How the group runs.
+    /// Options of the Raft group.
     pub group: GroupOptions,
-    /// The way to its other replicas.
+    /// The network to the group's other replicas.
     pub network: Arc<GroupNetwork>,
     /// Whether this node founds the group, if it has no members yet.
     pub founds: bool,
-    /// What the ledger keeps in memory, and the limits that a group begins with.
+    /// The ledger's cache sizes, and the initial limits of a new group.
     pub ledger: marquee_ledger::Options,
-    /// The highest level whose rules this node knows: [`levels::LATEST`], unless it stands for an earlier version.
+    /// The highest feature level that this node supports: [`levels::LATEST`], unless it emulates an older
+    /// version.
     pub level_max: Level,
-    /// Tells the time that commands are stamped with.
+    /// The clock used to timestamp commands.
     pub clock: Clock,
-    /// What the node's homes share.
+    /// State shared by the node's replicas.
     pub context: Arc<NodeContext>,
 }
 
 impl Replica {
-    /// Opens this node's replica of a group. What it commits is told to `listeners`.
+    /// Opens this node's replica of a group. `listeners` are notified of its commits.
     ///
     /// # Errors
-    /// When the storage failed or holds something else.
+    /// If the storage fails or has incompatible contents.
     pub async fn open(
         store: &Store,
         options: ReplicaOptions,
@@ -118,31 +120,31 @@ impl Replica {
         Ok(replica)
     }
 
-    /// Which group.
+    /// Returns the group's id.
     #[must_use]
     pub fn id(&self) -> GroupId {
         self.0.id
     }
 
-    /// The group, for who looks after its replicas.
+    /// Returns the underlying Raft group, for managing membership and leadership.
     #[must_use]
     pub fn group(&self) -> &Group<Machine> {
         &self.0.group
     }
 
-    /// What the node's homes share.
+    /// Returns the state shared by the node's replicas.
     #[must_use]
     pub fn context(&self) -> &Arc<NodeContext> {
         &self.0.context
     }
 
-    /// Who is home, as it changes.
+    /// Subscribes to leadership changes.
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<HomeView> {
         self.0.group.home()
     }
 
-    /// Whether this node is home.
+    /// Returns whether this node is the leader.
     #[must_use]
     pub fn is_home(&self) -> bool {
         self.0.group.home().borrow().is_home
@@ -154,10 +156,10 @@ impl Replica {
         self.0.context.workers.register(Some(self.0.id), name).following(self.watch())
     }
 
-    /// Asks the ledger.
+    /// Submits a ledger command.
     ///
     /// # Errors
-    /// When there is no answer; a refusal is an answer.
+    /// If there is no response. A rejected command is returned as `Ok`.
     pub async fn ledger(&self, request: Request) -> Result<marquee_ledger::Answer, Failure> {
         let again = request.key.is_some();
         let answered = self.propose(&Command::Ledger(request), again).await?;
@@ -167,10 +169,10 @@ impl Replica {
         if let Answer::Ledger(answer) = answered { Ok(answer) } else { Err(misplaced(&answered, self.0.id)) }
     }
 
-    /// Asks a part of the state. With a key, the command can be repeated and gets its first answer.
+    /// Submits a command to state part `P`. With an idempotency key, a retry returns the original response.
     ///
     /// # Errors
-    /// When there is no answer; a refusal is an answer.
+    /// If there is no response. A rejected command is returned as `Ok`.
     pub async fn ask<P: Listed>(
         &self,
         key: Option<Key>,
@@ -184,10 +186,10 @@ impl Replica {
         P::decision(answer).map_err(|other| misplaced(&other, self.0.id))
     }
 
-    /// Asks the catalog, and waits until this node's copy has what was made.
+    /// Submits a catalog command, and waits for the created entities to reach this node's catalog.
     ///
     /// # Errors
-    /// When there is no answer; a refusal is an answer.
+    /// If there is no response. A rejected command is returned as `Ok`.
     pub async fn catalog(
         &self,
         key: Option<Key>,
@@ -202,10 +204,10 @@ impl Replica {
         Ok(result)
     }
 
-    /// Asks the accounts.
+    /// Submits an accounts command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn accounts(
         &self,
         key: Option<Key>,
@@ -214,10 +216,10 @@ impl Replica {
         self.ask::<Accounts>(key, command).await
     }
 
-    /// Asks the directory.
+    /// Submits a directory command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn directory(
         &self,
         key: Option<Key>,
@@ -226,10 +228,10 @@ impl Replica {
         self.ask::<Directory>(key, command).await
     }
 
-    /// Asks the reviews.
+    /// Submits a reviews command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn reviews(
         &self,
         command: reviews::Command,
@@ -237,10 +239,10 @@ impl Replica {
         self.ask::<Reviews>(None, command).await
     }
 
-    /// Asks the messages.
+    /// Submits a messages command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn messages(
         &self,
         command: messages::Command,
@@ -248,10 +250,10 @@ impl Replica {
         self.ask::<Messages>(None, command).await
     }
 
-    /// Asks the conversations with support.
+    /// Submits a support command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn support(
         &self,
         key: Option<Key>,
@@ -260,10 +262,10 @@ impl Replica {
         self.ask::<Support>(key, command).await
     }
 
-    /// Asks the webhooks.
+    /// Submits a webhooks command.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    /// See [`ask`](Self::ask).
     pub async fn webhooks(
         &self,
         command: webhooks::Command,
@@ -271,10 +273,11 @@ impl Replica {
         self.ask::<Webhooks>(None, command).await
     }
 
-    /// Proposes a command here, or sends it to its owner's home. `again` says that it may be sent more than once.
+    /// Proposes a command locally, or forwards it to the leader of the owning group. Set `again` if it is
+    /// safe to retry.
     ///
-    /// One for a venue on the move is sent to its next home as soon as that is known; but what is refused here goes back
-    /// to who asks, who may have read here what is not so any more.
+    /// A forwarded command follows a moving venue to its new group. A local rejection is returned to the
+    /// caller instead, because the command may be based on local reads that are now stale.
     async fn propose(&self, command: &Command, again: bool) -> Result<Answer, Failure> {
         let context = &self.0.context;
         let encoded = encode_command(command);
@@ -294,19 +297,19 @@ impl Replica {
         follow(&context.views, following::deadline(), ask).await
     }
 
-    /// Whether this group sells a venue's seats, as far as this replica has come.
+    /// Returns whether this group sells a venue, according to this replica's state.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn sells(&self, venue: u32) -> Result<bool, Failure> {
         Ok(self.snapshot()?.ledger()?.standing(venue)?.sells())
     }
 
-    /// Proposes a command that came encoded from another node, if this one can read it: what cannot be read never reaches
-    /// the log.
+    /// Proposes an encoded command received from another node. A command that this node cannot decode never
+    /// reaches the log.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If there is no response.
     pub async fn propose_sent(&self, command: Bytes) -> Result<Answer, Failure> {
         match decode_command(&command) {
             Some(read) => self.check_level(&read)?,
@@ -315,11 +318,11 @@ impl Replica {
         self.propose_here(command).await
     }
 
-    /// Raises this group to the level that this node knows, if it is lower. To be called at home, once every replica knows
-    /// the level. The group's limits become those given, unless a command has set any.
+    /// Raises the group to this node's feature level, if it is lower. Call this on the leader once every
+    /// replica supports the level. `limits` become the group's limits unless a command has already set them.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If there is no response.
     pub async fn raise(&self, limits: Limits) -> Result<(), Failure> {
         let (group, level_max) = (&self.0.group, self.0.level_max);
         if group.level() >= level_max {
@@ -332,16 +335,16 @@ impl Replica {
         Ok(())
     }
 
-    /// The highest level whose rules this node knows.
+    /// Returns the highest feature level that this node supports.
     #[must_use]
     pub fn level_max(&self) -> Level {
         self.0.level_max
     }
 
-    /// Asks a group's ledger for something that concerns all of it.
+    /// Submits a ledger command directly to `group`, without routing by partition.
     ///
     /// # Errors
-    /// When there is no answer; a refusal is an answer.
+    /// If there is no response. A rejected command is returned as `Ok`.
     pub async fn ledger_of(
         &self,
         group: GroupId,
@@ -361,23 +364,23 @@ impl Replica {
         if let Answer::Ledger(answer) = answer { Ok(answer) } else { Err(misplaced(&answer, group)) }
     }
 
-    /// How a group does, as its home tells.
+    /// Fetches a group's status from its leader.
     ///
     /// # Errors
-    /// When the home does not answer.
+    /// If the leader does not respond.
     pub async fn status_of(&self, group: GroupId) -> Result<GroupStatus, Failure> {
         let told = self.0.context.group_status(group, HOME_MAX).await;
         let told = told.filter(|(_status, is_homes)| *is_homes);
         told.map(|(status, _is_homes)| status).ok_or(Failure::NotHome { group, home: None })
     }
 
-    /// What the group allows just now.
+    /// Returns the group's current limits.
     #[must_use]
     pub fn limits_now(&self) -> Limits {
         self.limits().ok().flatten().unwrap_or_else(|| self.first_limits())
     }
 
-    /// The limits that this node's settings name, which a group begins with.
+    /// Returns the limits in this node's configuration, which a new group starts with.
     #[must_use]
     pub fn first_limits(&self) -> Limits {
         self.0.ledger.into()
@@ -391,23 +394,23 @@ impl Replica {
         Ok(())
     }
 
-    /// Proposes an encoded command of this node's to this group.
+    /// Proposes a locally encoded command to this group, without forwarding.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If there is no response.
     pub async fn propose_here(&self, command: Bytes) -> Result<Answer, Failure> {
         self.0.group.propose(command).await.map_err(|error| failure(self.0.id, error))
     }
 
-    /// Resolves when reads from this node see everything that was answered before the call, by whatever node.
+    /// Resolves once local reads reflect every command that any node answered before this call.
     ///
     /// # Errors
-    /// When this node is not home.
+    /// If this node is not the leader.
     pub async fn read_barrier(&self) -> Result<(), Failure> {
         self.0.group.read_barrier().await.map_err(|error| failure(self.0.id, error))
     }
 
-    /// How the group does, as this replica sees it.
+    /// Returns the group's status as this replica sees it.
     #[must_use]
     pub fn status(&self) -> GroupStatus {
         let (metrics, members) = (self.0.group.metrics(), self.0.group.members());
@@ -430,12 +433,12 @@ impl Replica {
         }
     }
 
-    /// What the group allows, if a command has set it.
+    /// Returns the group's limits, if a command has set them.
     fn limits(&self) -> Result<Option<Limits>, Failure> {
         Ok(self.snapshot()?.ledger()?.limits()?)
     }
 
-    /// How many orders are in conflict, of each venue that was taken over from this group.
+    /// Returns the number of unresolved conflicts for each venue taken over from this group.
     fn open_conflicts(&self) -> Result<BTreeMap<u32, u64>, Failure> {
         let snapshot = self.snapshot()?;
         let ledger = snapshot.ledger()?;
@@ -448,27 +451,26 @@ impl Replica {
         Ok(open)
     }
 
-    /// The state just now: whatever this node answered before this call is in it.
+    /// Returns a snapshot that includes every command this node answered before the call.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn snapshot(&self) -> Result<Snapshot, Failure> {
         let state = self.0.group.snapshot()?;
         Ok(Snapshot { state, namespace: Arc::clone(&self.0.namespace) })
     }
 
-    /// The replica on this node that has a venue's things: this one, or that of the venue's group; none if this node has
-    /// no replica of it.
+    /// Returns this node's replica of the group that owns a partition, or `None` if it has none.
     #[must_use]
     pub fn replica_for(&self, owner: Partition) -> Option<Self> {
         let group = self.0.context.group(owner, self.0.id);
         if group == self.0.id { Some(self.clone()) } else { self.0.context.replica(group) }
     }
 
-    /// A version of a hall's seat map, from a replica or from the feed.
+    /// Returns a version of a hall's seat map, from a local replica or else from the feed.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn seat_map(&self, hall: marquee_ledger::HallId, version: u32) -> Result<Option<SeatMap>, Failure> {
         if let Some(replica) = self.replica_for(Partition::Venue(hall.partition()))
             && let Some(map) = replica.snapshot()?.catalog().seat_map(hall, version)?
@@ -478,10 +480,10 @@ impl Replica {
         Ok(self.0.context.spread.seat_map(hall, version))
     }
 
-    /// Tells the feed everything of this replica's state that every node may know.
+    /// Publishes all public data in this replica's state to the feed.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn publish_all(&self) -> Result<(), Failure> {
         let snapshot = self.snapshot()?;
         let (all, catalog) = (snapshot.news()?, snapshot.catalog());
@@ -492,40 +494,40 @@ impl Replica {
         Ok(spread.publish_all(self.0.id, told, read_map)?)
     }
 
-    /// The time by which commands proposed just now are decided, in milliseconds since 1970.
+    /// Returns the time that a command proposed now would be evaluated at, in Unix milliseconds.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.0.group.now_ms().saturating_sub(self.0.ahead_ms.load(Ordering::Acquire))
     }
 
-    /// What the node's clock says, in milliseconds since 1970.
+    /// Returns the node's clock, in Unix milliseconds.
     #[must_use]
     pub fn clock_ms(&self) -> u64 {
         (self.0.clock)()
     }
 
-    /// When the latest command in this replica's state was decided, in milliseconds since 1970; 0 before the first.
+    /// Returns the time of the last command applied here, in Unix milliseconds, or 0 if there is none.
     #[must_use]
     pub fn decided_ms(&self) -> u64 {
         self.0.group.stamped_ms().saturating_sub(self.0.ahead_ms.load(Ordering::Acquire))
     }
 
-    /// How far the group's time is ahead of the clock, in milliseconds: a clock that was ahead once did that. Sales end so much
-    /// too early.
+    /// Returns how far the group's time is ahead of the clock, in milliseconds. This happens after a clock
+    /// has run fast, and makes sales end early by that amount.
     #[must_use]
     pub fn time_ahead_ms(&self) -> u64 {
         let ahead_ms = self.now_ms().saturating_sub(self.clock_ms());
         if ahead_ms > TIME_SAME_MS { ahead_ms } else { 0 }
     }
 
-    /// Sets the group's time to that of the clock, which an operator says is right; to be asked at home. Tells by how much it was
-    /// ahead, in milliseconds.
+    /// Resets the group's time to the clock, after an operator has confirmed the clock. Call this on the
+    /// leader. Returns how far the time was ahead, in milliseconds.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If there is no response.
     pub async fn set_time(&self) -> Result<u64, Failure> {
         let (ahead_ms, limits) = (self.time_ahead_ms(), self.limits_now());
-        // Written also when nothing changes: then it is known when this was.
+        // Write the entry even if nothing changes, to record the time of the confirmation.
         let limits = Limits { ahead_ms: limits.ahead_ms + ahead_ms, ..limits };
         let command = marquee_ledger::Command::SetLimits(limits);
         let answer = self.ledger_of(self.0.id, command).await?;
@@ -535,13 +537,13 @@ impl Replica {
         Ok(ahead_ms)
     }
 
-    /// The catalog in memory.
+    /// Returns the in-memory catalog.
     #[must_use]
     pub fn catalog_copy(&self) -> &Arc<CatalogCopy> {
         &self.0.context.copy
     }
 
-    /// Takes no more commands; resolves when those under way are answered.
+    /// Stops accepting commands, and resolves once those in flight are answered.
     pub async fn close(self) {
         self.0.context.remove(self.0.id);
         self.0.group.clone().close().await;
@@ -549,18 +551,18 @@ impl Replica {
 }
 
 impl Replica {
-    /// The directory's home on a node without peers, and the store below it, in memory: for tests of what uses a home.
+    /// Opens an in-memory, single-node directory group and its store, for tests.
     ///
     /// # Panics
-    /// When the group does not open.
+    /// If the group fails to open.
     pub async fn in_memory() -> (Self, Store) {
         Self::in_memory_at(Arc::new(|| 1)).await
     }
 
-    /// The same by a clock of the test's.
+    /// Like [`in_memory`](Self::in_memory), but with a custom clock.
     ///
     /// # Panics
-    /// When the group does not open.
+    /// If the group fails to open.
     #[allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
     pub async fn in_memory_at(clock: Clock) -> (Self, Store) {
         use redb::backends::InMemoryBackend;

@@ -1,4 +1,4 @@
-//! The state of a group at one moment.
+//! Point-in-time reads of a group's state.
 
 use std::sync::Arc;
 
@@ -9,95 +9,95 @@ use redb::ReadTransaction;
 
 use super::Failure;
 
-/// The state at one moment.
+/// A consistent, read-only view of a group's state.
 pub struct Snapshot {
     pub(super) state: ReadTransaction,
     pub(super) namespace: Arc<str>,
 }
 
 impl Snapshot {
-    /// The ledger.
+    /// Returns a reader for the ledger.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn ledger(&self) -> Result<Reader<'_>, Failure> {
         Ok(Reader::open(&self.state, &self.namespace)?)
     }
 
-    /// A ledger whose tables were put aside under other names.
+    /// Returns a reader for a ledger whose tables were set aside under other names.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn ledger_renamed(&self, name: impl Fn(&str) -> String) -> Result<Reader<'_>, Failure> {
         Ok(Reader::open_renamed(&self.state, &self.namespace, name)?)
     }
 
-    /// The last entry that changed a part beside the ledger.
+    /// Returns the index of the last entry that changed a state part other than the ledger.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn index(&self) -> Result<u64, Failure> {
         let head = marquee_ledger::journal::head(&self.state, &parts_journal(&self.namespace))?;
         Ok(head.map_or(0, |head| head.index))
     }
 
-    /// All that every node may know of it.
+    /// Returns all public data in the state, as change events.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If reading the state fails.
     pub fn news(&self) -> Result<Vec<Public>, Failure> {
         Ok(machine::news(&self.state, &self.namespace)?)
     }
 
-    /// The catalog's tables, for what its copy in memory does not have.
+    /// Returns the catalog's tables, for data that the in-memory catalog lacks.
     #[must_use]
     pub fn catalog(&self) -> catalog::Snapshot<'_> {
         catalog::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The journal of the parts beside the ledger: where it is, and its table.
+    /// Returns the transaction and the table name of the journal of the non-ledger parts.
     #[must_use]
     pub fn parts_journal(&self) -> (&ReadTransaction, String) {
         (&self.state, parts_journal(&self.namespace))
     }
 
-    /// The accounts.
+    /// Returns a reader for accounts.
     #[must_use]
     pub fn accounts(&self) -> accounts::Snapshot<'_> {
         accounts::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The reviews.
+    /// Returns a reader for reviews.
     #[must_use]
     pub fn reviews(&self) -> reviews::Snapshot<'_> {
         reviews::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The messages.
+    /// Returns a reader for messages.
     #[must_use]
     pub fn messages(&self) -> messages::Snapshot<'_> {
         messages::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The conversations with support.
+    /// Returns a reader for support conversations.
     #[must_use]
     pub fn support(&self) -> support::Snapshot<'_> {
         support::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The passes in wallets.
+    /// Returns a reader for wallet passes.
     #[must_use]
     pub fn wallets(&self) -> wallets::Snapshot<'_> {
         wallets::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The webhooks.
+    /// Returns a reader for webhooks.
     #[must_use]
     pub fn webhooks(&self) -> webhooks::Snapshot<'_> {
         webhooks::Snapshot::new(&self.state, &self.namespace)
     }
 
-    /// The directory.
+    /// Returns a reader for the directory.
     #[must_use]
     pub fn directory(&self) -> directory::Snapshot<'_> {
         directory::Snapshot::new(&self.state, &self.namespace)

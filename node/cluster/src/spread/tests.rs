@@ -21,7 +21,7 @@ fn of_two_changes_in_one_entry_the_last_is_what_all_know() {
     spread.committed(DIRECTORY, vec![(7, group(&[3])), (7, group(&[3, 1])), (7, group(&[4, 3]))]);
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 
-    // A replica that lags behind brings nothing back.
+    // A lagging replica does not undo newer data.
     spread.committed(DIRECTORY, vec![(6, group(&[3]))]);
     assert_eq!(replicas(), [NodeId(4), NodeId(3)]);
 }
@@ -50,15 +50,15 @@ fn a_venue_that_left_is_not_gone_however_far_the_log_that_it_left_has_come() {
     let (before, after) = (GroupId(2), GroupId(3));
     spread.committed(before, vec![(20, venue(id, "Fox"))]);
 
-    // This node was off while the venue moved. What it is brought of the former group is that group's state long after;
-    // the news of the next group, which came after the move with a lower stamp, arrive then.
+    // This node was down while the venue moved. It first gets a much later snapshot of the old group. The new
+    // group's update, which has a lower stamp, arrives afterwards.
     let moved = Opened { index: 90, stamp: 90, all: Vec::new(), away: BTreeSet::from([7]) };
     spread.opened(before, moved);
     assert!(copy.read().venue(id).is_some(), "it is shown as it was");
     spread.committed(after, vec![(31, venue(id, "Fox Theater"))]);
     assert_eq!(copy.read().venue(id).unwrap().facts.name, "Fox Theater");
 
-    // What was deleted is gone.
+    // A venue that really was deleted is removed.
     spread.opened(after, Opened { index: 95, stamp: 95, ..Opened::default() });
     assert!(copy.read().venue(id).is_none());
 }

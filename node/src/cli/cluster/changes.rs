@@ -1,4 +1,4 @@
-//! Tokens, and changes of nodes and groups.
+//! Commands that create join tokens and change nodes or groups.
 
 use std::process::ExitCode;
 
@@ -42,7 +42,7 @@ fn token_words(made: &TokenBody) -> String {
     }
 }
 
-/// Asks for a change by method and path.
+/// Sends a change request and prints the resulting plan.
 pub(super) async fn change(
     client: &mut Client,
     (method, path): (&str, &str),

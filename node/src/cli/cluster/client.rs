@@ -1,4 +1,4 @@
-//! Asks a node over its API, as an operator.
+//! HTTP client for a node's operator API.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -27,15 +27,15 @@ use super::Asking;
 use crate::cli::{Failed, account, load, words};
 
 const CONNECT_MAX: Duration = Duration::from_secs(5);
-/// A node answers within its own limit, which is less unless it was set higher.
+/// Response timeout. A node normally responds within its own request timeout, unless that was raised.
 const ANSWER_MAX: Duration = Duration::from_secs(60);
-/// A document with a hundred thousand venues is smaller.
+/// Maximum response size. Enough for a cluster with 100,000 venues.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
 
-/// For how long a token by a node's own keys is good.
+/// Lifetime of an access token signed with a node's own keys.
 const OWN_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
 
-/// Asks one node.
+/// An authenticated client for one node.
 pub(in crate::cli) struct Client {
     http: legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     node: String,
@@ -48,7 +48,7 @@ struct Credentials {
     password: Zeroizing<String>,
 }
 
-/// The part of a problem document that people read.
+/// The fields of a problem document that are shown to the user.
 #[derive(Deserialize)]
 struct Refused {
     title: String,
@@ -56,7 +56,8 @@ struct Refused {
     code: String,
 }
 
-/// An operator's token by the node's own keys. Whoever can read these may do more.
+/// Issues an operator token with the node's own keys. Anyone who can read those keys already has more power
+/// than that.
 fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
     let folder = load(config)?.storage.data_dir;
     if !folder.join("keys").is_dir() {
@@ -76,7 +77,7 @@ fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
 }
 
 impl Client {
-    /// Reads the password if it is needed; asks nobody yet.
+    /// Creates a client, reading the password if needed. Sends no request yet.
     pub(in crate::cli) fn new(asking: &Asking) -> Result<Self, Failed> {
         let node = asking.node.trim_end_matches('/').to_owned();
         let uri = node.parse::<axum::http::Uri>().ok();
@@ -112,12 +113,12 @@ impl Client {
         Ok(Self { http, node, credentials, access_token })
     }
 
-    /// The cluster, with at most so many venues.
+    /// Fetches the cluster status, including at most `venues` venues.
     pub(super) async fn cluster(&mut self, venues: usize) -> Result<ClusterBody, Failed> {
         self.ask("GET", &format!("/v1/cluster?venues={venues}"), None).await
     }
 
-    /// Asks as an operator; signs in first, and again when the session has ended.
+    /// Sends an authenticated request. Signs in first, and again if the session has expired.
     pub(in crate::cli) async fn ask<T: DeserializeOwned>(
         &mut self,
         method: &str,
@@ -128,7 +129,7 @@ impl Client {
         self.read(status, &answer)
     }
 
-    /// Reads something that may not be there.
+    /// Fetches a resource, returning `None` on 404.
     pub(super) async fn find<T: DeserializeOwned>(&mut self, path: &str) -> Result<Option<T>, Failed> {
         let (status, answer) = self.exchange("GET", path, None).await?;
         if status == StatusCode::NOT_FOUND { Ok(None) } else { self.read(status, &answer).map(Some) }
@@ -151,7 +152,7 @@ impl Client {
         Ok((status, answer))
     }
 
-    /// Asks for something that is answered without words.
+    /// Sends a request and discards the response body.
     pub(super) async fn tell(&mut self, method: &str, path: &str, body: &Value) -> Result<(), Failed> {
         let (status, answer) = self.exchange(method, path, Some(body)).await?;
         if status == StatusCode::NO_CONTENT {
@@ -175,10 +176,10 @@ impl Client {
         Ok(())
     }
 
-    /// Ends the session that was begun here: an account has few of them.
+    /// Ends the session created by this client, because sessions per account are limited.
     pub(in crate::cli) async fn sign_out(&mut self) {
         if self.credentials.is_some() && self.access_token.is_some() {
-            // What was asked for is done; a session that is left over ends by itself.
+            // Ignore errors: the command is done, and the session expires anyway.
             let _ = self.send("DELETE", "/v1/sessions/current", None).await;
         }
     }

@@ -10,7 +10,7 @@ use super::promoting::conflicts_table;
 use super::{show, word};
 use crate::cli::{Failed, output};
 
-/// One venue's drill, for scripts.
+/// JSON output for one venue's drill.
 #[derive(Serialize)]
 struct Told {
     venue: String,
@@ -18,7 +18,7 @@ struct Told {
     drill: DrillBody,
 }
 
-/// Plays the loss of a box office through for a venue, for those of a node, or for those of all box offices.
+/// Simulates the loss of a box office for one venue, for one node's venues, or for all box offices.
 pub(super) async fn box_office_lost(
     client: &mut Client,
     of: Option<&str>,
@@ -31,7 +31,7 @@ pub(super) async fn box_office_lost(
     let mut all = Vec::new();
     for (called, venue) in venues {
         let asked = client.ask("POST", &format!("/v1/cluster/venues/{}/drill", word(&called)), None).await;
-        // A promotion would be refused alike; the other venues are played all the same.
+        // A real promotion would be rejected too, so report a failure and continue with the other venues.
         let drill =
             asked.unwrap_or_else(|failed| DrillBody { failures: vec![failed.words], ..DrillBody::default() });
         if !json {
@@ -51,7 +51,7 @@ pub(super) async fn box_office_lost(
     })
 }
 
-/// The venues that are meant, each as a path calls it and as people do.
+/// Returns the selected venues, each as its URL identifier and its display name.
 fn venues(cluster: &ClusterBody, of: Option<&str>) -> Vec<(String, String)> {
     let node =
         of.and_then(|called| cluster.nodes.iter().find(|node| node.id == called || node.name == called));

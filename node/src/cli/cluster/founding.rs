@@ -1,4 +1,4 @@
-//! `marquee cluster init` and `join`: on the data folder of a node that does not run.
+//! `marquee cluster init` and `join`. Both work on the data directory of a stopped node.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -15,7 +15,7 @@ use serde::Serialize;
 use crate::cli::{Failed, load, output, runtime};
 use crate::node::facts;
 
-/// What was made, for scripts.
+/// JSON output of both commands.
 #[derive(Serialize)]
 struct Told<'t> {
     cluster: &'t str,
@@ -116,7 +116,7 @@ fn resolve(address: &str) -> Result<SocketAddr, Failed> {
     })
 }
 
-/// Why a node did not join, with what can be done.
+/// Converts a join error into a message with troubleshooting advice.
 fn explained(error: &JoinError) -> Failed {
     match error {
         JoinError::Transport { address, source } => Failed::new(format!(

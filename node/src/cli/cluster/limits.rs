@@ -1,4 +1,4 @@
-//! Changes what the whole cluster allows.
+//! `marquee cluster set`: changes cluster-wide limits.
 
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use crate::cli::{Failed, output};
 /// The settings that can be changed.
 const KNOWN: [&str; 2] = ["places_per_hold", "holds_per_buyer"];
 
-/// Reads `NAME=NUMBER`.
+/// Parses `NAME=NUMBER`.
 pub(super) fn setting(text: &str) -> Result<(String, u32), String> {
     let (name, number) = text.split_once('=').ok_or("write it as NAME=NUMBER")?;
     if !KNOWN.contains(&name) {

@@ -1,4 +1,4 @@
-//! `marquee cluster missing`: what a node sold that its cluster does not know.
+//! `marquee cluster missing`: lists a node's sales that the cluster lacks.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -17,13 +17,13 @@ use crate::cli::ledger::groups;
 use crate::cli::{Failed, load, output};
 use crate::node::store_options;
 
-/// After so many orders in a row that the cluster knows, counted from the latest, it knows those before as well: both have the same
-/// log up to where they parted.
+/// The scan runs from newest to oldest, and stops after this many consecutive orders that the cluster has.
+/// Both logs are identical before the point of divergence.
 const KNOWN_IN_A_ROW: usize = 200;
-/// How many entries of the log are looked at first; the double each time.
+/// Number of log entries scanned at first. It doubles in each round.
 const ENTRIES_FIRST: u64 = 10_000;
 
-/// An order that the cluster does not have as the node does.
+/// An order that is booked on the node but not in the cluster.
 #[derive(Debug, Serialize)]
 struct Missing {
     order: String,
@@ -33,7 +33,7 @@ struct Missing {
     /// In minor units of the currency.
     total: i64,
     currency: String,
-    /// What it is in the cluster; null if there is no such order.
+    /// The order's status in the cluster, or null if it does not exist there.
     there: Option<String>,
 }
 
@@ -42,8 +42,8 @@ struct Known {
     status: String,
 }
 
-/// Lists the sales of a stopped node that the cluster, which is asked at another one, does not know. Exits with 1 if there
-/// are some.
+/// Compares a stopped node's sales with the cluster, queried through another node. Exits with 1 if any are
+/// missing.
 pub(super) async fn missing(client: &mut Client, config: &Path, json: bool) -> Result<ExitCode, Failed> {
     let options = store_options(&load(config)?)?;
     let (log, state) = (inspect_log(&options)?, inspect(&options)?);
@@ -83,7 +83,7 @@ async fn look(client: &mut Client, ledger: &Reader<'_>, missing: &mut Vec<Missin
                 place.insert(known.map(|known| known.status));
             }
             let there = asked.get(&order.id).cloned().flatten();
-            // What was booked in both may have been cancelled since.
+            // An order that both sides booked may have been cancelled since.
             let is_known = there.as_deref().is_some_and(|there| matches!(there, "booked" | "cancelled"));
             known_in_a_row = if is_known { known_in_a_row + 1 } else { 0 };
             if known_in_a_row >= KNOWN_IN_A_ROW {

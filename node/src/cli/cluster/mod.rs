@@ -1,7 +1,7 @@
-//! `marquee cluster …`: begin a cluster, let nodes join, look at it and change it.
+//! `marquee cluster …`: create, join, inspect and change a cluster.
 //!
-//! `init` and `join` work on a node's data folder before the node runs. Everything else asks a running node, any of them,
-//! over its API as an operator.
+//! `init`, `join` and `recover` work on the data directory of a stopped node. The other commands call the
+//! operator API of any running node.
 
 mod changes;
 pub(super) mod client;
@@ -30,245 +30,254 @@ const ASKING: &str = "Examples:\n  marquee cluster status --email ops@example.co
 const CHANGING: &str = "Examples:\n  marquee cluster drain london-1 --plan --email ops@example.com\n  \
     marquee cluster drain n2 --email ops@example.com";
 
-/// What to do with a cluster.
+/// Cluster administration commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Begins a cluster, with the node of these settings as its first.
+    /// Create a cluster with this node as its first member.
     ///
-    /// Makes the cluster's own certificate authority in the data folder. A node that ran alone before keeps what it has.
+    /// Generates the cluster's certificate authority in the data directory. A node that ran standalone keeps
+    /// its data.
     #[command(after_help = "Example:\n  marquee cluster init --config node.toml --name stage")]
     Init {
-        /// The settings of the node; they need a [network].
+        /// The node's configuration file. It must have a `[network]` section.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// The cluster's name.
+        /// Name of the cluster.
         #[arg(long)]
         name: String,
-        /// Prints what was made as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Lets the node of these settings join a cluster, through any of its nodes.
+    /// Join this node to a cluster through any of its members.
     #[command(
         after_help = "Examples:\n  marquee cluster join london-1.example.com:7400 --token mqt1… --config node.toml\n  \
     marquee cluster join london-1.example.com:7400 --token mqt1… --config box-office.toml --solo"
     )]
     Join {
-        /// Where a node of the cluster is reached by its peers: host and port.
+        /// Host and cluster port of an existing member.
         #[arg(value_name = "ADDRESS")]
         address: String,
-        /// The token, from `marquee cluster token`.
+        /// Join token from `marquee cluster token`.
         #[arg(long, env = "MARQUEE_JOIN_TOKEN", hide_env_values = true)]
         token: String,
-        /// The settings of the node; they need a [network].
+        /// The node's configuration file. It must have a `[network]` section.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// As a box office: it sells with the line cut, and nobody takes over from it by itself. The same as group = "solo"
-        /// in the settings.
+        /// Join as a box office, which keeps selling offline and does not fail over automatically. Same as
+        /// group = "solo" in the configuration.
         #[arg(long)]
         solo: bool,
-        /// Prints what was made as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Makes a token that lets one node join, once and for a while.
+    /// Create a single-use, expiring token that lets one node join.
     #[command(after_help = "Example:\n  marquee cluster token --email ops@example.com")]
     Token {
-        /// For how many seconds it can be used; as long as the settings say, unless it is said.
+        /// Lifetime of the token in seconds. Default: `cluster.trust.token_lifetime`.
         #[arg(long, value_name = "SECONDS")]
         lifetime: Option<u64>,
-        /// For a box office that is confined to its venues: it sells with the line cut, and gets none of the cluster's secrets.
+        /// Create a token for a confined box office, which keeps selling its own venues offline and receives
+        /// none of the cluster's secrets.
         #[arg(long)]
         box_office: bool,
-        /// Says what would be made, and makes nothing.
+        /// Show what would be created, without creating it.
         #[arg(long)]
         plan: bool,
         #[command(flatten)]
         asking: Asking,
     },
-    /// Tells whether all is well. Exits with 1 if it is not.
+    /// Show cluster health. Exits with 1 if the cluster is degraded.
     #[command(after_help = ASKING)]
     Status {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Lists the nodes.
+    /// List the nodes.
     #[command(after_help = ASKING)]
     Nodes {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Lists the groups: homes, replicas, logs and news.
+    /// List the Raft groups with their leaders, replicas, log positions and feed lag.
     #[command(after_help = ASKING)]
     Groups {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Lists the venues and where each is decided.
+    /// List the venues and their home nodes.
     #[command(after_help = ASKING)]
     Venues {
-        /// Only those of a group.
+        /// List only the venues of this group.
         #[arg(long, value_name = "GROUP")]
         group: Option<String>,
         #[command(flatten)]
         asking: Asking,
     },
-    /// Lists what each group owns: venues and account shards, and what is moving.
+    /// List the venues and account shards that each group owns, and any moves in progress.
     #[command(after_help = ASKING)]
     Placements {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Takes a node out of work: what it is home of goes elsewhere, so that it can be stopped.
+    /// Move leadership away from a node so that it can be stopped.
     #[command(after_help = CHANGING)]
     Drain {
-        /// The node's number or name.
+        /// Node id or name.
         of: String,
         #[command(flatten)]
         change: Change,
     },
-    /// Takes a drained node back into work.
+    /// Return a drained node to service.
     #[command(after_help = CHANGING)]
     Rejoin {
-        /// The node's number or name.
+        /// Node id or name.
         of: String,
         #[command(flatten)]
         change: Change,
     },
-    /// Removes a node for good, when it is lost or was drained and stopped. Its replicas are made anew elsewhere.
+    /// Permanently remove a lost node, or one that is drained and stopped. Its replicas are rebuilt on other
+    /// nodes.
     #[command(after_help = "Examples:\n  marquee cluster remove n3 --plan\n  marquee cluster remove n3")]
     Remove {
-        /// The node's number or name.
+        /// Node id or name.
         of: String,
-        /// Removes a node that is alive, too.
+        /// Remove the node even if it is running.
         #[arg(long)]
         force: bool,
-        /// For a confined box office that was stolen: it is shut out at once, and its ticket key is trusted no more.
+        /// For a stolen confined box office: lock it out immediately and revoke its ticket key.
         #[arg(long)]
         stolen: bool,
         #[command(flatten)]
         change: Change,
     },
-    /// Names the nodes that hold a group's replicas; the first is home when all is well.
+    /// Set the nodes that hold a group's replicas. The first is the preferred leader.
     #[command(after_help = "Example:\n  marquee cluster replicas g2 london-1 paris-1 new-york-1 --plan")]
     Replicas {
-        /// The group's number.
+        /// Group id.
         of: String,
-        /// Numbers or names of nodes.
+        /// Node ids or names.
         #[arg(required = true, value_name = "NODE")]
         nodes: Vec<String>,
         #[command(flatten)]
         change: Change,
     },
-    /// Says whose state of a group is right, when its replicas differ and none has a majority.
+    /// Select the correct replica when a group's replicas have diverged and none has a majority.
     ///
-    /// The other replicas take that node's state and put their own aside. What one of them alone had sold is settled: each buyer
-    /// gets the seats, or the money back. So the right one is the one on a sound machine; if all are sound, the one that was home.
+    /// The other replicas set their state aside and copy that node's. Buyers whose orders exist only on
+    /// another replica get their seats or a refund. Choose a node on healthy hardware; if all are healthy,
+    /// choose the last leader.
     #[command(
         after_help = "Examples:\n  marquee cluster reconcile g2 --right london-1 --plan\n  marquee cluster reconcile g1 --right n2 --config node.toml"
     )]
     Reconcile {
-        /// The group's number.
+        /// Group id.
         of: String,
-        /// The number or name of the node whose state is right.
+        /// Id or name of the node with the correct state.
         #[arg(long, value_name = "NODE")]
         right: String,
         #[command(flatten)]
         change: Change,
     },
-    /// Changes what the whole cluster allows. The settings' values count only when a cluster is begun.
+    /// Change cluster-wide limits. The values in the configuration file apply only when a cluster is created.
     #[command(after_help = "Settings:\n  places_per_hold  the most places in one hold, from 1 to 1000\n  \
     holds_per_buyer  the most holds a buyer may have at a time, 0 for no limit\n\n\
     Examples:\n  marquee cluster set places_per_hold=20 --plan\n  marquee cluster set places_per_hold=20 holds_per_buyer=3")]
     Set {
-        /// What to change, each as NAME=NUMBER.
+        /// Settings to change, each as NAME=NUMBER.
         #[arg(required = true, value_name = "NAME=NUMBER", value_parser = limits::setting)]
         settings: Vec<(String, u32)>,
         #[command(flatten)]
         change: Change,
     },
-    /// Moves a venue to the group of another node, while it sells.
+    /// Move a venue to another node's group while it keeps selling.
     ///
-    /// Buyers wait for less than a second while the last of it changes hands. Whatever is lost on the way, the cluster
-    /// goes on by itself: this command only watches.
+    /// Sales pause for less than a second during the final handover. The cluster resumes the move
+    /// automatically after any failure; this command only starts it and shows its progress.
     #[command(
         after_help = "Examples:\n  marquee cluster move \"Globe Theatre\" --to london-1 --plan\n  marquee cluster move 7 --to n2"
     )]
     Move {
-        /// The venue's number, id, or name if no other has it.
+        /// Venue number, id or unique name.
         venue: String,
-        /// The number or name of the node whose own group is to own it.
+        /// Id or name of the node whose group receives the venue.
         #[arg(long, value_name = "NODE")]
         to: String,
         #[command(flatten)]
         change: Change,
     },
-    /// Takes a venue, or all venues of a box office, over from a box office that is lost or cut off.
+    /// Take over one or all venues of a box office that is lost or offline.
     ///
-    /// Another node sells them from its copy. What the box office sold since that copy was made is in conflict: it is listed once
-    /// the box office is back, or lost if it never comes back. While the box office is there, move the venue instead.
+    /// Another node continues selling from its replica. Sales that had not reached that replica are listed as
+    /// conflicts when the box office returns, and are lost if it never does. If the box office is reachable,
+    /// move the venue instead.
     #[command(
         after_help = "Examples:\n  marquee cluster promote box-office-1 --plan\n  marquee cluster promote \"Globe Theatre\" --to london-1 --accept-loss"
     )]
     Promote {
-        /// The venue's number, id, or name; or the box office's node, by name or as n3.
+        /// Venue number, id or name; or the box office's node name or id (such as n3).
         #[arg(value_name = "VENUE|NODE")]
         of: String,
-        /// The node whose copy is taken: the one whose copy is the furthest, unless it is said.
+        /// The node whose replica to use. Default: the most up-to-date one.
         #[arg(long, value_name = "NODE")]
         to: Option<String>,
-        /// That what the box office sold since the copy was made may be in conflict, or lost.
+        /// Confirm that sales missing from the replica may cause conflicts or be lost.
         #[arg(long)]
         accept_loss: bool,
         #[command(flatten)]
         change: Change,
     },
-    /// Lists what a box office sold after a venue was taken over from it, and says what becomes of it. Exits with 1 while
-    /// something is not settled.
+    /// List and resolve the sales that a box office made after a takeover. Exits with 1 while any are
+    /// unresolved.
     #[command(
         after_help = "Examples:\n  marquee cluster conflicts\n  marquee cluster conflicts \"Globe Theatre\"\n  marquee cluster conflicts 7 --keep ord_01… --refund ord_02…"
     )]
     Conflicts {
-        /// The venue's number, id, or name; without it, all venues that were taken over are listed.
+        /// Venue number, id or name. If omitted, lists all venues that were taken over.
         venue: Option<String>,
-        /// The venue's new owner takes the order over: its tickets stay valid. Only if its seats are free there.
+        /// Copy the order to the venue's new owner, so that its tickets stay valid. Its seats must be
+        /// available there.
         #[arg(long, value_name = "ORDER")]
         keep: Vec<String>,
-        /// The order is cancelled, and its money goes back.
+        /// Cancel and refund the order.
         #[arg(long, value_name = "ORDER")]
         refund: Vec<String>,
-        /// The order stays as the venue's new owner has it, who knew it before.
+        /// Keep the new owner's version of an order that existed before the takeover.
         #[arg(long, value_name = "ORDER")]
         leave: Vec<String>,
-        /// All that is left was seen: once no order is in conflict, what else the box office changed goes.
+        /// Mark the remaining changes as reviewed. The box office's other changes are discarded once no order
+        /// is in conflict.
         #[arg(long, requires = "venue")]
         settle: bool,
         #[command(flatten)]
         asking: Asking,
     },
-    /// Plays an emergency through on a copy. Nothing changes in the cluster. Exits with 1 if it does not end well.
+    /// Simulate an emergency on a copy, without changing the cluster. Exits with 1 if the drill fails.
     #[command(subcommand)]
     Drill(Drill),
-    /// Lets this node go on alone, when the others are lost for good. For a node that is stopped.
+    /// Make this stopped node continue alone after the other nodes are permanently lost.
     ///
-    /// It becomes the one replica of every group that it holds, and takes what its own log has for what counts. What only the
-    /// lost nodes had is lost. They are shut out for good: should one come back, it stops, and others join in their place.
+    /// The node becomes the only replica of every group that it holds, and its own log becomes authoritative.
+    /// Data that only the other nodes had is lost. They are permanently locked out and stop if restarted;
+    /// join new nodes to replace them.
     #[command(
         after_help = "Examples:\n  marquee cluster recover --config node.toml                 # says what would happen\n  marquee cluster recover --config node.toml --accept-loss"
     )]
     Recover {
-        /// The settings of the node.
+        /// The node's configuration file.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// That what only the other nodes had is lost. Without it, nothing is changed.
+        /// Confirm that data held only by the other nodes will be lost. Without this flag, nothing is
+        /// changed.
         #[arg(long)]
         accept_loss: bool,
-        /// Prints what was done as JSON.
+        /// Print the result as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Lists what a node sold that its cluster does not know, when the cluster went on without it. For a node that is stopped.
-    /// Exits with 1 if there is something.
+    /// List a stopped node's sales that the cluster lacks because it continued without that node. Exits with
+    /// 1 if there are any.
     #[command(
         after_help = "Example:\n  marquee cluster missing --config old.toml --node https://london-1.example.com"
     )]
@@ -276,7 +285,7 @@ pub(super) enum Command {
         #[command(flatten)]
         asking: Asking,
     },
-    /// Shows nodes and groups as they are, again every second, until Ctrl-C.
+    /// Show nodes and groups, refreshing every second until Ctrl-C.
     #[command(after_help = "Example:\n  marquee cluster watch --email ops@example.com")]
     Watch {
         #[command(flatten)]
@@ -284,15 +293,16 @@ pub(super) enum Command {
     },
 }
 
-/// What to play through.
+/// The emergency to simulate.
 #[derive(Debug, Subcommand)]
 pub(super) enum Drill {
-    /// A box office is lost: `promote --accept-loss`, and the conflicts of what it sold meanwhile.
+    /// Simulate the loss of a box office: `promote --accept-loss`, followed by conflict resolution.
     #[command(
         after_help = "Examples:\n  marquee cluster drill box-office-lost --email ops@example.com\n  marquee cluster drill box-office-lost \"Globe Theatre\""
     )]
     BoxOfficeLost {
-        /// The venue's number, id, or name; or the box office's node, by name or as n3. Without it, all box offices.
+        /// Venue number, id or name; or the box office's node name or id (such as n3). Default: all box
+        /// offices.
         #[arg(value_name = "VENUE|NODE")]
         of: Option<String>,
         #[command(flatten)]
@@ -300,37 +310,37 @@ pub(super) enum Drill {
     },
 }
 
-/// Whom to ask, and as whom.
+/// Connection and authentication options.
 #[derive(Debug, Args)]
 pub(super) struct Asking {
-    /// Any node of the cluster.
+    /// URL of any node in the cluster.
     #[arg(long, env = "MARQUEE_NODE", default_value = "http://127.0.0.1:8080", value_name = "URL")]
     node: String,
-    /// The e-mail address of an operator's account.
+    /// E-mail address of an operator account.
     #[arg(long, env = "MARQUEE_EMAIL")]
     email: Option<String>,
-    /// Its password. Without it, it is asked for at the terminal.
+    /// Password of that account. If omitted, you are prompted for it.
     #[arg(long, env = "MARQUEE_PASSWORD", hide_env_values = true)]
     password: Option<String>,
-    /// Reads the password from standard input, its first line, whatever else is said of it.
+    /// Read the password from the first line of standard input. Overrides --password.
     #[arg(long)]
     password_stdin: bool,
-    /// An operator's access token, instead of signing in.
+    /// An operator's access token, used instead of signing in.
     #[arg(long, env = "MARQUEE_ACCESS_TOKEN", hide_env_values = true)]
     access_token: Option<String>,
-    /// On a node's own machine: asks with the keys of the node of these settings, for which it takes no account. Works also
-    /// while nobody can sign in.
+    /// Authenticate with the keys of the local node that uses this configuration file. Needs no account, and
+    /// works even while sign-in is unavailable.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["email", "access_token"])]
     config: Option<PathBuf>,
-    /// Prints JSON.
+    /// Print the result as JSON.
     #[arg(long)]
     pub(super) json: bool,
 }
 
-/// How to change something.
+/// Options for commands that change the cluster.
 #[derive(Debug, Args)]
 pub(super) struct Change {
-    /// Says what would happen, and does nothing.
+    /// Show what would happen, without changing anything.
     #[arg(long)]
     plan: bool,
     #[command(flatten)]
@@ -406,7 +416,7 @@ pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
     }
 }
 
-/// Asks a node as an operator, and ends the session afterwards.
+/// Runs `work` with an operator client, then signs out.
 fn ask(
     asking: &Asking,
     work: impl AsyncFnOnce(&mut Client) -> Result<ExitCode, Failed>,
@@ -435,7 +445,7 @@ fn changed(change: &Change, method: &str, path: &str, body: Option<&Value>) -> R
     ask(asking, async |client| changes::change(client, (method, path), body, *plan, asking.json).await)
 }
 
-/// A word as it stands in a path.
+/// Percent-encodes a URL path segment.
 fn word(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")
 }

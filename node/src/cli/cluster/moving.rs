@@ -10,10 +10,11 @@ use super::changes::change_words;
 use super::client::Client;
 use crate::cli::{Failed, output};
 
-/// The pause between two looks.
+/// Polling interval.
 const EVERY: Duration = Duration::from_millis(250);
 
-/// Has a venue moved, and watches until it has, or says what would happen. The venue is a word of the path.
+/// Starts a venue move and shows its progress until it ends, or prints the plan. `venue` must be
+/// percent-encoded.
 pub(super) async fn move_venue(
     client: &mut Client,
     venue: &str,
@@ -40,7 +41,7 @@ pub(super) async fn move_venue(
             output::text(&words);
             last = words;
         }
-        // The directory may know before the home has told how it was.
+        // The directory may show the move as finished before the leader reports its result.
         let is_told = look.phase.as_deref() != Some("frozen");
         if look.moving_to.is_none() && is_told {
             let stays = look.phase.as_deref() == Some("called-off");

@@ -13,7 +13,7 @@ use super::table::Table;
 use super::word;
 use crate::cli::{Failed, output};
 
-/// What is to be taken over, and how.
+/// Arguments of `promote`.
 pub(super) struct Promotion {
     pub(super) of: String,
     pub(super) to: Option<String>,
@@ -21,17 +21,17 @@ pub(super) struct Promotion {
     pub(super) plan: bool,
 }
 
-/// What is to become of orders in conflict.
+/// The operator's verdicts on conflicting orders.
 #[derive(Default)]
 pub(super) struct Verdicts {
     pub(super) keep: Vec<String>,
     pub(super) refund: Vec<String>,
     pub(super) leave: Vec<String>,
-    /// Whether all that is left was seen.
+    /// Whether to mark the remaining changes as reviewed.
     pub(super) settle: bool,
 }
 
-/// Has a venue, or all of a box office's, taken over, or says what would happen.
+/// Takes over one or all venues of a box office, or prints the plan.
 pub(super) async fn promote(client: &mut Client, asked: &Promotion, json: bool) -> Result<ExitCode, Failed> {
     let cluster = client.cluster(0).await?;
     let kind = if is_node(&cluster, &asked.of) { "nodes" } else { "venues" };
@@ -49,14 +49,14 @@ pub(super) async fn promote(client: &mut Client, asked: &Promotion, json: bool) 
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whether somebody means a node by it: a bare number is a venue's.
+/// Returns whether `called` refers to a node. A bare number refers to a venue.
 fn is_node(cluster: &ClusterBody, called: &str) -> bool {
-    // One that was removed is still named by its solo group.
+    // A removed node still appears as the preferred node of its solo group.
     cluster.nodes.iter().any(|node| node.id == called || node.name == called)
         || cluster.groups.iter().any(|group| group.preferred == called)
 }
 
-/// Says what becomes of orders, if anything is said, and lists those of a venue, or the venues that have some.
+/// Submits any verdicts. Then lists a venue's conflicts, or all takeovers if no venue is given.
 pub(super) async fn conflicts(
     client: &mut Client,
     venue: Option<&str>,
@@ -88,7 +88,7 @@ pub(super) async fn conflicts(
     Ok(if is_settled { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What is told of a venue, page by page.
+/// Fetches all pages of a venue's conflicts.
 async fn all(client: &mut Client, venue: &str) -> Result<ConflictsBody, Failed> {
     let path = format!("/v1/cluster/venues/{}/conflicts", word(venue));
     let mut told: ConflictsBody = client.ask("GET", &path, None).await?;

@@ -1,4 +1,4 @@
-//! `marquee cluster recover`: on the data folder of a node that does not run.
+//! `marquee cluster recover`. Works on the data directory of a stopped node.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::cli::{Failed, load, output};
 use crate::node::store_options;
 
-/// What was done, or would be, for scripts.
+/// JSON output, for both a recovery and its preview.
 #[derive(Serialize)]
 struct Told {
     node: String,
@@ -57,7 +57,7 @@ pub(super) fn recover(config: &Path, accepts_loss: bool, json: bool) -> Result<E
         return Err(Failed::new(words));
     }
     if accepts_loss {
-        // First of all the others are shut out: they may run after all.
+        // Lock the other nodes out first, in case they are still running.
         belonging.lose(&lost)?;
         for widowed in &widowed {
             survivor.go_on_alone(widowed)?;
@@ -71,7 +71,7 @@ pub(super) fn recover(config: &Path, accepts_loss: bool, json: bool) -> Result<E
     Ok(if accepts_loss { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The groups of the directory that this node holds no replica of.
+/// Returns the groups in the directory of which this node has no replica.
 fn elsewhere(settings: &Settings, node: NodeId) -> Result<Vec<GroupId>, Failed> {
     let state = inspect(&store_options(settings)?)?;
     let state = state.begin_read()?;

@@ -1,4 +1,4 @@
-//! What a cluster looks like in a terminal.
+//! Renders the cluster status for a terminal.
 
 use std::process::ExitCode;
 
@@ -8,12 +8,12 @@ use serde_json::{Value, json};
 use super::table::Table;
 use crate::cli::output;
 
-/// Enough for every cluster.
+/// A venue limit high enough for any cluster.
 pub(super) const VENUES_ALL: usize = 100_000;
 
 pub(super) type Cluster = ClusterBody;
 
-/// What is printed: words for people, a value for scripts.
+/// A command's output, as both text and JSON.
 pub(super) struct Shown {
     pub(super) words: String,
     pub(super) value: Value,
@@ -36,7 +36,7 @@ fn shown(words: String, value: Value) -> Shown {
     Shown { words, value, is_well: true }
 }
 
-/// Whether all is well, and what is not.
+/// Renders the cluster's health and any problems.
 pub(super) fn status(cluster: &Cluster) -> Shown {
     let mut words = heading(cluster);
     words.push_str(&findings(cluster));
@@ -68,7 +68,7 @@ fn findings(cluster: &Cluster) -> String {
     std::iter::once("DEGRADED:\n".to_owned()).chain(lines).collect()
 }
 
-/// The nodes.
+/// Renders the node table.
 pub(super) fn nodes(cluster: &Cluster) -> Shown {
     shown(nodes_table(cluster).text(), json!(cluster.nodes))
 }
@@ -120,7 +120,7 @@ fn state(node: &NodeBody) -> String {
     }
 }
 
-/// The groups.
+/// Renders the group table.
 pub(super) fn groups(cluster: &Cluster) -> Shown {
     shown(groups_table(cluster).text(), json!(cluster.groups))
 }
@@ -185,7 +185,7 @@ fn news(group: &GroupBody) -> String {
     }
 }
 
-/// The venues, perhaps of one group only.
+/// Renders the venue table, optionally for one group.
 pub(super) fn venues(cluster: &Cluster, group: Option<&str>) -> Shown {
     let mut table = Table::new(&["venue", "name", "city", "group", "home", "epoch#", "moving to"]);
     let venues = cluster.venues.iter();
@@ -205,7 +205,7 @@ pub(super) fn venues(cluster: &Cluster, group: Option<&str>) -> Shown {
     shown(words, json!(venues))
 }
 
-/// What each group owns.
+/// Renders the venues and account shards of each group.
 pub(super) fn placements(cluster: &Cluster) -> Shown {
     let mut table = Table::new(&["group", "home", "venues#", "shards#", "account shards", "moving away"]);
     let mut values = Vec::with_capacity(cluster.groups.len());
@@ -229,7 +229,7 @@ pub(super) fn placements(cluster: &Cluster) -> Shown {
     shown(table.text(), json!(values))
 }
 
-/// Everything that changes, for one look after the other.
+/// Renders health, nodes and groups together, for `watch`.
 pub(super) fn everything(cluster: &Cluster) -> Shown {
     let parts = [
         heading(cluster),
@@ -257,7 +257,7 @@ fn or_none(text: String) -> String {
     if text.is_empty() { "–".to_owned() } else { text }
 }
 
-/// `0-3 7 9-10`.
+/// Formats sorted numbers as ranges, such as `0-3 7 9-10`.
 fn ranges(numbers: &[u32]) -> String {
     let mut ranges: Vec<(u32, u32)> = Vec::new();
     for number in numbers {

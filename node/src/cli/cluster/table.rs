@@ -1,20 +1,20 @@
-//! Tables of text, aligned.
+//! Aligned text tables.
 
-/// On which side a column's cells stand.
+/// Column alignment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::cli) enum Side {
     Left,
     Right,
 }
 
-/// A table of text.
+/// A text table with aligned columns.
 pub(in crate::cli) struct Table {
     head: Vec<(&'static str, Side)>,
     rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    /// A table with these columns; names that end with `#` are numbers, which stand on the right.
+    /// Creates a table with these columns. A name that ends in `#` marks a right-aligned numeric column.
     pub(in crate::cli) fn new(columns: &[&'static str]) -> Self {
         let side = |name: &&'static str| match name.strip_suffix('#') {
             Some(name) => (name, Side::Right),
@@ -23,12 +23,12 @@ impl Table {
         Self { head: columns.iter().map(side).collect(), rows: Vec::new() }
     }
 
-    /// Adds a row; cells that are missing are empty.
+    /// Adds a row. Missing cells are left empty.
     pub(in crate::cli) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.rows.push(cells.into_iter().collect());
     }
 
-    /// The table, line by line; the last column is not filled up. Empty without rows.
+    /// Renders the table without trailing whitespace. Returns an empty string if there are no rows.
     pub(in crate::cli) fn text(&self) -> String {
         if self.rows.is_empty() {
             return String::new();

@@ -8,14 +8,14 @@ use super::client::Client;
 use super::show;
 use crate::cli::{Failed, output, signals};
 
-/// The pause between two looks.
+/// Refresh interval.
 const EVERY: Duration = Duration::from_secs(1);
 
-// ECMA-48 and xterm: another screen without a cursor, and the one before.
+// ECMA-48 and xterm sequences that enter and leave the alternate screen, hiding the cursor meanwhile.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l";
 const LEAVE: &str = "\x1b[?25h\x1b[?1049l";
 
-/// Shows the cluster until somebody interrupts; once where there is no terminal.
+/// Shows the cluster until interrupted. Prints it once with `--json` or if output is not a terminal.
 pub(super) async fn watch(client: &mut Client, json: bool) -> Result<ExitCode, Failed> {
     let first = client.cluster(0).await?;
     if json || !std::io::stdout().is_terminal() {
@@ -42,7 +42,7 @@ pub(super) async fn watch(client: &mut Client, json: bool) -> Result<ExitCode, F
     Ok(ExitCode::SUCCESS)
 }
 
-/// What was seen last, below why it is not newer.
+/// Puts an error above the last known status, replacing any earlier error.
 fn behind(words: &str, why: &str) -> String {
     let seen = words.split_once(MARK_END).map_or(words, |(_mark, seen)| seen);
     format!("{MARK}{why}{MARK_END}{seen}")
@@ -51,7 +51,7 @@ fn behind(words: &str, why: &str) -> String {
 const MARK: &str = "! ";
 const MARK_END: &str = "\n! This was seen last:\n\n";
 
-/// Draws over what is on the screen, without a flicker: each line is cleared to its end, then what is below.
+/// Redraws the screen without flicker, by clearing the rest of each line and then everything below.
 fn screen(words: &str) -> String {
     format!("\x1b[H{}\n\x1b[K\nCtrl-C ends this.\x1b[K\x1b[J", words.trim_end().replace('\n', "\x1b[K\n"))
 }

@@ -18,10 +18,10 @@ use super::{DemoArguments, Failed, output};
 use crate::node::Node;
 
 const SETTINGS: &str = include_str!("../../../../config/demo.toml");
-/// From whom the demo's mail comes.
+/// Sender of the demo's e-mails.
 const MAIL_FROM: &str = "Marquee <tickets@marquee.example>";
 const PASSWORD: &str = "marquee-demo";
-/// Everyone who can sign in to a demo: role, e-mail address, name, zip code.
+/// The demo accounts: role, e-mail address, name and zip code.
 const PEOPLE: [(Role, &str, &str, &str); 5] = [
     (Role::Customer, "demo@marquee.example", "Dana Demo", "10001"),
     (Role::Organizer, ORGANIZER, "Olive Organizer", "10001"),
@@ -31,7 +31,7 @@ const PEOPLE: [(Role, &str, &str, &str); 5] = [
 ];
 const ORGANIZER: &str = "organizer@marquee.example";
 
-/// What a script is told.
+/// JSON output of the command.
 #[derive(Serialize)]
 struct Told {
     nodes: Vec<ToldNode>,
@@ -70,18 +70,18 @@ fn settings() -> Result<Settings, Failed> {
     Settings::parse(SETTINGS, "config/demo.toml").map_err(|error| Failed::usage(error.to_string()))
 }
 
-/// The port after the first node's, or any if the system chooses.
+/// Returns the gateway's address: the port after the first node's, or port 0 if that is 0.
 const fn gateway_address(node: SocketAddr) -> SocketAddr {
     let port = match node.port() {
         0 => 0,
-        // After the last port comes the one before it.
+        // There is no higher port, so use the one below.
         u16::MAX => u16::MAX - 1,
         port => port + 1,
     };
     SocketAddr::new(node.ip(), port)
 }
 
-/// Catches the demo's mail, with its page at a port that is free.
+/// Starts the mail catcher, serving its web page on a free port.
 async fn catch_mail(address: IpAddr) -> Result<Catcher, Failed> {
     let page = TcpListener::bind((address, 0)).await?;
     Catcher::start_at(page)
@@ -89,7 +89,7 @@ async fn catch_mail(address: IpAddr) -> Result<Catcher, Failed> {
         .map_err(|error| Failed::new(format!("the demo's mail cannot be caught: {error}")))
 }
 
-/// Makes the accounts that are not there yet.
+/// Creates the demo accounts that do not exist yet.
 async fn make_accounts(node: &Node) -> Result<(), Failed> {
     let app = node.app();
     for (role, email, name, zip) in PEOPLE {

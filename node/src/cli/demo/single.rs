@@ -35,7 +35,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, Failed> {
         let own = settings.node.clone();
         let node = Node::open(settings, address).await?;
         if node.keeper().is_doubted() {
-            // A demo may be looked at again after a year.
+            // A demo may be restarted after a long time, so confirm the clock automatically.
             confirm_clock(node.app(), node.keeper()).await?;
         }
         make_accounts(&node).await?;

@@ -1,7 +1,8 @@
-//! Three nodes as processes of their own, in regions far apart, on this machine's loopback.
+//! The three-node demo: one process per region, all on this machine.
 //!
-//! The first start makes the cluster within this process: it founds it, lets two nodes join, loads the catalog, and
-//! closes everything. From then on each node is a process that can be killed and started like any other.
+//! The first start sets up the cluster within this process: it creates the cluster, joins two nodes, loads
+//! the catalog and closes everything. After that, each node runs as a normal process that can be killed and
+//! restarted.
 
 use std::net::{SocketAddr, TcpListener as Probe};
 use std::path::{Path, PathBuf};
@@ -25,17 +26,17 @@ use super::{
 use crate::cli::{Failed, gateway, import, logging, output, runtime, signals};
 use crate::node::{Node, facts};
 
-/// The regions: name, latitude, longitude, and the one-way delay to each in milliseconds with `--wan`.
+/// The regions: name, latitude, longitude, and the one-way delay to each region in milliseconds with `--wan`.
 const REGIONS: [(&str, f64, f64, [u64; 3]); 3] = [
     ("us-east", 40.71, -74.01, [0, 38, 95]),
     ("eu-west", 51.51, -0.13, [38, 0, 60]),
     ("ap-south", 19.08, 72.88, [95, 60, 0]),
 ];
-/// How long the nodes may take to be ready.
+/// Timeout for the nodes to become ready.
 const READY_MAX: Duration = Duration::from_secs(180);
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// A node before it runs.
+/// The configuration of one demo node.
 struct Plan {
     name: &'static str,
     http: SocketAddr,
@@ -64,14 +65,14 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, Failed> {
     })
 }
 
-/// The three nodes, with their settings written into their folders.
+/// Builds the three nodes' configurations and writes them to their data directories.
 fn plans(arguments: &DemoArguments, gateway: &str, mail: &str) -> Result<Vec<Plan>, Failed> {
     let mut plans = Vec::with_capacity(REGIONS.len());
     for (nth, (name, ..)) in (0u16..).zip(REGIONS) {
         let port = match (arguments.listen.port(), nth) {
             (0, _) => Probe::bind((arguments.listen.ip(), 0))?.local_addr()?.port(),
             (port, 0) => port,
-            // The gateway has the next one.
+            // Skip one port for the gateway.
             (port, nth) => port
                 .checked_add(nth + 1)
                 .ok_or_else(|| Failed::usage("choose a lower --listen".to_owned()))?,
@@ -121,7 +122,7 @@ fn settings_text(
     text
 }
 
-/// Makes the cluster, as far as it is not there yet.
+/// Sets up the cluster, skipping the steps that are already done.
 async fn set_up(plans: &[Plan], empty: bool) -> Result<(), Failed> {
     let first = &plans[0].settings.storage.data_dir;
     let ready = first.join("demo-is-set-up");
@@ -140,7 +141,7 @@ async fn set_up(plans: &[Plan], empty: bool) -> Result<(), Failed> {
     for plan in &plans[1..] {
         nodes.push(Node::open(plan.settings.clone(), plan.http).await?);
     }
-    // Everything that is written from here on is on all three.
+    // Wait for three voters, so that all later writes are replicated to every node.
     until(&nodes, |node| node.app().replica.group().members().voters.len() == REGIONS.len()).await?;
     again(async || make_accounts(&nodes[0]).await).await?;
     if !empty {
@@ -153,8 +154,8 @@ async fn set_up(plans: &[Plan], empty: bool) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Does something that goes on where it was interrupted, until it is done: on a busy machine a group may lose its home
-/// for a moment.
+/// Retries a resumable operation until it succeeds or times out. On a busy machine, a group may briefly lose
+/// its leader.
 async fn again(todo: impl AsyncFn() -> Result<(), Failed>) -> Result<(), Failed> {
     let deadline = Instant::now() + READY_MAX;
     loop {
@@ -180,7 +181,7 @@ async fn join(member: &Node, plan: &Plan) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Waits until something holds on all nodes.
+/// Waits until a condition holds on all nodes.
 async fn until(nodes: &[Node], holds: impl Fn(&Node) -> bool) -> Result<(), Failed> {
     let all = async {
         while !nodes.iter().all(&holds) {
@@ -199,7 +200,7 @@ async fn run_nodes(
 ) -> Result<ExitCode, Failed> {
     let program = std::env::current_exe()?;
     let mut children = Vec::with_capacity(plans.len());
-    // A node whose input ends stops in order, also when this process is killed.
+    // Each node shuts down cleanly when its standard input closes, even if this process is killed.
     let mut inputs = Vec::with_capacity(plans.len());
     for plan in plans {
         let mut child = Command::new(&program)
@@ -209,7 +210,7 @@ async fn run_nodes(
             .stdout(Stdio::null())
             .kill_on_drop(true)
             .spawn()?;
-        // Waiting for a child would close its input.
+        // Take the handle, because waiting for a child would close its standard input.
         inputs.push(child.stdin.take());
         children.push(child);
     }
@@ -253,7 +254,7 @@ async fn run_nodes(
     if is_stopping { Ok(ExitCode::SUCCESS) } else { Err(Failed::new("all nodes have ended")) }
 }
 
-/// Waits until a node answers.
+/// Waits until a node passes its health check.
 async fn ready(plan: &Plan, child: &mut Child) -> Result<(), Failed> {
     let answers = async {
         while !is_healthy(plan.http).await {

@@ -1,4 +1,4 @@
-//! `marquee mail …`: makes the key that letters are signed with, and says what keeps them from arriving.
+//! `marquee mail …`: generates the DKIM key and checks e-mail delivery.
 
 mod records;
 
@@ -18,49 +18,50 @@ use super::cluster::table::Table;
 use super::{Failed, load, output, runtime};
 use crate::node::post;
 
-/// What to do about mail.
+/// E-mail commands.
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Makes the key of the settings, if it is not there, and prints the DNS record by which receivers know it.
+    /// Generate the configured DKIM key if it does not exist, and print its DNS record.
     #[command(after_help = "Example:\n  marquee mail key --config node.toml")]
     Key {
-        /// The settings; cluster.mail.dkim says where the key belongs.
+        /// The configuration file. The key's location comes from cluster.mail.dkim.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Makes an Ed25519 key instead of RSA: shorter, but some large receivers do not check it.
+        /// Generate an Ed25519 key instead of RSA. It is shorter, but some large mail providers do not verify
+        /// it.
         #[arg(long)]
         ed25519: bool,
     },
-    /// Checks the DNS records of the sender's domain, and whether the mail servers let us in.
+    /// Check the DNS records of the sender's domain and the connection to each SMTP server.
     ///
-    /// Nothing is sent unless --to is given. Exits with 3 if something has to be done.
+    /// No e-mail is sent unless --to is given. Exits with 3 if a check fails.
     #[command(
         after_help = "Examples:\n  marquee mail check --config node.toml\n  marquee mail check --config node.toml --to me@example.com"
     )]
     Check {
-        /// The settings.
+        /// The configuration file.
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Sends a letter to this address.
+        /// Send a test e-mail to this recipient.
         #[arg(long, value_name = "ADDRESS")]
         to: Option<String>,
-        /// The DNS server to ask, such as 127.0.0.1:5353, instead of this machine's.
+        /// DNS server to query instead of the system resolver, such as 127.0.0.1:5353.
         #[arg(long, value_name = "ADDRESS", value_parser = super::address)]
         dns: Option<SocketAddr>,
-        /// Prints what was found as JSON.
+        /// Print the results as JSON.
         #[arg(long)]
         json: bool,
     },
 }
 
-/// What one check found.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 struct Finding {
-    /// What was looked at.
+    /// The name of the check.
     what: String,
-    /// Whether it is as it should be.
+    /// Whether it passed.
     right: bool,
-    /// What there is, or what to do.
+    /// Details, or instructions for fixing the problem.
     words: String,
 }
 
@@ -116,7 +117,7 @@ fn key(mail: &Mail, ed25519: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A file that only its owner reads, and that was not there.
+/// Writes a new key to a file readable only by its owner. Fails if the file exists.
 fn write_key(file: &Path, kind: KeyKind) -> Result<(), Failed> {
     let key = new_key(kind)?;
     let cannot = |error: std::io::Error| Failed::new(format!("cannot write {}: {error}", file.display()));
@@ -124,7 +125,8 @@ fn write_key(file: &Path, kind: KeyKind) -> Result<(), Failed> {
     file.write_all(key.as_bytes()).and_then(|()| file.sync_all()).map_err(cannot)
 }
 
-/// The record as it stands in a zone file: a text of more than 255 characters is written in several parts.
+/// Formats the DKIM record for a zone file, splitting it because each TXT string is limited to 255
+/// characters.
 fn record(signer: &Signer) -> String {
     let record = signer.record();
     let parts: Vec<&str> =
@@ -138,7 +140,7 @@ fn signer(mail: &Mail, dkim: &Dkim) -> Result<Signer, Failed> {
         .map_err(|error| Failed::usage(format!("the key of cluster.mail.dkim {error}")))
 }
 
-/// The domain of an address, or of a name with an address.
+/// Returns the domain of an e-mail address, which may include a display name.
 fn domain_of(mailbox: &str) -> Result<String, Failed> {
     let domain = mailbox
         .trim_end_matches('>')
@@ -177,7 +179,7 @@ async fn check(mail: &Mail, to: Option<String>, dns: Option<SocketAddr>) -> Resu
         });
     }
     if let Some(to) = to {
-        // Some servers refuse senders that they do not know.
+        // Use a real bounce address, because some servers reject unknown senders.
         let returns_to = mail.returns.as_ref().map(|returns| returns.replacen('@', "+check@", 1));
         findings.push(send(&post, to, returns_to).await);
     }

@@ -1,4 +1,4 @@
-//! What the DNS says of who may send for a domain.
+//! Checks a domain's SPF, DKIM, DMARC and MX records.
 
 use std::net::SocketAddr;
 
@@ -11,14 +11,14 @@ use marquee_mail::Signer;
 use super::Finding;
 use crate::cli::Failed;
 
-/// Asks a DNS server.
+/// A DNS resolver for mail records.
 pub(super) struct Records(TokioResolver);
 
-/// That there was no answer, which says nothing of the records.
+/// A failed lookup, which says nothing about whether the records exist.
 struct Silent(String);
 
 impl Records {
-    /// Asks the server at this address, or those of this machine.
+    /// Uses the DNS server `dns`, or the system resolver if that is `None`.
     pub(super) fn new(dns: Option<SocketAddr>) -> Result<Self, Failed> {
         let Some(dns) = dns else { return Ok(Self(TokioResolver::builder_tokio()?.build()?)) };
         let connections = [ConnectionConfig::udp(), ConnectionConfig::tcp()].map(|mut connection| {
@@ -30,9 +30,9 @@ impl Records {
         Ok(Self(TokioResolver::builder_with_config(config, TokioRuntimeProvider::default()).build()?))
     }
 
-    /// The data of a name's records; none if there are none.
+    /// Returns a name's records of one type. Empty if there are none.
     async fn look_up(&self, name: &str, kind: RecordType) -> Result<Vec<RData>, Silent> {
-        // The dot keeps this machine's own domain from being tried behind it.
+        // The trailing dot prevents the local search domain from being appended.
         match self.0.lookup(format!("{name}."), kind).await {
             Ok(found) => Ok(found.answers().iter().map(|record| record.data.clone()).collect()),
             Err(error) if error.is_no_records_found() || error.is_nx_domain() => Ok(Vec::new()),
@@ -40,7 +40,7 @@ impl Records {
         }
     }
 
-    /// The texts of a name that begin like this.
+    /// Returns a name's TXT records that start with `begins`.
     async fn texts(&self, name: &str, begins: &str) -> Result<Vec<String>, Silent> {
         let found = self.look_up(name, RecordType::TXT).await?;
         let texts = found.into_iter().filter_map(|data| {
@@ -50,7 +50,7 @@ impl Records {
         Ok(texts.filter(|text| text.to_ascii_lowercase().starts_with(begins)).collect())
     }
 
-    /// Who may send for the domain of the envelope (RFC 7208).
+    /// Checks the SPF record of the envelope domain (RFC 7208).
     pub(super) async fn spf(&self, domain: &str) -> Finding {
         let finding = |right, words: String| Finding::new("SPF", right, words);
         let found = match self.texts(domain, "v=spf1").await {
@@ -75,7 +75,7 @@ impl Records {
         }
     }
 
-    /// The key that receivers check signatures with.
+    /// Checks that the published DKIM key matches the node's.
     pub(super) async fn dkim(&self, signer: Option<&Signer>) -> Finding {
         let finding = |right, words: String| Finding::new("DKIM", right, words);
         let Some(signer) = signer else {
@@ -83,7 +83,7 @@ impl Records {
             return finding(true, words.to_owned());
         };
         let name = signer.record_name();
-        // The version may be left out.
+        // The version tag is optional, so match any record.
         let found = match self.texts(&name, "").await {
             Ok(found) => found,
             Err(Silent(because)) => return finding(false, because),
@@ -109,7 +109,7 @@ impl Records {
         }
     }
 
-    /// What receivers do with what passes neither check: the record of the domain, or of the next one above it (RFC 7489).
+    /// Checks the DMARC policy of the domain or its nearest parent domain that has one (RFC 7489).
     pub(super) async fn dmarc(&self, domain: &str) -> Finding {
         let finding = |right, words: String| Finding::new("DMARC", right, words);
         let mut above = domain;
@@ -138,7 +138,7 @@ impl Records {
         )
     }
 
-    /// Whether what comes back finds a server.
+    /// Checks that the bounce domain has an MX record.
     pub(super) async fn mx(&self, domain: &str) -> Finding {
         match self.look_up(domain, RecordType::MX).await {
             Err(Silent(because)) => Finding::new("returns", false, because),

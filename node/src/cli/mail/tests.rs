@@ -9,7 +9,7 @@ use tokio::net::UdpSocket;
 
 use super::*;
 
-/// A DNS server on this machine that knows these names.
+/// Starts a mock DNS server on loopback with these records.
 async fn serve(names: BTreeMap<String, Vec<RData>>) -> SocketAddr {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = socket.local_addr().unwrap();
@@ -36,7 +36,7 @@ async fn serve(names: BTreeMap<String, Vec<RData>>) -> SocketAddr {
     address
 }
 
-/// A text in parts, as long ones come.
+/// Builds a TXT record split into chunks, as long records are.
 fn text(text: &str) -> RData {
     RData::TXT(TXT::try_new(text.as_bytes().chunks(200)).unwrap())
 }
