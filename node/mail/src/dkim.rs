@@ -1,4 +1,4 @@
-//! The signature by which servers know that a letter is ours (DKIM, RFC 6376; Ed25519 by RFC 8463).
+//! DKIM signatures (RFC 6376; Ed25519 per RFC 8463), which let receivers authenticate our e-mails.
 
 use data_encoding::BASE64;
 use rcgen::{KeyPair, PKCS_ED25519, PKCS_RSA_SHA256, PublicKeyData, SigningKey as _};
@@ -8,7 +8,8 @@ use rsa::pkcs8::{EncodePrivateKey as _, LineEnding};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
-/// What is signed of a letter's head, if it is there: with List-Unsubscribe and List-Unsubscribe-Post, as RFC 8058 asks for.
+/// The headers that are signed if present. RFC 8058 requires `List-Unsubscribe` and `List-Unsubscribe-Post`
+/// to be among them.
 const SIGNED: [&str; 12] = [
     "from",
     "to",
@@ -23,52 +24,52 @@ const SIGNED: [&str; 12] = [
     "list-unsubscribe",
     "list-unsubscribe-post",
 ];
-/// Signed once more than they are there, so that nobody adds another on the way.
+/// Oversigned headers: listed one extra time, so that adding another in transit breaks the signature.
 const ALONE: [&str; 6] = ["from", "to", "subject", "reply-to", "list-unsubscribe", "list-unsubscribe-post"];
-/// How long a line of the signature gets.
+/// The line length at which the signature is folded.
 const LINE: usize = 72;
-/// Shorter keys are believed no more, longer ones do not fit into every DNS.
+/// Receivers distrust shorter keys, and some DNS providers cannot store longer ones.
 const RSA_BITS: usize = 2_048;
 
-/// Signs letters.
+/// Signs e-mails with a DKIM key.
 pub struct Signer {
     domain: String,
     selector: String,
     key: KeyPair,
 }
 
-/// What is no key for letters.
+/// The reason a DKIM key cannot be loaded or generated.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidKey {
-    /// It cannot be read.
+    /// The key cannot be parsed.
     #[error("is no private key in PEM: `marquee mail key` makes one")]
     Pem,
-    /// It is of another kind, which nobody could check.
+    /// The key uses an algorithm that DKIM does not support.
     #[error("is a key of a kind that letters are not signed with: it must be RSA or Ed25519")]
     Kind,
-    /// It could not be made.
+    /// Key generation failed.
     #[error("no key could be made: {0}")]
     Made(String),
 }
 
-/// The kinds of keys.
+/// The algorithm of a DKIM key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyKind {
-    /// What every receiver can check.
+    /// RSA, which every receiver can verify.
     Rsa,
-    /// Shorter, and passed over by some large receivers.
+    /// Ed25519, which is shorter but is ignored by some large receivers.
     Ed25519,
 }
 
 impl Signer {
-    /// A key under the name at which the sender's domain publishes it.
+    /// Loads a private key whose public key `domain` publishes under `selector`.
     ///
     /// # Errors
-    /// When it is no key that letters are signed with.
+    /// If `pem` is not an RSA or Ed25519 private key.
     pub fn new(domain: &str, selector: &str, pem: &str) -> Result<Self, InvalidKey> {
         let unreadable = |_reason| InvalidKey::Pem;
         let key = if pem.contains("BEGIN RSA PRIVATE KEY") {
-            // The library below knows the later form only.
+            // Convert PKCS #1 to PKCS #8, the only format that `KeyPair` reads.
             let key = PrivateKey::from_pkcs1_pem(pem).map_err(|_reason| InvalidKey::Pem)?;
             let pem = key.to_pkcs8_pem(LineEnding::LF).map_err(|_reason| InvalidKey::Pem)?;
             KeyPair::from_pem(&pem).map_err(unreadable)?
@@ -81,13 +82,13 @@ impl Signer {
         Ok(Self { domain: domain.to_owned(), selector: selector.to_owned(), key })
     }
 
-    /// The name of the DNS record that tells the public key.
+    /// Returns the name of the DNS record that publishes the public key.
     #[must_use]
     pub fn record_name(&self) -> String {
         format!("{}._domainkey.{}", self.selector, self.domain)
     }
 
-    /// What that record says.
+    /// Returns the value of that DNS record.
     #[must_use]
     pub fn record(&self) -> String {
         let (kind, key) = match self.kind() {
@@ -101,7 +102,8 @@ impl Signer {
         if PublicKeyData::algorithm(&self.key) == &PKCS_ED25519 { KeyKind::Ed25519 } else { KeyKind::Rsa }
     }
 
-    /// The letter with its signature, at a time in seconds since 1970. Not a byte of the letter changes.
+    /// Returns the unchanged e-mail with a `DKIM-Signature` header prepended. `now_s` is the Unix time in
+    /// seconds.
     pub(super) fn signed(&self, letter: &[u8], now_s: u64) -> Result<Vec<u8>, String> {
         let end = letter.windows(4).position(|bytes| bytes == b"\r\n\r\n").ok_or("a letter has no body")?;
         let (head, body) = (String::from_utf8_lossy(&letter[..end + 2]), &letter[end + 4..]);
@@ -122,7 +124,7 @@ impl Signer {
         );
         let mut data = String::new();
         for (nth, name) in names.iter().enumerate() {
-            // Of what is named again there is none left: that counts as nothing.
+            // A name listed a second time (oversigning) matches no further header and contributes nothing.
             let value =
                 fields.iter().find(|(known, _value)| known == name).filter(|_| !names[..nth].contains(name));
             if let Some((name, value)) = value {
@@ -148,10 +150,10 @@ impl std::fmt::Debug for Signer {
     }
 }
 
-/// Makes a private key, as PEM.
+/// Generates a private key in PEM format.
 ///
 /// # Errors
-/// When the system gives no randomness.
+/// If the system's random number generator fails.
 pub fn new_key(kind: KeyKind) -> Result<Zeroizing<String>, InvalidKey> {
     let made = |error: &dyn std::fmt::Display| InvalidKey::Made(error.to_string());
     match kind {
@@ -166,7 +168,7 @@ pub fn new_key(kind: KeyKind) -> Result<Zeroizing<String>, InvalidKey> {
     }
 }
 
-/// The fields of a letter's head in the form in which they are signed.
+/// Parses an e-mail's headers into relaxed canonical form.
 fn fields(head: &str) -> Vec<(String, String)> {
     let mut fields: Vec<(String, String)> = Vec::new();
     for line in head.split_terminator("\r\n") {
@@ -181,12 +183,13 @@ fn fields(head: &str) -> Vec<(String, String)> {
     fields.into_iter().map(|(name, value)| (name, relaxed(&value))).collect()
 }
 
-/// A field's value with single blanks, and none around it (RFC 6376, 3.4.2).
+/// Canonicalizes a header value: collapses whitespace and trims both ends (RFC 6376, 3.4.2).
 fn relaxed(value: &str) -> String {
     value.split([' ', '\t', '\r', '\n']).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// A body with single blanks, without those at the ends of lines and without empty lines at its end (RFC 6376, 3.4.4).
+/// Canonicalizes a body: collapses whitespace, and removes it at line ends along with trailing empty lines
+/// (RFC 6376, 3.4.4).
 fn relaxed_body(body: &[u8]) -> Vec<u8> {
     let (mut relaxed, mut blank, mut ends) = (Vec::with_capacity(body.len()), false, 0);
     let mut rest = body;
@@ -216,7 +219,7 @@ fn relaxed_body(body: &[u8]) -> Vec<u8> {
 pub(super) mod tests {
     use super::*;
 
-    /// Checks a letter as a receiver does who knows the record: by what arrived alone.
+    /// Verifies a signature as a receiver would, using only the received bytes and the DNS record.
     pub(crate) fn is_sound(letter: &[u8], record: &str) -> bool {
         let text = String::from_utf8_lossy(letter);
         let (head, _body) = text.split_once("\r\n\r\n").unwrap();
@@ -240,7 +243,7 @@ pub(super) mod tests {
         let key = BASE64.decode(record.split_once("p=").unwrap().1.as_bytes()).unwrap();
         let signed = BASE64.decode(tag("b=").as_bytes()).unwrap();
         let is_signed = if record.contains("k=rsa") {
-            // The key stands behind the 24 bytes that say its kind.
+            // Skip the 24-byte prefix that identifies the key's algorithm.
             ring::signature::UnparsedPublicKey::new(&ring::signature::RSA_PKCS1_2048_8192_SHA256, &key[24..])
                 .verify(data.as_bytes(), &signed)
         } else {
@@ -280,7 +283,7 @@ pub(super) mod tests {
         }
     }
 
-    /// Signed by another implementation (dkimpy), with a key of the bytes 0 to 31.
+    /// A signature from another implementation (dkimpy), with the key bytes 0 to 31.
     const SIGNED_ELSEWHERE: &str = "DKIM-Signature: v=1; a=ed25519-sha256; c=relaxed/relaxed; d=example.com;\r\n \
         i=@example.com; q=dns/txt; s=s1; t=1700000000; h=from : to : subject :\r\n \
         list-unsubscribe : list-unsubscribe-post : from;\r\n bh=ntpd1FDasswYNVgGIK1p2Y21Mh1gL97uGdK9g4vaVuM=;\r\n \

@@ -1,4 +1,4 @@
-//! A letter.
+//! An outgoing e-mail and its MIME encoding.
 
 use std::time::SystemTime;
 
@@ -8,53 +8,54 @@ use lettre::message::{Attachment as Part, Mailbox, MultiPart, SinglePart};
 
 use super::post::Unsent;
 
-/// Tells programs that nobody sits there to whom an out-of-office note could go (RFC 3834).
+/// Marks the e-mail as automated, which suppresses out-of-office replies (RFC 3834).
 const AUTO_SUBMITTED: HeaderName = HeaderName::new_from_ascii_str("Auto-Submitted");
 
-/// Where a letter like this can be refused: mail programs show a button for it (RFC 2369).
+/// The unsubscribe URL, for which mail clients show a button (RFC 2369).
 const LIST_UNSUBSCRIBE: HeaderName = HeaderName::new_from_ascii_str("List-Unsubscribe");
-/// What a mail program posts there when the button is pressed (RFC 8058).
+/// The body that a mail client posts to the unsubscribe URL for one-click unsubscribe (RFC 8058).
 const LIST_UNSUBSCRIBE_POST: HeaderName = HeaderName::new_from_ascii_str("List-Unsubscribe-Post");
 
-/// The address that a letter comes back to: complaints often have no more of it than its head.
+/// Repeats the bounce address in a header, because spam complaints often include only the headers.
 const RETURNS_TO: HeaderName = HeaderName::new_from_ascii_str("X-Returns-To");
 
-/// What somebody gets.
+/// An outgoing e-mail.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Letter {
-    /// The address that it goes to.
+    /// The recipient's e-mail address.
     pub to: String,
-    /// What it is known by: a letter that is sent again has the same, and is shown once. Letters, digits and signs.
+    /// The local part of the `Message-ID`, in alphanumerics and punctuation. It stays the same on a retry, so
+    /// mail clients show the e-mail once.
     pub id: String,
-    /// Its subject.
+    /// The subject. Line breaks are replaced with spaces.
     pub subject: String,
-    /// What it says, as plain text.
+    /// The plain-text body.
     pub text: String,
-    /// The same as HTML.
+    /// The HTML body.
     pub html: String,
-    /// What comes with it.
+    /// The attached files.
     pub attachments: Vec<Attachment>,
-    /// Who gets answers, if not the sender.
+    /// The `Reply-To` address, if replies should not go to the sender.
     pub reply_to: Option<String>,
-    /// The address at which letters like this are refused, if they can be.
+    /// The unsubscribe URL, if the recipient can opt out of this kind of e-mail.
     pub unsubscribe: Option<String>,
-    /// Where the letter comes back if it is not delivered, if not to the sender: its envelope's sender.
+    /// The envelope sender, which receives bounces. Defaults to the `From` address.
     pub returns_to: Option<String>,
 }
 
-/// A file.
+/// A file attached to an e-mail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attachment {
-    /// Its name.
+    /// The file name.
     pub name: String,
-    /// Its media type.
+    /// The media type, such as `application/pdf`.
     pub media_type: &'static str,
-    /// What is in it.
+    /// The file's contents.
     pub content: Vec<u8>,
 }
 
 impl Letter {
-    /// The letter as it goes over the wire. Whatever stands in its texts, it has these headers and no others.
+    /// Builds the MIME message. No field value can inject additional headers.
     pub(super) fn written(&self, from: &Mailbox) -> Result<Message, Unsent> {
         let unfit = |error: &dyn std::error::Error| Unsent::Never { because: error.to_string() };
         let to = self.to.parse().map_err(|error: lettre::address::AddressError| unfit(&error))?;
@@ -90,7 +91,7 @@ impl Letter {
     }
 }
 
-/// Whether an address can stand in a header as it is.
+/// Returns whether an e-mail address or URL can be put in a header without escaping.
 fn is_one_word(address: &str) -> bool {
     address.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'<' && byte != b'>')
 }

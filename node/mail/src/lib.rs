@@ -1,13 +1,14 @@
-//! E-mail.
+//! E-mail delivery over SMTP.
 //!
-//! A [`Letter`] is what somebody gets: texts and files. The [`Post`] hands it to the first of its servers that takes it, and tells
-//! whether it is worth trying again. Servers that fail, and domains that refuse all letters, are left out for a while. Who writes, to whom
-//! and when is decided elsewhere; so is how often it is tried.
+//! A [`Letter`] is an outgoing e-mail with its attachments. [`Post`] sends it through the first SMTP server
+//! that accepts it, and reports whether a failure is worth retrying. Circuit breakers temporarily skip
+//! failing servers and recipient domains that reject everything. The caller decides what to send, to whom and
+//! when, and how often to retry.
 //!
-//! What comes back is [`read`](Return::read): that a letter was not delivered, or that its reader complains.
+//! Bounces and spam complaints are parsed by [`read`](Return::read).
 //!
-//! The [`Catcher`] is a mail server that delivers nothing: it shows what was sent, for demos and tests, so that both go the way that
-//! real mail goes.
+//! [`Catcher`] is an SMTP server that displays e-mails instead of delivering them, so that demos and tests
+//! use the same code path as production.
 
 mod catcher;
 mod dkim;

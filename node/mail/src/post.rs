@@ -1,4 +1,4 @@
-//! The servers that take letters.
+//! Sends e-mails through a list of SMTP servers, with failover.
 
 use std::collections::HashMap;
 use std::time::{Duration, SystemTime};
@@ -17,47 +17,48 @@ use super::letter::Letter;
 use crate::dkim::{InvalidKey, Signer};
 use crate::server::{Refusal, Server, Turn};
 
-/// Refusals in a row after which a domain rests, and for how long. Single people mistype their address, also several in a row.
+/// Circuit breaker settings for recipient domains. The threshold is high because several people in a row may
+/// mistype their e-mail address.
 const DOMAIN_BREAKER: BreakerPolicy = BreakerPolicy {
     failures_to_open: 20,
     open_for: Backoff::exponential(Duration::from_secs(60), Duration::from_secs(3_600)),
     probe_timeout: Some(Duration::from_secs(60)),
 };
-/// How many domains that refuse letters are known at a time.
+/// The maximum number of failing domains tracked at a time.
 const DOMAINS_MAX: usize = 10_000;
 
-/// Where letters go.
+/// An SMTP client that signs e-mails and fails over between servers.
 pub struct Post {
     from: Mailbox,
     servers: Vec<Server>,
     signer: Option<Signer>,
-    /// The domains that refused the last letter.
+    /// Circuit breakers of the recipient domains that rejected their most recent e-mail.
     domains: Mutex<HashMap<String, Breaker>>,
 }
 
-/// How letters are sent.
+/// Settings for sending e-mail.
 #[derive(Debug, Clone)]
 pub struct PostOptions {
-    /// From whom: `Marquee <tickets@example.com>`.
+    /// The `From` mailbox, such as `Marquee <tickets@example.com>`.
     pub from: String,
     /// The servers, in the order in which they are tried.
     pub servers: Vec<ServerOptions>,
-    /// How long a server may take with a letter.
+    /// The timeout for sending one e-mail through one server.
     pub timeout: Duration,
-    /// How many letters a server gets at a time.
+    /// The maximum number of concurrent connections per server.
     pub connections: u32,
-    /// With what letters are signed, if not by a server: selector and private key, as PEM.
+    /// The DKIM selector and PEM private key. `None` leaves signing to the SMTP server.
     pub dkim: Option<(String, Zeroizing<String>)>,
 }
 
-/// A mail server.
+/// Settings of one SMTP server.
 #[derive(Clone)]
 pub struct ServerOptions {
-    /// Its address: `smtps://smtp.example.com`, or `smtp://…?tls=required`.
+    /// The server's URL: `smtps://smtp.example.com`, or `smtp://…?tls=required`.
     pub url: String,
-    /// Who we are there, and our password.
+    /// The SMTP user name and password.
     pub credentials: Option<(String, Zeroizing<String>)>,
-    /// How many letters it takes in a second, if that is limited.
+    /// The server's rate limit in e-mails per second, if it has one.
     pub per_second: Option<u32>,
 }
 
@@ -67,58 +68,58 @@ impl std::fmt::Debug for ServerOptions {
     }
 }
 
-/// What does not name a sender or a server.
+/// An invalid sender, server URL or DKIM key in the settings.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidMailbox {
-    /// The sender's address is none.
+    /// The sender is not a valid mailbox.
     #[error(
         "{from:?} is no sender: write an address, or a name and an address: Marquee <tickets@example.com>"
     )]
     From {
-        /// What was written.
+        /// The configured sender.
         from: String,
     },
-    /// The server's address is none.
+    /// A server URL is invalid.
     #[error("{url} is no mail server: {source}")]
     Server {
-        /// What was written.
+        /// The configured URL.
         url: String,
-        /// Why not.
+        /// The parse error.
         source: Error,
     },
-    /// The key cannot be used.
+    /// The DKIM key is invalid.
     #[error("the key of cluster.mail.dkim {0}")]
     Key(#[from] InvalidKey),
 }
 
-/// Why a letter was not sent.
+/// The reason an e-mail was not sent.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unsent {
-    /// No server could take it just now.
+    /// A temporary failure: no server accepted the e-mail, but a retry may succeed.
     #[error("{because}")]
     Now {
-        /// Why.
+        /// The error message.
         because: String,
     },
-    /// No server will ever take it.
+    /// A permanent failure: the e-mail could not be built or signed.
     #[error("{because}")]
     Never {
-        /// Why.
+        /// The error message.
         because: String,
     },
-    /// There is no such mailbox.
+    /// The recipient's mailbox does not exist.
     #[error("{because}")]
     NoMailbox {
-        /// What the server says.
+        /// The server's reply.
         because: String,
     },
 }
 
 impl Post {
-    /// Nothing is connected yet.
+    /// Creates the client without connecting to any server.
     ///
     /// # Errors
-    /// When the sender or a server cannot be what it is said to be.
+    /// If the sender, a server URL or the DKIM key is invalid.
     pub fn new(options: &PostOptions) -> Result<Self, InvalidMailbox> {
         let invalid = |_no_mailbox| InvalidMailbox::From { from: options.from.clone() };
         let from: Mailbox = options.from.parse().map_err(invalid)?;
@@ -140,11 +141,12 @@ impl Post {
         Ok(Self { from, servers, signer: signer.transpose()?, domains: Mutex::default() })
     }
 
-    /// Sends a letter by the first server that works and has room by its rate. If the answer of one is lost, the next one may send it as
-    /// well; both have the same name then, by which mail programs show one.
+    /// Sends an e-mail through the first server that is healthy and within its rate limit. If a server's
+    /// reply is lost, the next server may send the e-mail too. Both copies have the same `Message-ID`, so
+    /// mail clients show only one.
     ///
     /// # Errors
-    /// Whether it is worth trying again.
+    /// The variant indicates whether a retry may succeed.
     pub async fn send(&self, letter: &Letter) -> Result<(), Unsent> {
         let message = letter.written(&self.from)?;
         let never = |because: String| Unsent::Never { because };
@@ -171,7 +173,7 @@ impl Post {
         })
     }
 
-    /// Each server is tried once; while all that work have had their share of this second, the letter waits.
+    /// Tries each server at most once. Waits while all healthy servers are at their rate limit.
     async fn hand_over(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), Refusal> {
         let mut left: Vec<&Server> = self.servers.iter().collect();
         let mut refusal = Refusal::Server("no mail server works just now".to_owned());
@@ -198,7 +200,7 @@ impl Post {
                             because
                         }
                         Err(Refusal::Server(because)) => {
-                            // What one says of the letter counts more than that another is away.
+                            // A rejection of this e-mail is more informative than another server's outage.
                             if !matches!(refusal, Refusal::Letter(_)) {
                                 refusal = Refusal::Server(format!("{}: {because}", server.name));
                             }
@@ -213,8 +215,8 @@ impl Post {
         }
     }
 
-    /// Waits until a server works; tells how many letters are sent within about a second. Whoever begins with more keeps others waiting
-    /// that are more urgent.
+    /// Waits until a server is available, then returns how many e-mails can be sent in about one second.
+    /// Starting more sends than that delays more urgent e-mails.
     pub async fn room(&self) -> usize {
         loop {
             let (now, mut back) = (Instant::now(), None::<Instant>);
@@ -237,15 +239,16 @@ impl Post {
         self.servers.iter().all(Server::is_down)
     }
 
-    /// How long no letter should go to an address, because its domain refused all the last ones. Who is told none tries, and finds out
-    /// for the others.
+    /// Returns how long to delay e-mails to `to` because its domain's circuit breaker is open. A caller that
+    /// gets `None` should send, because its attempt may be the breaker's probe.
     #[must_use]
     pub fn rest_of(&self, to: &str) -> Option<Duration> {
         let (now, domain) = (Instant::now(), to.rsplit_once('@')?.1.to_ascii_lowercase());
         self.domains.lock().get_mut(&domain)?.begin(now).err()
     }
 
-    /// Notes whether a domain takes letters. That a server of ours is away says nothing of it.
+    /// Records the outcome in the recipient domain's circuit breaker. An outage of our own SMTP server does
+    /// not count.
     fn note(&self, domain: String, sent: &Result<(), Refusal>) {
         let mut domains = self.domains.lock();
         match sent {
@@ -263,7 +266,8 @@ impl Post {
         }
     }
 
-    /// Connects to each server and signs in, without sending anything. Tells what each said, by its address.
+    /// Connects and authenticates to each server without sending anything. Returns each server's URL and
+    /// result.
     pub async fn check(&self) -> Vec<(String, Result<(), String>)> {
         let mut said = Vec::with_capacity(self.servers.len());
         for server in &self.servers {
@@ -318,7 +322,7 @@ mod tests {
     #[tokio::test]
     async fn a_letter_arrives_as_it_was_written_by_the_first_server_that_is_there() {
         let catcher = Catcher::start().await.unwrap();
-        // Nobody listens there any more.
+        // The listener is dropped, so connections to this port are refused.
         let gone = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
         let post = Post::new(&options(&[format!("smtp://{gone}"), catcher.smtp_url()])).unwrap();
         post.send(&letter("zoe@example.org")).await.unwrap();
@@ -364,7 +368,7 @@ mod tests {
         assert!(Post::new(&PostOptions { from: "Marquee".to_owned(), ..options(&[]) }).is_err());
     }
 
-    /// Sends so many letters at the same time; tells what failed.
+    /// Sends `letters` e-mails concurrently and returns the errors.
     async fn send_all(post: &Post, letters: usize) -> Vec<Unsent> {
         let sent = (0..letters).map(|nth| async move {
             let id = format!("msg_{nth}");
@@ -387,7 +391,7 @@ mod tests {
         let all: std::collections::BTreeSet<_> = taken.iter().flatten().collect();
         assert_eq!((taken[0].len() + taken[1].len(), all.len()), (40, 40));
 
-        // It is left out, and found again when it works.
+        // The failed server is skipped until its cooldown ends, then used again.
         first.mend(1_000);
         assert_eq!(send_all(&post, 5).await, []);
         assert_eq!(first.taken.lock().len(), 17);

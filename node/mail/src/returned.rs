@@ -1,32 +1,34 @@
-//! What comes back: delivery reports (RFC 3464) and complaints (RFC 5965).
+//! Parses bounces (delivery status notifications, RFC 3464) and spam complaints (RFC 5965).
 //!
-//! Only a report counts that a mail server wrote in one of these forms. Whatever else comes to the address is somebody's answer, such as
-//! an out-of-office note.
+//! Only reports in these two formats count. Anything else that reaches the bounce address, such as an
+//! out-of-office reply, is ignored.
 
 use mail_parser::{Message, MessageParser, MimeHeaders as _};
 
 use crate::server::enhanced;
 
-/// Kinds of complaints by which somebody does not want such letters. Others say that it was no spam, or that a signature is wrong.
+/// Feedback types that mean the recipient does not want these e-mails. Other types report, for example, "not
+/// spam" or an invalid signature.
 const COMPLAINTS: [&str; 4] = ["abuse", "fraud", "opt-out", "opt-out-list"];
 
-/// What came back of a letter.
+/// A bounce or spam complaint about a sent e-mail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Return {
-    /// It was not delivered, and will not be.
+    /// Delivery failed and will not be retried.
     Bounced {
-        /// What the last server said.
+        /// The diagnostic from the last server.
         because: String,
-        /// Whether the next letter would come back as well: there is no such mailbox, or no such domain.
+        /// Whether this is a hard bounce: the mailbox or domain does not exist, so later e-mails would bounce
+        /// too.
         is_lasting: bool,
     },
-    /// Its reader complains, and wants no more of the kind.
+    /// The recipient reported the e-mail as unwanted.
     Complaint,
 }
 
 impl Return {
-    /// Reads a message that came to where letters come back. None for notes that it is late, or was handed on, and for all that is no
-    /// report.
+    /// Parses a message sent to the bounce address. Returns `None` for delay and relay notices, and for
+    /// anything that is not a report.
     #[must_use]
     pub fn read(message: &[u8]) -> Option<Self> {
         let message = MessageParser::default().parse(message)?;
@@ -43,20 +45,21 @@ impl Return {
         })?;
         let status = value(failed, "status").unwrap_or_default();
         let said = value(failed, "diagnostic-code").unwrap_or_default();
-        // `smtp; 550 5.1.1 …`: the kind of the code says nothing to people.
+        // Strip the diagnostic type from `smtp; 550 5.1.1 …`; it means nothing to a reader.
         let said = said.split_once(';').map_or(said, |(_kind, said)| said).trim();
         let because = if said.is_empty() { format!("status {status}") } else { said.to_owned() };
         Some(Self::Bounced { because, is_lasting: is_lasting(status, said) })
     }
 }
 
-/// Whether nobody will get a letter there. Full mailboxes, and policies against who sends, may change.
+/// Returns whether the bounce is a hard bounce. A full mailbox or a policy against the sender may change, so
+/// neither counts.
 fn is_lasting(status: &str, said: &str) -> bool {
-    // Some servers give no more than 5.0.0, and the code in the words.
+    // Some servers report only status 5.0.0 and put the specific code in the diagnostic text.
     match enhanced(said).or_else(|| enhanced(status)) {
         // 5.1.7 and 5.1.8 are about the sender.
         Some((5, 1, detail)) => !matches!(detail, 7 | 8),
-        // The mailbox is closed; the domain has no server.
+        // The mailbox is disabled, or the domain has no mail server.
         Some((5, 2, 1) | (5, 4, 4)) => true,
         Some((5, 0, _)) | None => {
             let code = said.get(..3).unwrap_or_default();
@@ -66,7 +69,7 @@ fn is_lasting(status: &str, said: &str) -> bool {
     }
 }
 
-/// A part of the report itself; those of letters that are attached do not count.
+/// Returns a top-level `message/*` part of the report. Parts of attached e-mails are ignored.
 fn part(message: &Message<'_>, subtype: &str) -> Option<String> {
     let part = message.parts.iter().find(|part| {
         part.content_type().is_some_and(|kind| {
@@ -77,7 +80,7 @@ fn part(message: &Message<'_>, subtype: &str) -> Option<String> {
     Some(String::from_utf8_lossy(part.contents()).into_owned())
 }
 
-/// Fields by their lower-case names, in groups that an empty line ends.
+/// Parses groups of fields separated by empty lines. Field names are lowercased.
 fn groups(text: &str) -> Vec<Vec<(String, String)>> {
     let mut groups: Vec<Vec<(String, String)>> = vec![Vec::new()];
     for line in text.lines() {
@@ -106,7 +109,7 @@ fn value<'f>(fields: &'f [(String, String)], name: &str) -> Option<&'f str> {
 mod tests {
     use super::*;
 
-    /// As Postfix writes it.
+    /// A bounce in the format of Postfix.
     const POSTFIX: &str = r#"Return-Path: <>
 From: MAILER-DAEMON@mx.example.com (Mail Delivery System)
 Subject: Undelivered Mail Returned to Sender
@@ -151,7 +154,7 @@ To: ann@example.org
 --4XyZ.1700000000/mx.example.com--
 "#;
 
-    /// As Exim writes it: the status says nothing, the words do.
+    /// A bounce in the format of Exim: the status is generic and the reason is in the diagnostic text.
     const EXIM: &str = r#"From: Mail Delivery System <Mailer-Daemon@mail.example.com>
 To: bounces+abc@example.com
 X-Failed-Recipients: ann@example.org
@@ -186,7 +189,8 @@ Hello
 --1700000000-eximdsn-42--
 "#;
 
-    /// As Exchange writes it: pages for people, CRLF, and words without the kind's blank.
+    /// A bounce in the format of Exchange: nested text and HTML parts, and no space after the diagnostic
+    /// type.
     const EXCHANGE: &str = r#"From: <postmaster@example.org>
 To: <bounces+abc@example.com>
 MIME-Version: 1.0
@@ -327,7 +331,7 @@ Hello
     fn no_bytes_make_it_panic() {
         let mut state = 0x9e37_79b9_7f4a_7c15_u64;
         let mut random = move |below: usize| {
-            // xorshift64: the same bytes in each run.
+            // xorshift64 with a fixed seed, so that every run is the same.
             state ^= state << 13;
             state ^= state >> 7;
             state ^= state << 17;

@@ -1,5 +1,5 @@
-//! A mail server that takes so many letters and then none, and keeps what it took byte by byte. It knows no mailbox at
-//! `gone.example`.
+//! An SMTP server for tests that accepts a set number of e-mails, stores their exact bytes, and rejects the
+//! rest. It also rejects all recipients at `gone.example`.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 
@@ -10,20 +10,20 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-/// Letters, each with its envelope's sender.
+/// The accepted e-mails, each as envelope sender and raw message.
 pub type Taken = Arc<Mutex<Vec<(String, Vec<u8>)>>>;
 
-/// It runs as long as the runtime does.
+/// A running test server. It stops with the runtime.
 pub struct Scripted {
-    /// As the settings name it.
+    /// The server's URL, in the form that the settings use.
     pub url: String,
-    /// A letter that came twice is there twice.
+    /// The accepted e-mails, including duplicates.
     pub taken: Taken,
     left: Arc<AtomicUsize>,
 }
 
 impl Scripted {
-    /// Starts one on this machine that takes so many letters.
+    /// Starts a server on loopback that accepts `takes` e-mails.
     pub async fn start(takes: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("smtp://{}", listener.local_addr().unwrap());
@@ -32,14 +32,14 @@ impl Scripted {
         tokio::spawn(async move {
             loop {
                 let (stream, _client) = listener.accept().await.unwrap();
-                // A client that is gone ends its own conversation only.
+                // A connection error ends only that connection.
                 tokio::spawn(talk(stream, Arc::clone(&keeps), Arc::clone(&counts)));
             }
         });
         Self { url, taken, left }
     }
 
-    /// Takes letters again.
+    /// Makes the server accept the next `takes` e-mails.
     pub fn mend(&self, takes: usize) {
         self.left.store(takes, Ordering::SeqCst);
     }

@@ -1,4 +1,4 @@
-//! A mail server: when it gets a letter, and what its answer means.
+//! One SMTP server: its rate limit, its circuit breaker and the classification of its replies.
 
 use std::time::Duration;
 
@@ -10,55 +10,55 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-/// Replies by which a server says that there is no such mailbox (RFC 5321, 4.2.3).
+/// Reply codes that mean the mailbox does not exist (RFC 5321, 4.2.3).
 const NO_MAILBOX: [u16; 4] = [501, 550, 551, 553];
-/// Replies about the server itself, or who we are there, whatever letter it is.
+/// Reply codes about the server's state or our authentication, independent of the e-mail.
 const ABOUT_SERVER: [u16; 7] = [421, 432, 454, 530, 534, 535, 538];
-/// Failures in a row after which a server rests, and for how long.
+/// Circuit breaker settings for an SMTP server.
 const BREAKER: BreakerPolicy = BreakerPolicy {
     failures_to_open: 3,
     open_for: Backoff::exponential(Duration::from_secs(15), Duration::from_secs(300)),
     probe_timeout: Some(Duration::from_secs(30)),
 };
 
-/// A mail server.
+/// A connection pool to one SMTP server.
 pub(super) struct Server {
     pub(super) name: String,
     transport: AsyncSmtpTransport<Tokio1Executor>,
     timeout: Duration,
     per_second: Option<u32>,
-    /// Letters on their way at a time; the library's pool only bounds connections that rest.
+    /// Limits concurrent sends. The library's pool limits only idle connections.
     places: Semaphore,
     turns: Mutex<Turns>,
 }
 
-/// When the next letter may go.
+/// The state that determines when the next e-mail may be sent.
 #[derive(Debug)]
 struct Turns {
     breaker: Breaker,
-    /// Not before this instant, by the rate.
+    /// The earliest instant that the rate limit allows.
     next: Instant,
 }
 
-/// Whether a server gets a letter now.
+/// Whether a server may be sent an e-mail now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Turn {
-    /// It does.
+    /// Send now.
     Now,
-    /// By its rate, at this instant.
+    /// Rate limited until this instant.
     At(Instant),
-    /// Not until it is tried again: it has failed.
+    /// The circuit breaker is open.
     Rests,
 }
 
-/// Why a server did not take a letter.
+/// The reason a server did not accept an e-mail.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// There is no such mailbox.
+    /// The recipient's mailbox does not exist.
     NoMailbox(String),
-    /// It does not take this letter, or not now.
+    /// The server rejected this e-mail, temporarily or permanently.
     Letter(String),
-    /// It takes none, or does not answer.
+    /// The server rejects all e-mails or is unreachable.
     Server(String),
 }
 
@@ -74,10 +74,11 @@ impl Server {
         Self { name, transport, timeout, per_second, places: Semaphore::new(connections as usize), turns }
     }
 
-    /// How many letters it takes within about a second; none while it rests, and one to find out whether it is back.
+    /// Returns how many e-mails the server accepts in about one second. After a cooldown that is 1, for the
+    /// probe.
     ///
     /// # Errors
-    /// Until when it rests.
+    /// The end of the cooldown, while the circuit breaker is open.
     pub(super) fn room(&self, now: Instant) -> Result<usize, Instant> {
         let breaker = &self.turns.lock().breaker;
         match breaker.retry_after(now) {
@@ -92,7 +93,7 @@ impl Server {
         self.turns.lock().breaker.state() != BreakerState::Closed
     }
 
-    /// Takes a turn, if there is one now.
+    /// Claims a send slot if the rate limit and the circuit breaker allow one now.
     pub(super) fn turn(&self, now: Instant) -> Turn {
         let mut turns = self.turns.lock();
         if turns.breaker.retry_after(now).is_some() {
@@ -110,15 +111,15 @@ impl Server {
         }
     }
 
-    /// Hands it a letter.
+    /// Sends an e-mail and records the outcome in the circuit breaker.
     pub(super) async fn send(&self, envelope: &Envelope, letter: &[u8]) -> Result<(), Refusal> {
-        // It is never closed.
+        // The semaphore is never closed.
         let _place = self.places.acquire().await;
-        // It may have failed for others meanwhile.
+        // The breaker may have opened while this send waited for a connection.
         if self.turns.lock().breaker.state() == BreakerState::Open {
             return Err(Refusal::Server("it is left out for a while".to_owned()));
         }
-        // The library's own limit ends with the connection.
+        // The library's own timeout covers only connecting.
         let sent = tokio::time::timeout(self.timeout, self.transport.send_raw(envelope, letter)).await;
         let sent = match sent {
             Ok(Ok(_taken)) => Ok(()),
@@ -133,7 +134,7 @@ impl Server {
         sent
     }
 
-    /// Connects and signs in, and sends nothing.
+    /// Connects and authenticates without sending anything.
     pub(super) async fn check(&self) -> Result<(), String> {
         match tokio::time::timeout(self.timeout, self.transport.test_connection()).await {
             Ok(Ok(true)) => Ok(()),
@@ -147,11 +148,13 @@ impl Server {
 fn refusal(error: &Error) -> Refusal {
     let because = error.to_string();
     let Some(code) = error.status() else {
-        // The library itself may refuse a letter that the server could not take; all else is the connection.
+        // A client error means that the library rejected an e-mail the server cannot handle. Any other error
+        // is a connection failure.
         return if error.is_client() { Refusal::Letter(because) } else { Refusal::Server(because) };
     };
     let code = code.to_string().parse().unwrap_or_default();
-    // Enhanced codes (RFC 3463): x.3 is about the server's own state, 5.7 about whether we may send, 5.1.7 and 5.1.8 about the sender.
+    // Enhanced status codes (RFC 3463): x.3 is about the server's state, 5.7 about permission to send, 5.1.7
+    // and 5.1.8 about the sender.
     let said = enhanced(&because);
     match said {
         Some((_class, 3, _detail)) => Refusal::Server(because),
@@ -163,7 +166,7 @@ fn refusal(error: &Error) -> Refusal {
     }
 }
 
-/// The first enhanced status code in a text: `5.1.1`.
+/// Returns the first enhanced status code in `text`, such as `5.1.1`.
 pub(super) fn enhanced(text: &str) -> Option<(u8, u16, u16)> {
     text.split(|char: char| !(char.is_ascii_digit() || char == '.')).find_map(|word| {
         let mut numbers = word.trim_end_matches('.').split('.');

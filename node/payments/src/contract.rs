@@ -1,4 +1,4 @@
-//! What every gateway promises, as tests that each adapter passes with a server of its own behind it.
+//! Contract tests that every gateway adapter must pass against its own test server.
 
 use axum::http::HeaderMap;
 use bytes::Bytes;
@@ -9,7 +9,7 @@ use super::{
     Refund, RefundId, RefundRequest, RefundStatus, WebhookError,
 };
 
-/// An adapter with a gateway behind it. The gateway knows no payment yet.
+/// An adapter connected to a test gateway that has no payments yet.
 pub(super) trait Bench {
     const PAYING: &str;
     const DECLINED: &str;
@@ -18,7 +18,7 @@ pub(super) trait Bench {
 
     fn gateway(&self) -> &dyn PaymentGateway;
 
-    /// The genuine webhook that says `intent` has succeeded, and when it was signed.
+    /// Returns a validly signed webhook for the success of `intent`, and its signing time.
     async fn webhook(&self, intent: &Intent) -> (HeaderMap, Bytes, Timestamp);
 }
 

@@ -1,13 +1,13 @@
-//! Currencies as gateways and people write them.
+//! Currency code validation and amount formatting.
 
 use marquee_texts::currency::exponent;
 
-/// Whether this has the shape of an ISO 4217 code.
+/// Returns whether `currency` has the form of an ISO 4217 code.
 pub(super) fn is_code(currency: &str) -> bool {
     currency.len() == 3 && currency.bytes().all(|byte| byte.is_ascii_uppercase())
 }
 
-/// An amount for people: `EUR 25.00`, `JPY 500`. Amounts below zero do not occur.
+/// Formats a non-negative amount for display: `EUR 25.00`, `JPY 500`.
 pub(super) fn display(minor: i64, currency: &str) -> String {
     let digits = exponent(currency);
     let unit = 10_i64.pow(digits);

@@ -1,4 +1,4 @@
-//! The trait that every gateway implements, and the words it speaks.
+//! The trait that every gateway implements, and its request, response and error types.
 
 use std::{fmt, time::Duration};
 
@@ -7,71 +7,75 @@ use futures_util::future::BoxFuture;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The answer to a call: a boxed future, so that gateways can be held as `Arc<dyn PaymentGateway>`.
+/// The result of a gateway call. The future is boxed so that gateways can be used as
+/// `Arc<dyn PaymentGateway>`.
 pub type Answer<'a, T> = BoxFuture<'a, Result<T, GatewayError>>;
 
-/// A service that moves money. Every call is bounded by the adapter's own deadline and may be repeated with the same key.
+/// A payment provider. Every call is bounded by the adapter's deadline and may be retried with the same
+/// idempotency key.
 pub trait PaymentGateway: Send + Sync + 'static {
-    /// The adapter's name in logs and metrics.
+    /// Returns the adapter's name for logs and metrics.
     fn name(&self) -> &'static str;
 
-    /// Creates and confirms a payment intent. A repeat with the same key returns the same intent and takes no money
-    /// twice; a repeat with the same key and another body is refused. A declined card is an answer
+    /// Creates and confirms a payment intent. A retry with the same key returns the same intent and does not
+    /// charge twice. Reusing the key with a different body is rejected. A declined card is a result
     /// ([`IntentStatus::Failed`]), not an error.
     fn charge(&self, request: ChargeRequest) -> Answer<'_, Intent>;
 
-    /// The intent as it stands.
+    /// Returns the current state of an intent.
     fn intent(&self, intent: IntentId) -> Answer<'_, Intent>;
 
-    /// The intent of an order, for when the answer to its charge was lost; a succeeded one wins if there are several.
-    /// `None` means "not seen (yet)" and never proves that no charge is under way: a gateway's search may lag.
-    /// Repeating [`charge`](Self::charge) with the same key is the sure way while the payment is still wanted, and not a day
-    /// later: gateways forget keys.
+    /// Searches for an order's intent, for use when the response to its charge was lost. Prefers a succeeded
+    /// intent if there are several.
+    ///
+    /// `None` does not prove that there is no charge, because a gateway's search may lag. While the payment
+    /// is still wanted, retrying [`charge`](Self::charge) with the same key is the reliable way, but only
+    /// within a day, because gateways expire idempotency keys.
     fn find(&self, order: String) -> Answer<'_, Option<Intent>>;
 
-    /// How long a charge may stay unseen by [`find`](Self::find) after it was asked for.
+    /// Returns how long a new charge may remain invisible to [`find`](Self::find).
     fn search_lag(&self) -> Duration;
 
-    /// Gives back some or all of what an intent captured, never more. A repeat with the same key shows the same refund, but not
-    /// a day later: then [`find_refund`](Self::find_refund) comes first.
+    /// Refunds up to the amount that an intent captured. A retry with the same key returns the same refund,
+    /// but only within a day. After that, call [`find_refund`](Self::find_refund) first.
     fn refund(&self, request: RefundRequest) -> Answer<'_, Refund>;
 
-    /// The refund of an intent that was asked for with a key; `None` if there is none, which is certain for every call that was
-    /// answered or given up.
+    /// Returns the intent's refund with the given idempotency key. `None` is definitive for any refund call
+    /// that has returned or timed out.
     fn find_refund(&self, intent: IntentId, key: String) -> Answer<'_, Option<Refund>>;
 
-    /// The refund as it stands.
+    /// Returns the current state of a refund.
     fn refund_status(&self, refund: RefundId) -> Answer<'_, Refund>;
 
-    /// Cancels an intent that has not settled. If it settled first, nothing changes and the answer shows how: the caller
-    /// must look at the status, which may be [`IntentStatus::Succeeded`].
+    /// Cancels an intent that has not settled. If it has already settled, returns it unchanged, so the caller
+    /// must check the status, which may be [`IntentStatus::Succeeded`].
     fn cancel_intent(&self, intent: IntentId) -> Answer<'_, Intent>;
 
-    /// A dispute as it stands.
+    /// Returns the current state of a dispute.
     fn dispute(&self, _dispute: DisputeId) -> Answer<'_, Dispute> {
         Box::pin(async { Err(GatewayError::refused("not_offered", "this gateway has no disputes")) })
     }
 
-    /// What happened since then, as webhooks told it or should have; in any order. `after` is [`next`](EventPage::next) of the page
-    /// before.
+    /// Lists the events since the given time, in any order, whether or not their webhooks arrived. `after` is
+    /// the [`next`](EventPage::next) cursor of the previous page.
     fn events(&self, _since: Timestamp, _after: Option<EventId>) -> Answer<'_, EventPage> {
         Box::pin(async {
             Err(GatewayError::refused("not_offered", "this gateway does not tell what happened"))
         })
     }
 
-    /// Makes a domain known where the form is shown; wallets are offered only there.
+    /// Registers a domain that displays the payment form. Wallets are offered only on registered domains.
     fn register_domain(&self, _domain: String) -> Answer<'_, DomainStatus> {
         Box::pin(async { Err(GatewayError::refused("not_offered", "this gateway needs to know no domains")) })
     }
 
-    /// The gateway's form for the means of payment, if it has one that a page can show.
+    /// Returns the gateway's embeddable payment form, if it has one.
     fn form(&self, _amount: &Money) -> Option<PaymentForm> {
         None
     }
 
-    /// Verifies a webhook's signature and freshness against `now`, then reads its events. Events that are not about
-    /// payments of ours are left out. Duplicates are the caller's to drop, by [`GatewayEvent::id`].
+    /// Verifies a webhook's signature and its timestamp against `now`, then parses its events. Omits events
+    /// about payments that Marquee did not create. The caller must deduplicate by [`GatewayEvent::id`].
     fn webhook(
         &self,
         headers: &HeaderMap,
@@ -80,7 +84,7 @@ pub trait PaymentGateway: Send + Sync + 'static {
     ) -> Result<Vec<GatewayEvent>, WebhookError>;
 }
 
-/// Defines ids that a gateway issues and we only carry around.
+/// Defines opaque ids issued by a gateway.
 macro_rules! gateway_ids {
     ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {$(
         $(#[$doc])*
@@ -89,12 +93,12 @@ macro_rules! gateway_ids {
         pub struct $name(String);
 
         impl $name {
-            /// Takes an id over from a gateway's answer or from storage.
+            /// Wraps an id from a gateway response or from storage.
             pub fn new(id: impl Into<String>) -> Self {
                 Self(id.into())
             }
 
-            /// The id as the gateway wrote it.
+            /// Returns the id as the gateway issued it.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -113,49 +117,48 @@ gateway_ids! {
     IntentId,
     /// A refund's id at its gateway.
     RefundId,
-    /// An event's id at its gateway: the same in every delivery of it.
+    /// An event's id at its gateway, the same in every delivery.
     EventId,
     /// A dispute's id at its gateway.
     DisputeId,
 }
 
-/// An amount in minor units of its currency, as ISO 4217 counts them (JPY 500 is ¥500, USD 500 is $5.00).
+/// An amount in the ISO 4217 minor units of its currency (JPY 500 is ¥500, USD 500 is $5.00).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Money {
-    /// Minor units.
+    /// The amount in minor units.
     pub minor: i64,
-    /// ISO 4217 code in capitals, `EUR`.
+    /// The uppercase ISO 4217 code, such as `EUR`.
     pub currency: String,
 }
 
-/// The [method](ChargeRequest::method) of who chooses how to pay on a page of the gateway.
+/// The [method](ChargeRequest::method) that sends the customer to the gateway's hosted payment page.
 pub const HOSTED: &str = "hosted";
 
-/// A gateway's own form for the means of payment, shown within a page. What is typed there goes to the gateway, which gives a
-/// token for it: the [method](ChargeRequest::method).
+/// A gateway's payment form, embedded in a page. The payment details go directly to the gateway, which
+/// returns a token to use as the [method](ChargeRequest::method).
 ///
-/// Its script defines a function that is used as that of Stripe.js: `elements`, `create("payment")`, `submit` and
-/// `createConfirmationToken`.
+/// Its script defines a function with the same interface as Stripe.js: `elements`, `create("payment")`,
+/// `submit` and `createConfirmationToken`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PaymentForm {
-    /// The address of its script.
+    /// The URL of the form's script.
     pub script: String,
     /// The name of the function that the script defines.
     pub function: &'static str,
-    /// The key that the function is called with; anybody may know it.
+    /// The publishable key to pass to the function.
     pub key: String,
-    /// How much will be charged, in the gateway's own units.
+    /// The amount to charge, in the gateway's units.
     pub amount: i64,
-    /// The currency in small letters.
+    /// The lowercase currency code.
     pub currency: String,
-    /// Means of payment that are not offered, as the gateway calls them.
+    /// The payment methods to hide, by the gateway's names.
     pub excluded: &'static [&'static str],
-    /// From where the page must be allowed to load scripts and frames, and where it must be allowed to connect: each the sources of a
-    /// content security policy.
+    /// The sources that the page's content security policy must allow.
     pub sources: FormSources,
 }
 
-/// What a page's content security policy must allow for a [`PaymentForm`].
+/// The content security policy sources that a [`PaymentForm`] needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FormSources {
     /// For `script-src`.
@@ -166,25 +169,27 @@ pub struct FormSources {
     pub connections: String,
 }
 
-/// What [`PaymentGateway::charge`] is asked.
+/// The parameters of [`PaymentGateway::charge`].
 #[derive(Clone, PartialEq, Eq)]
 pub struct ChargeRequest {
-    /// The idempotency key: the order's id, or for a further attempt something derived from it. At most 255 characters.
+    /// The idempotency key: the order's id, or a value derived from it for a further attempt. At most 255
+    /// characters.
     pub key: String,
-    /// The order that is paid.
+    /// The id of the order being paid.
     pub order: String,
-    /// How much.
+    /// The amount to charge.
     pub amount: Money,
-    /// The gateway's token for the customer's means of payment: `card_ok` at the sandbox, `ctoken_…` or `pm_…` at Stripe; or [`HOSTED`].
+    /// The gateway's token for the payment method (`card_ok` in the sandbox, `ctoken_…` or `pm_…` at Stripe),
+    /// or [`HOSTED`].
     pub method: String,
-    /// Where the gateway sends its receipt.
+    /// The e-mail address for the gateway's receipt.
     pub email: String,
-    /// Where the gateway's page sends the customer back to; absolute, http or https.
+    /// The absolute HTTP or HTTPS URL to which the gateway's page redirects the customer.
     pub return_url: String,
 }
 
 impl fmt::Debug for ChargeRequest {
-    /// Leaves out what is personal: the e-mail address and the means of payment.
+    /// Omits personal data: the e-mail address and the payment method.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ChargeRequest")
             .field("key", &self.key)
@@ -194,205 +199,207 @@ impl fmt::Debug for ChargeRequest {
     }
 }
 
-/// What [`PaymentGateway::refund`] is asked.
+/// The parameters of [`PaymentGateway::refund`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefundRequest {
-    /// The idempotency key of this refund; also what its events name it by.
+    /// The refund's idempotency key, which also identifies it in events.
     pub key: String,
-    /// The order the money belongs to, so that the refund's events find their way home.
+    /// The id of the order, so that the refund's events can be routed to it.
     pub order: String,
     /// The intent that captured the money.
     pub intent: IntentId,
-    /// How much of it goes back.
+    /// The amount to refund.
     pub amount: Money,
-    /// Why, in our own words; kept by the gateway for the people who look there.
+    /// A free-text reason, which the gateway stores for its dashboard.
     pub reason: String,
 }
 
-/// A payment, as its gateway sees it.
+/// A payment intent: the gateway's record of a payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Intent {
     /// The gateway's id.
     pub id: IntentId,
-    /// The order it pays.
+    /// The id of the order being paid.
     pub order: String,
-    /// What was asked for.
+    /// The requested amount.
     pub amount: Money,
-    /// How far it has come.
+    /// The payment's status.
     pub status: IntentStatus,
 }
 
-/// How far a payment has come. `Succeeded`, `Failed` and `Canceled` are final.
+/// The status of a payment. `Succeeded`, `Failed` and `Canceled` are final.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IntentStatus {
-    /// The gateway is at work, or the money is authorised and not captured: ask later.
+    /// The payment is being processed, or is authorized but not captured. Poll again later.
     Processing,
-    /// The customer has to approve at this address.
+    /// The customer must approve the payment.
     RequiresAction {
-        /// A page of the gateway.
+        /// The URL of the gateway's approval page.
         url: String,
     },
-    /// The money is ours.
+    /// The money was captured.
     Succeeded,
-    /// No money moved, and none will under this intent.
+    /// The payment failed. This intent will never move money.
     Failed {
-        /// The gateway's code, `card_declined`.
+        /// The gateway's error code, such as `card_declined`.
         code: String,
-        /// The gateway's words for the customer.
+        /// The gateway's message for the customer.
         message: String,
     },
-    /// Called off before any money moved.
+    /// The payment was canceled before any money moved.
     Canceled,
 }
 
-/// A refund, as its gateway sees it.
+/// The gateway's record of a refund.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refund {
     /// The gateway's id.
     pub id: RefundId,
-    /// The intent whose money goes back.
+    /// The intent being refunded.
     pub intent: IntentId,
-    /// The key it was asked under; `None` when it was made in the gateway's own dashboard.
+    /// The idempotency key; `None` if the refund was made in the gateway's dashboard.
     pub key: Option<String>,
-    /// How much.
+    /// The refunded amount.
     pub amount: Money,
-    /// How far it has come.
+    /// The refund's status.
     pub status: RefundStatus,
 }
 
-/// How far a refund has come. `Succeeded` may still turn into `Failed`: a bank can send money back days later.
+/// The status of a refund. `Succeeded` can still become `Failed`, because a bank may return the money days
+/// later.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RefundStatus {
-    /// Under way.
+    /// The refund is in progress.
     Pending,
-    /// Sent to the customer.
+    /// The money was sent to the customer.
     Succeeded,
-    /// It did not work, and the money is still ours to give back.
+    /// The refund failed, and the customer is still owed the money.
     Failed {
-        /// The gateway's code.
+        /// The gateway's error code.
         code: String,
     },
 }
 
-/// A buyer's objection to a payment at their bank.
+/// A dispute (chargeback) that a buyer raised with their bank.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dispute {
     /// The gateway's id.
     pub id: DisputeId,
-    /// The payment.
+    /// The disputed payment.
     pub intent: IntentId,
-    /// How much of it.
+    /// The disputed amount.
     pub amount: Money,
-    /// How far it has come.
+    /// The dispute's status.
     pub status: DisputeStatus,
 }
 
-/// How far a dispute has come.
+/// The status of a dispute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DisputeStatus {
-    /// The bank only asks: no money moved, and perhaps none will.
+    /// The bank has made an inquiry. No money has moved, and none may.
     Inquiry,
-    /// The money was taken back for now.
+    /// The money was withdrawn pending a decision.
     Open,
-    /// The money is ours.
+    /// Decided for the seller, who keeps the money.
     Won,
-    /// The money is the buyer's.
+    /// Decided for the buyer, who keeps the money.
     Lost,
 }
 
-/// Things that happened.
+/// One page of a gateway's event list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventPage {
-    /// Those that are about payments of ours.
+    /// The events about payments that Marquee created.
     pub events: Vec<GatewayEvent>,
-    /// Where the next page begins; none after the last.
+    /// The cursor of the next page; `None` on the last page.
     pub next: Option<EventId>,
 }
 
-/// Which wallets are offered at a domain, each with what is missing if it is not.
+/// The availability of payment wallets on a domain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DomainStatus {
-    /// The domain.
+    /// The domain name.
     pub domain: String,
-    /// By the wallet's name.
+    /// Each wallet's name, with the reason if it is unavailable.
     pub wallets: Vec<(&'static str, Result<(), String>)>,
 }
 
-/// Something that happened at the gateway.
+/// An event reported by a gateway.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GatewayEvent {
-    /// The same in every delivery of this event.
+    /// The event's id, the same in every delivery.
     pub id: EventId,
-    /// The payment it is about.
+    /// The payment that the event concerns.
     pub intent: IntentId,
-    /// The order it is about; `None` when the gateway's event does not name it (a refund made in its dashboard): ask
-    /// [`PaymentGateway::intent`].
+    /// The id of the order. `None` if the event does not name it, as for a refund made in the gateway's
+    /// dashboard; get it from [`PaymentGateway::intent`] then.
     pub order: Option<String>,
-    /// What happened.
+    /// The event's type and payload.
     pub kind: EventKind,
 }
 
-/// What a [`GatewayEvent`] tells.
+/// The payload of a [`GatewayEvent`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EventKind {
-    /// The intent had this status when the event was made; a later event may have overtaken it.
+    /// The intent's status when the event was created. It may be out of date.
     Intent(IntentStatus),
-    /// The refund stood like this when the event was made.
+    /// The refund's state when the event was created.
     Refund(Refund),
-    /// The dispute stood like this when the event was made.
+    /// The dispute's state when the event was created.
     Dispute(Dispute),
 }
 
-/// Why a call brought no answer. Each variant says what happened to the money.
+/// The reason a gateway call failed. Each variant indicates whether money may have moved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GatewayError {
-    /// The request may have been carried out (time-out, connection lost, 5xx). Ask again with the same key.
+    /// The request may have been executed (timeout, lost connection or 5xx). Retry with the same key.
     #[error("the gateway's answer was lost: {reason}")]
     Unknown {
-        /// What was seen.
+        /// The underlying error.
         reason: String,
     },
-    /// No connection: nothing was sent. Ask again later.
+    /// Connecting failed, so nothing was sent. Retry later.
     #[error("the gateway cannot be reached: {reason}")]
     Unreachable {
-        /// What was seen.
+        /// The underlying error.
         reason: String,
     },
-    /// The gateway (429) or [`Guarded`](super::Guarded) asks for fewer calls: nothing was done. Ask again later.
+    /// Rate limited by the gateway (429) or by [`Guarded`](super::Guarded). Nothing was executed. Retry
+    /// later.
     #[error("the gateway takes no more calls at the moment")]
     Busy {
-        /// When to ask again, if that was said.
+        /// How long to wait before retrying, if known.
         retry_after: Option<Duration>,
     },
-    /// The gateway does not accept our credentials: nothing was done. Ask again when an operator has mended them.
+    /// The gateway rejected the credentials. Nothing was executed. Retry after an operator has fixed them.
     #[error("the gateway does not accept our key: {message}")]
     Unauthorized {
-        /// The gateway's words.
+        /// The gateway's error message.
         message: String,
     },
-    /// The gateway understood and said no: nothing was done, and asking again gets the same answer.
+    /// The gateway rejected the request. Nothing was executed, and a retry would fail the same way.
     #[error("the gateway refused ({code}): {message}")]
     Refused {
-        /// A stable code, `idempotency_key_reused`.
+        /// A stable error code, such as `idempotency_key_reused`.
         code: String,
-        /// The gateway's words.
+        /// The gateway's error message.
         message: String,
     },
 }
 
-/// What is known about the fate of a failed call.
+/// The outcome of a failed call, as far as it is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It may have been carried out: ask again with the same key until the answer comes.
+    /// The call may have been executed. Retry with the same key until there is a response.
     Unknown,
-    /// It was not carried out, and may be later: ask again with the same key, or give up, safely.
+    /// The call was not executed. It is safe to retry with the same key or to give up.
     NotDone,
-    /// It was not carried out, and never will be.
+    /// The call was not executed and never will be.
     Refused,
 }
 
 impl GatewayError {
-    /// What is known about the call that failed with this error.
+    /// Returns the outcome of the failed call, as far as it is known.
     pub fn fate(&self) -> Fate {
         match self {
             Self::Unknown { .. } => Fate::Unknown,
@@ -410,24 +417,24 @@ impl GatewayError {
     }
 }
 
-/// Why a webhook was not believed. Nothing of its body may be used.
+/// The reason a webhook was rejected. No part of its body may be used.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
-    /// A header that carries the signature is missing or unreadable.
+    /// A signature header is missing or malformed.
     #[error("the header {0} is missing or malformed")]
     Unsigned(&'static str),
-    /// The signature does not match the body: somebody else sent it, or it was altered on the way.
+    /// The signature does not match: the webhook is forged or was altered in transit.
     #[error("the signature does not match")]
     Forged,
-    /// Signed too long ago, or in the future: perhaps a replay.
+    /// The timestamp is too old or in the future, which may indicate a replay.
     #[error("signed more than {tolerance_s} s away from the present", tolerance_s = super::signature::TOLERANCE.as_secs())]
     Stale,
-    /// Signed by the gateway, and still not what it documents.
+    /// The signature is valid, but the body is not in the documented format.
     #[error("the body is not what the gateway documents")]
     Malformed(#[source] serde_json::Error),
 }
 
-/// Takes an id into a URL's path; refuses what could change the path.
+/// Checks that an id is safe to use as a URL path segment.
 pub(super) fn path_segment(id: &str) -> Result<&str, GatewayError> {
     let clean =
         !id.is_empty() && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));

@@ -1,5 +1,5 @@
-//! A gateway that cannot exhaust the node, nor the node it: bounded calls in flight, a bounded queue, a pace, and a circuit
-//! breaker.
+//! A gateway wrapper that keeps the node and the gateway from overloading each other. It limits concurrent
+//! and queued calls, adapts the call rate, and adds a circuit breaker.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,16 +15,16 @@ use super::{
     WebhookError, pace::Pace,
 };
 
-/// How much a node spends on one gateway.
+/// Limits on a node's calls to one gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardOptions {
-    /// Calls under way at the same time.
+    /// The maximum number of concurrent calls.
     pub in_flight_max: usize,
-    /// Calls that may wait for their turn; one more is answered [`GatewayError::Busy`] at once.
+    /// The maximum number of queued calls. Further calls fail immediately with [`GatewayError::Busy`].
     pub waiting_max: usize,
-    /// Failures in a row that open the breaker.
+    /// The number of consecutive failures that opens the circuit breaker.
     pub failures_to_open: u32,
-    /// How long it stays open before one call probes the gateway.
+    /// How long the breaker stays open before one call probes the gateway.
     pub open_for: Duration,
 }
 
@@ -39,11 +39,12 @@ impl Default for GuardOptions {
     }
 }
 
-/// Any gateway, guarded.
+/// A gateway with a concurrency limit, an adaptive rate limit and a circuit breaker.
 ///
-/// A call first needs a place (`in_flight_max + waiting_max` of them), then its turn, also by the pace, then the breaker's consent. A call
-/// fails for the breaker when the gateway gave no answer; declines, refusals and 429 are answers. Webhooks are only
-/// verified, without any call, and pass at all times.
+/// A call first takes one of `in_flight_max + waiting_max` queue slots, then waits for the concurrency and
+/// rate limits, then passes the breaker. The breaker counts a missing response or a rejected API key as a
+/// failure, but not declines, other rejections or HTTP 429. Verifying a webhook needs no call and is never
+/// limited.
 pub struct Guarded {
     inner: Arc<dyn PaymentGateway>,
     places: Semaphore,
@@ -53,7 +54,7 @@ pub struct Guarded {
 }
 
 impl Guarded {
-    /// Puts a guard around a gateway.
+    /// Wraps `inner` with the given limits.
     pub fn new(inner: Arc<dyn PaymentGateway>, options: GuardOptions) -> Self {
         Self {
             inner,
@@ -68,17 +69,17 @@ impl Guarded {
         }
     }
 
-    /// Where the breaker stands, for metrics and operators.
+    /// Returns the circuit breaker's state, for metrics and operators.
     pub fn breaker(&self) -> BreakerState {
         self.breaker.lock().state()
     }
 
-    /// Waits for a turn, asks the breaker, makes the call and tells the breaker how it ended.
+    /// Makes the call once the limits and the breaker allow it, and records its outcome.
     async fn call<T>(&self, call: Answer<'_, T>) -> Result<T, GatewayError> {
         let Ok(_place) = self.places.try_acquire() else {
             return Err(GatewayError::Busy { retry_after: None });
         };
-        // Never closed, so a turn always comes; the calls before it end by their deadlines.
+        // The wait is bounded because earlier calls have deadlines.
         let _turn = self.turns.acquire().await.expect("the semaphore is never closed");
         let now = Instant::now();
         let turn = self.pace.lock().turn(now);
@@ -166,7 +167,7 @@ impl PaymentGateway for Guarded {
     }
 }
 
-/// A call that the breaker let through. Dropped without an end, because the caller went away, it counts as abandoned.
+/// A call that the breaker allowed. If it is dropped before it ends, it counts as abandoned.
 struct Attempt<'a> {
     breaker: &'a Mutex<Breaker>,
     permit: Option<Permit>,
@@ -214,7 +215,7 @@ mod tests {
     use super::*;
     use crate::{Fate, IntentStatus};
 
-    /// Answers `intent` when the test says how; nothing else is asked of it.
+    /// A gateway whose `intent` returns the results that the test sends it. No other call is supported.
     struct Scripted(tokio::sync::Mutex<mpsc::Receiver<Result<Intent, GatewayError>>>);
 
     impl PaymentGateway for Scripted {
@@ -296,7 +297,7 @@ mod tests {
     async fn refusals_and_rate_limits_are_signs_of_life() {
         let (guarded, answers) = guarded();
         for _ in 0..8 {
-            // They also make the node slower, which is seen elsewhere.
+            // These also lower the call rate, which is tested in `pace`.
             answers.send(Err(GatewayError::Busy { retry_after: None })).await.unwrap();
             answers.send(Err(GatewayError::refused("no", "no"))).await.unwrap();
             assert_eq!(ask(&guarded).await.unwrap_err().fate(), Fate::NotDone);

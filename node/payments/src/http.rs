@@ -1,4 +1,5 @@
-//! The HTTP client of gateways and webhooks: a pool of kept-alive connections, a deadline per call, a bounded answer.
+//! The HTTP client for gateways and webhooks, with connection pooling, a deadline per call and a response
+//! size limit.
 
 use std::time::Duration;
 
@@ -16,23 +17,23 @@ use hyper_util::{
 
 use super::{GatewayError, Secret};
 
-/// No documented answer of a gateway comes near this.
+/// The maximum response size, far above any documented gateway response.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
-/// Below the time after which servers usually close an idle connection themselves.
+/// The idle connection timeout, shorter than that of most servers.
 const IDLE: Duration = Duration::from_secs(30);
 
-/// Sends requests to a gateway or to a webhook's receiver.
+/// Sends requests to a gateway or a webhook endpoint.
 pub(super) struct HttpClient {
     inner: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     deadline: Duration,
 }
 
-/// Connects within so long, with TLS for `https`.
+/// Returns a connector with the given connect timeout. It uses TLS for `https` URLs.
 pub fn connector(connect_timeout: Duration) -> HttpsConnector<HttpConnector> {
     connector_by(GaiResolver::new(), connect_timeout)
 }
 
-/// The same to the addresses that `resolver` has for a name.
+/// Like [`connector`], but resolves host names with `resolver`.
 pub fn connector_by<R>(resolver: R, connect_timeout: Duration) -> HttpsConnector<HttpConnector<R>> {
     let mut tcp = HttpConnector::new_with_resolver(resolver);
     tcp.enforce_http(false);
@@ -47,7 +48,7 @@ pub fn connector_by<R>(resolver: R, connect_timeout: Duration) -> HttpsConnector
         .wrap_connector(tcp)
 }
 
-/// An answer, read to its end.
+/// A response with its complete body.
 pub(super) struct HttpAnswer {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
@@ -55,9 +56,10 @@ pub(super) struct HttpAnswer {
 }
 
 impl HttpClient {
-    /// A client whose calls each end within `deadline`, connecting included.
+    /// Creates a client whose calls each end within `deadline`, including connecting.
     pub(super) fn new(deadline: Duration) -> Self {
-        // A connection that cannot be made fails before the deadline, so that it is known that nothing was sent.
+        // Connecting times out before the deadline, so a connection failure is distinguishable from a request
+        // with an unknown outcome.
         let tls = connector(deadline / 2);
         let inner = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
@@ -66,7 +68,8 @@ impl HttpClient {
         Self { inner, deadline }
     }
 
-    /// Sends one request. Any status is an answer; an error says whether the request can have had an effect.
+    /// Sends one request. Returns `Ok` for any HTTP status. An error indicates whether the request may have
+    /// had an effect.
     pub(super) async fn send(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
         match tokio::time::timeout(self.deadline, self.exchange(request)).await {
             Ok(answer) => answer,
@@ -74,13 +77,13 @@ impl HttpClient {
         }
     }
 
-    /// Sends one request to a gateway. What comes back is 2xx or a refusal (4xx); everything that leaves the fate open or
-    /// asks for patience is an error, for every gateway alike.
+    /// Sends one request to a gateway. Returns `Ok` for a 2xx or a definite 4xx rejection. Rate limiting and
+    /// statuses that leave the outcome unknown become errors, the same for every gateway.
     pub(super) async fn ask(&self, request: Request<Full<Bytes>>) -> Result<HttpAnswer, GatewayError> {
         let answer = self.send(request).await?;
         match answer.status.as_u16() {
             429 => Err(GatewayError::Busy { retry_after: answer.retry_after() }),
-            // 408: it gave up reading us; 424: something behind it failed.
+            // 408: the server timed out reading the request. 424: one of its dependencies failed.
             408 | 424 | 500.. => Err(GatewayError::unknown(format!("status {}", answer.status))),
             200..=299 | 400.. => Ok(answer),
             _ => Err(GatewayError::unknown(format!("status {}, which no gateway uses", answer.status))),
@@ -104,34 +107,35 @@ impl HttpClient {
 }
 
 impl HttpAnswer {
-    /// The body, which cannot be trusted to be what it should be: a proxy may have answered.
+    /// Parses the body as JSON. A parse failure leaves the outcome unknown, because a proxy may have sent the
+    /// response.
     pub(super) fn json<T: serde::de::DeserializeOwned>(&self) -> Result<T, GatewayError> {
         serde_json::from_slice(&self.body)
             .map_err(|error| GatewayError::unknown(format!("status {}, unreadable: {error}", self.status)))
     }
 
-    /// The `Retry-After` header, where it counts seconds.
+    /// Returns the `Retry-After` header if it is a number of seconds.
     pub(super) fn retry_after(&self) -> Option<Duration> {
         let seconds = self.headers.get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
         Some(Duration::from_secs(seconds))
     }
 }
 
-/// Why an adapter cannot be made from its options.
+/// The reason a gateway adapter's options are invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidOptions {
-    /// The base URL has no scheme and host, or has a query.
+    /// The base URL lacks a scheme or host, or has a query.
     #[error("{0:?} is no base URL such as https://api.example.com")]
     BaseUrl(String),
-    /// The API key holds bytes that cannot stand in a header.
+    /// The API key contains bytes that are not allowed in an HTTP header.
     #[error("the API key holds characters that no key has")]
     ApiKey,
-    /// The webhook secret does not have its documented form.
+    /// The webhook secret is not in the documented format.
     #[error(transparent)]
     WebhookSecret(#[from] super::InvalidWebhookSecret),
 }
 
-/// Checks a base URL and takes a slash off its end.
+/// Validates a base URL and removes trailing slashes.
 pub(super) fn base_url(url: &str) -> Result<String, InvalidOptions> {
     let invalid = || InvalidOptions::BaseUrl(url.to_owned());
     let uri: Uri = url.parse().ok().ok_or_else(invalid)?;
@@ -140,7 +144,7 @@ pub(super) fn base_url(url: &str) -> Result<String, InvalidOptions> {
     if usable { Ok(url.trim_end_matches('/').to_owned()) } else { Err(invalid()) }
 }
 
-/// The `Authorization` header of an API key; marked, so that it is not printed.
+/// Builds the `Authorization` header for an API key, marked sensitive so that it is not logged.
 pub(super) fn bearer(key: &Secret) -> Result<HeaderValue, InvalidOptions> {
     let value = HeaderValue::try_from(format!("Bearer {}", key.expose())).ok();
     let mut value = value.ok_or(InvalidOptions::ApiKey)?;
@@ -148,7 +152,7 @@ pub(super) fn bearer(key: &Secret) -> Result<HeaderValue, InvalidOptions> {
     Ok(value)
 }
 
-/// hyper's errors say the interesting part in their sources.
+/// Formats an error with its chain of sources, where hyper puts the useful detail.
 pub fn with_sources(error: &dyn std::error::Error) -> String {
     std::iter::successors(Some(error), |error| error.source())
         .map(ToString::to_string)
@@ -171,7 +175,8 @@ mod tests {
         let client = HttpClient::new(Duration::from_millis(200));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        // Nobody accepts: the kernel completes the handshake and the request is written into the void.
+        // The listener never accepts, but the kernel completes the handshake, so the request is sent and
+        // times out.
         let silent = client.send(get(address)).await;
         assert!(matches!(silent, Err(GatewayError::Unknown { .. })));
         drop(listener);

@@ -1,33 +1,36 @@
-//! Payments: how money is asked for, and how we learn what became of it.
+//! Payment gateway adapters: charges, refunds and their status.
 //!
-//! This crate knows nothing of seats, orders or the ledger. The home's outbox workers call a [`PaymentGateway`] with the
-//! order's id as the idempotency key, at least once, and hand what they hear back to the ledger as commands. The
-//! protocol is the same for every gateway:
+//! This crate does not depend on seats, orders or the ledger. The outbox on a group's leader calls a
+//! [`PaymentGateway`] at least once, with the order's id as the idempotency key, and reports the result to
+//! the ledger as a command. The protocol is the same for every gateway:
 //!
-//! 1. [`charge`](PaymentGateway::charge) creates *and* confirms a payment intent. Its answer may already be final
-//!    (succeeded, failed), may ask the customer to visit a page ([`IntentStatus::RequiresAction`]), or may say
-//!    "later" ([`IntentStatus::Processing`]).
-//! 2. What happens later arrives as signed webhooks, which [`webhook`](PaymentGateway::webhook) verifies and turns into
-//!    [`GatewayEvent`]s. They come early, late, out of order, twice or never: an event is news, not an instruction.
-//! 3. So a poller asks [`intent`](PaymentGateway::intent) about whatever stays open, and
-//!    [`find`](PaymentGateway::find) when even the answer to the charge was lost.
-//! 4. [`refund`](PaymentGateway::refund) gives money back, under its own key, with the same three ways to learn its end.
+//! 1. [`charge`](PaymentGateway::charge) creates *and* confirms a payment intent. The result may be final
+//!    (succeeded or failed), may require the customer to visit a page ([`IntentStatus::RequiresAction`]), or
+//!    may be pending ([`IntentStatus::Processing`]).
+//! 2. Later changes arrive as signed webhooks, which [`webhook`](PaymentGateway::webhook) verifies and parses
+//!    into [`GatewayEvent`]s. They may arrive early, late, out of order, twice or never, so an event is a
+//!    notification, not an instruction.
+//! 3. The caller therefore also polls [`intent`](PaymentGateway::intent) while a payment is open, and uses
+//!    [`find`](PaymentGateway::find) if the response to the charge was lost.
+//! 4. [`refund`](PaymentGateway::refund) returns money under its own idempotency key. Its result also arrives
+//!    by response, webhook or polling.
 //!
-//! Whoever pays in a browser types into the gateway's own [form](PaymentForm), which a page shows, or on a page of the gateway where
-//! that cannot be had.
+//! In a browser, customers enter their payment details in the gateway's embedded [form](PaymentForm), or on
+//! the gateway's hosted page if the form is unavailable.
 //!
-//! Every failed call says what is known about its fate ([`GatewayError::fate`]): *unknown* is asked again with the same
-//! key, *not done* may be tried later, *refused* is final.
+//! Every error reports what is known about the call's outcome ([`GatewayError::fate`]): *unknown* must be
+//! retried with the same key, *not done* may be retried later, and *refused* is final.
 //!
-//! | module | what it is |
+//! | module | contents |
 //! |---|---|
-//! | [`gateway`](PaymentGateway) | the trait and the words it speaks |
-//! | [`sandbox`] | a gateway of our own: an HTTP server with test cards, and its client |
-//! | [`stripe`] | Stripe's payment intents and refunds |
-//! | [`Guarded`] | bounded calls in flight, a pace and a circuit breaker around any of them |
+//! | [`gateway`](PaymentGateway) | the trait and its types |
+//! | [`sandbox`] | the built-in test gateway: an HTTP server with test cards, and its client |
+//! | [`stripe`] | the adapter for Stripe's payment intents and refunds |
+//! | [`Guarded`] | a concurrency limit, rate limit and circuit breaker around any gateway |
 //!
-//! **Invariants.** A call to a gateway ends by its deadline. No lock is held across a call. Card data never passes: the
-//! `method` is a token of the gateway's own. Secrets live in [`Secret`], which cannot be printed.
+//! **Invariants.** Every gateway call has a deadline. No lock is held across a call. Card data never passes
+//! through Marquee: `method` is a token issued by the gateway. Secrets are kept in [`Secret`], which cannot
+//! be printed.
 
 mod currency;
 mod gateway;

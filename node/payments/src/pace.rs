@@ -1,33 +1,34 @@
-//! How many calls a second a gateway bears, found out by what it refuses.
+//! An adaptive rate limiter that learns a gateway's limit from its rejections.
 //!
-//! Gateways allow an account a number of calls a second, and its nodes share it without knowing of each other. So nobody is told
-//! the number: the first refusal makes a node keep a pace, each further one makes it slower, and answers make it faster again.
+//! Gateways limit the calls per second of an account, and the nodes share that limit without coordinating.
+//! The rate is therefore not configured. A node starts limiting after the first rejection, slows down with
+//! each further one, and speeds up with each accepted call.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The pace after the first refusal, in calls a second.
+/// The rate after the first rejection, in calls per second.
 const FIRST: f64 = 100.0;
 const SLOWEST: f64 = 1.0;
-/// Who is that fast again is not held back any more.
+/// The rate at which limiting stops.
 const FASTEST: f64 = 1_000.0;
-/// What a refusal leaves of the pace.
+/// The factor by which a rejection lowers the rate.
 const REFUSED: f64 = 0.7;
-/// By how much each answer quickens the pace: by a tenth in a second.
+/// The rate increase per accepted call, which adds up to about 10 % per second.
 const GAIN: f64 = 0.1;
-/// Refusals of calls that began before the pace was lowered say nothing about it.
+/// How long rejections are ignored after lowering the rate, because those calls started at the old rate.
 const DEAF: Duration = Duration::from_secs(1);
-/// Nobody rests longer, whatever a gateway or a proxy before it says: buyers wait.
+/// The cap on a `Retry-After` from a gateway or proxy, because buyers are waiting.
 const REST_MAX: Duration = Duration::from_secs(60);
-/// A call does not wait longer for its turn: what it is for may be over by then.
+/// The longest time a call waits for the rate limit. After that, it may no longer be needed.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// When calls may begin.
+/// Schedules the start times of calls.
 #[derive(Debug)]
 pub(super) struct Pace {
     per_second: Option<f64>,
-    /// When the next call may begin.
+    /// The earliest start of the next call.
     next: Instant,
     deaf_until: Instant,
 }
@@ -37,7 +38,7 @@ impl Pace {
         Self { per_second: None, next: now, deaf_until: now }
     }
 
-    /// When a call may begin; if that is too far away, how far.
+    /// Reserves a start time for a call. If the wait would exceed `WAIT_MAX`, returns the wait as an error.
     pub(super) fn turn(&mut self, now: Instant) -> Result<Instant, Duration> {
         let turn = self.next.max(now);
         if turn - now > WAIT_MAX {
@@ -49,12 +50,12 @@ impl Pace {
         Ok(turn)
     }
 
-    /// The gateway took a call.
+    /// Records an accepted call.
     pub(super) fn answered(&mut self) {
         self.per_second = self.per_second.map(|pace| pace + GAIN).filter(|per_second| *per_second < FASTEST);
     }
 
-    /// The gateway asked for fewer calls, perhaps for a while.
+    /// Records a rate-limit rejection and its optional `Retry-After`.
     pub(super) fn refused(&mut self, now: Instant, retry_after: Option<Duration>) {
         self.next = self.next.max(now + retry_after.unwrap_or_default().min(REST_MAX));
         if now >= self.deaf_until {
@@ -68,7 +69,8 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// A minute of more calls than a gateway takes; gives how many it took and how many it refused.
+    /// Simulates one minute of overload against a gateway that allows `allowed` calls per second. Returns the
+    /// accepted and rejected counts.
     fn minute(allowed: u32) -> (u32, u32) {
         let begin = Instant::now();
         let mut pace = Pace::new(begin);

@@ -1,20 +1,20 @@
-//! Text that must not be printed.
+//! A string that must not appear in logs.
 
 use std::{fmt, sync::Arc};
 
 use zeroize::Zeroizing;
 
-/// A key or password: `Debug` hides it, and the memory is wiped when the last copy goes.
+/// A key or password. `Debug` hides it, and its memory is zeroed when the last clone is dropped.
 #[derive(Clone)]
 pub struct Secret(Arc<Zeroizing<String>>);
 
 impl Secret {
-    /// Takes a secret over.
+    /// Wraps a secret string.
     pub fn new(text: impl Into<String>) -> Self {
         Self(Arc::new(Zeroizing::new(text.into())))
     }
 
-    /// The text itself, for the one place that needs it.
+    /// Returns the secret in plain text. Call this only where the value is needed.
     pub fn expose(&self) -> &str {
         &self.0
     }

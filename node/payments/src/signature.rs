@@ -1,8 +1,9 @@
-//! Who sent this webhook, and when: HMAC-SHA256 over the body and its time of signing.
+//! Webhook signatures: HMAC-SHA256 over the body and a timestamp.
 //!
-//! [`StandardWebhook`] is the scheme of <https://www.standardwebhooks.com>: the headers `webhook-id`,
-//! `webhook-timestamp` (Unix seconds) and `webhook-signature` (`v1,<base64>`, several separated by spaces while a secret
-//! is being changed), over `id.timestamp.body`. Stripe's own scheme shares the parts below it.
+//! [`StandardWebhook`] implements <https://www.standardwebhooks.com>. It signs `id.timestamp.body` and uses
+//! the headers `webhook-id`, `webhook-timestamp` (Unix seconds) and `webhook-signature` (`v1,<base64>`;
+//! several, separated by spaces, during secret rotation). Stripe's signature scheme shares the helper
+//! functions.
 
 use std::time::Duration;
 
@@ -15,45 +16,47 @@ use zeroize::Zeroizing;
 
 use super::{Secret, WebhookError};
 
-/// How far a signature's time may be from ours, in either direction. Five minutes is what both schemes advise.
+/// The maximum difference between a signature's timestamp and our clock, in either direction. Both schemes
+/// recommend five minutes.
 pub(super) const TOLERANCE: Duration = Duration::from_secs(300);
 
 const ID: &str = "webhook-id";
 const TIMESTAMP: &str = "webhook-timestamp";
 const SIGNATURE: &str = "webhook-signature";
 
-/// The key of a Standard Webhooks sender and its receivers.
+/// The key shared by a Standard Webhooks sender and its receivers.
 pub struct StandardWebhook {
     key: Zeroizing<Vec<u8>>,
 }
 
-/// The secret is not `whsec_` and then base64 of at least 24 bytes.
+/// The secret is not `whsec_` followed by at least 24 bytes in base64.
 #[derive(Debug, thiserror::Error)]
 #[error("a webhook secret is whsec_ followed by base64 of at least 24 bytes")]
 pub struct InvalidWebhookSecret;
 
 impl StandardWebhook {
-    /// Reads a secret of the form `whsec_<base64>`.
+    /// Parses a secret of the form `whsec_<base64>`.
     pub fn new(secret: &Secret) -> Result<Self, InvalidWebhookSecret> {
         let encoded = secret.expose().strip_prefix("whsec_").ok_or(InvalidWebhookSecret)?;
         let key = BASE64.decode(encoded.as_bytes()).ok().filter(|key| key.len() >= 24);
         key.map(|key| Self { key: Zeroizing::new(key) }).ok_or(InvalidWebhookSecret)
     }
 
-    /// The headers that make `body` believable at `now`.
+    /// Returns the signature headers for `body`, with the timestamp `now`.
     pub fn sign(&self, id: &str, body: &[u8], now: Timestamp) -> HeaderMap {
         let timestamp = now.as_second().to_string();
         let tag = mac(&self.key, &[id.as_bytes(), b".", timestamp.as_bytes(), b".", body]).finalize();
         let signature = format!("v1,{}", BASE64.encode(&tag.into_bytes()));
         let mut headers = HeaderMap::with_capacity(4);
         for (name, value) in [(ID, id), (TIMESTAMP, &timestamp), (SIGNATURE, &signature)] {
-            // Ids are ours, numbers and base64 are ASCII: no byte of them is forbidden in a header.
+            // We generate the ids, and digits and base64 are ASCII, so all values are valid in a header.
             headers.insert(name, HeaderValue::from_str(value).expect("visible ASCII"));
         }
         headers
     }
 
-    /// Checks the signature first and its age second, so that nobody without the key learns which was wrong.
+    /// Verifies a webhook. The signature is checked before the timestamp, so a sender without the key learns
+    /// nothing about the timestamp check.
     pub fn verify(&self, headers: &HeaderMap, body: &[u8], now: Timestamp) -> Result<(), WebhookError> {
         let id = text(headers, ID)?;
         let timestamp = text(headers, TIMESTAMP)?;
@@ -76,7 +79,8 @@ impl std::fmt::Debug for StandardWebhook {
     }
 }
 
-/// HMAC-SHA256 over the parts, one after the other. Compare with `verify_slice`, which takes the same time for any tag.
+/// Computes HMAC-SHA256 over the concatenated parts. Compare with `verify_slice`, which runs in constant
+/// time.
 pub(super) fn mac(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
     // HMAC hashes keys that are too long and pads those that are too short.
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
@@ -86,13 +90,13 @@ pub(super) fn mac(key: &[u8], parts: &[&[u8]]) -> Hmac<Sha256> {
     mac
 }
 
-/// Refuses what was signed too far from `now`.
+/// Rejects a timestamp that is too far from `now`.
 pub(super) fn check_fresh(signed_at_s: i64, now: Timestamp) -> Result<(), WebhookError> {
     let fresh = now.as_second().abs_diff(signed_at_s) <= TOLERANCE.as_secs();
     if fresh { Ok(()) } else { Err(WebhookError::Stale) }
 }
 
-/// A header as text.
+/// Returns a header's value as text.
 pub(super) fn text<'a>(headers: &'a HeaderMap, name: &'static str) -> Result<&'a str, WebhookError> {
     headers.get(name).and_then(|value| value.to_str().ok()).ok_or(WebhookError::Unsigned(name))
 }

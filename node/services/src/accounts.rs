@@ -1,4 +1,4 @@
-//! What people do with accounts, below HTTP: who may do what, passwords, tokens, and the commands that follow.
+//! Account operations below HTTP: authorization, passwords, tokens and the resulting commands.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,60 +29,61 @@ use zeroize::Zeroizing;
 use crate::links::{AccountLink, Right};
 use crate::{addresses, choices, telling, webhooks};
 
-/// How many unfinished deletions are read at a time.
+/// The batch size for reading unfinished account deletions.
 const DELETIONS_READ: usize = 20;
-/// Who has been signed in for a year signs in again, however often the session was continued.
+/// The maximum lifetime of a session, one year, regardless of refreshes.
 const SESSION_MAX_MS: u64 = 365 * 24 * 60 * 60 * 1_000;
 
-/// The accounts of the group that this node is home of.
+/// Operations on the accounts of a group that this node leads.
 pub struct Service<'a> {
     pub(crate) replica: &'a Replica,
     tokens: &'a Tokens,
     pub(crate) passwords: &'a Passwords,
-    /// From which the next refresh token of a session is made.
+    /// The key from which a session's next refresh token is derived.
     key: SecretKey,
     lifetimes: Lifetimes,
 }
 
-/// Why something was not done. Unless the words say otherwise, nothing was.
+/// The reason an account operation failed. Nothing was changed unless the variant says otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The accounts refuse.
+    /// The state machine rejected the command.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// The account may not have this password.
+    /// The password does not meet the requirements.
     #[error(transparent)]
     UnfitPassword(#[from] UnfitPassword),
-    /// No account has this e-mail address with this password.
+    /// No account matches this e-mail address and password.
     #[error("the e-mail address or the password is wrong")]
     CredentialsWrong,
-    /// The current password was not told, or another.
+    /// The current password is missing or wrong.
     #[error("the current password is wrong")]
     PasswordWrong,
-    /// The refresh token continues no session, or came a second time, which ended its session.
+    /// The refresh token belongs to no session, or was reused, which ended its session.
     #[error("the refresh token is not valid any more")]
     RefreshInvalid,
-    /// The link to choose a password was used already, or is too old.
+    /// The link has already been used or has expired.
     #[error("the link was used already, or is too old")]
     LinkOver,
-    /// The link was sent for another account than that of who follows it.
+    /// The link belongs to a different account than the caller's.
     #[error("the link is for another account")]
     LinkOfAnother,
-    /// Something of the account's is still to take place. Without its owner nobody could answer for it.
+    /// The account cannot be deleted because it owns an event with upcoming performances, which would be left
+    /// without an organizer.
     #[error("{title:?} is on sale still, or about to take place")]
     Sells {
-        /// The event that has it.
+        /// The event that has upcoming performances.
         event: EventId,
         /// The event's title.
         title: String,
     },
-    /// Who asks may not do this; the words say why.
+    /// The caller is not allowed to do this, for the given reason.
     #[error("{0}")]
     Forbidden(&'static str),
-    /// Passwords could not be hashed or checked.
+    /// Hashing or verifying a password failed.
     #[error(transparent)]
     Passwords(#[from] PasswordError),
-    /// The home has no answer.
+    /// The group failed or did not respond. The change may have been applied.
     #[error(transparent)]
     Replica(#[from] Failure),
 }
@@ -93,54 +94,55 @@ impl From<Broken> for Error {
     }
 }
 
-/// What makes an account.
+/// The data for creating an account.
 #[derive(Debug, Clone)]
 pub struct NewAccount {
     /// The e-mail address.
     pub email: EmailAddress,
     /// The person's name.
     pub name: PersonName,
-    /// Where the person looks for events.
+    /// The postal code near which to look for events.
     pub zip: Option<ZipCode>,
-    /// The password.
+    /// The password in plain text.
     pub password: Password,
 }
 
-/// What changes of an account. What is `None` stays as it is.
+/// Changes to an account. A `None` field is left unchanged.
 #[derive(Debug, Clone, Default)]
 pub struct Patch {
-    /// Another e-mail address; takes the current password.
+    /// A new e-mail address. Requires the current password.
     pub email: Option<EmailAddress>,
-    /// Another name.
+    /// A new name.
     pub name: Option<PersonName>,
-    /// Another postal code, or none.
+    /// A new postal code, or `Some(None)` to remove it.
     pub zip: Option<Option<ZipCode>>,
-    /// Another password; takes the current one.
+    /// A new password. Requires the current one.
     pub password: Option<Password>,
     /// The current password.
     pub current_password: Option<Password>,
-    /// In which language letters are written that somebody's own next address takes, as a BCP 47 tag. Where nobody is written to it is
-    /// empty, and the address changes at once.
+    /// The BCP 47 language tag for the e-mails that confirm a change of one's own e-mail address. Empty if
+    /// e-mail is disabled; the address then changes immediately.
     pub language: String,
 }
 
-/// What who signs in gets.
+/// The tokens of a signed-in session.
 #[derive(Debug, Clone)]
 pub struct SignedIn {
-    /// The access token.
+    /// The signed access token.
     pub access_token: String,
-    /// What it says.
+    /// The access token's claims.
     pub claims: Claims,
-    /// The refresh token.
+    /// The token to exchange for new tokens.
     pub refresh_token: String,
-    /// When the refresh token expires, in milliseconds since 1970.
+    /// The refresh token's expiry time, in Unix milliseconds.
     pub refresh_until_ms: u64,
 }
 
-/// Makes an account with these roles. With a key, a repetition gets the account that was made first.
+/// Creates an account with the given roles. A retry with the same idempotency key returns the original
+/// account.
 ///
 /// # Errors
-/// [`Refusal::EmailTaken`] if somebody has the address; [`Error::UnfitPassword`].
+/// [`Refusal::EmailTaken`] if the e-mail address is in use; [`Error::UnfitPassword`].
 pub async fn create_account(
     replica: &Replica,
     passwords: &Passwords,
@@ -162,8 +164,9 @@ pub async fn create_account(
     Ok(replica.context().account(replica.id(), id).await?.ok_or(Refusal::UnknownAccount)?)
 }
 
-/// Refuses an address that somebody else has in another group than the address's own, or has had since before its domain had one form.
-/// What is in its own group the command sees. A group that does not answer keeps nobody out.
+/// Rejects an e-mail address that another account uses in a different group, or under the Unicode spelling of
+/// its domain from before domains were normalized. The command itself checks the address's own group. An
+/// unresponsive group does not block the request.
 pub(crate) async fn is_free(
     replica: &Replica,
     email: &EmailAddress,
@@ -184,11 +187,11 @@ pub(crate) async fn is_free(
     Ok(())
 }
 
-/// Makes the orders of deleted accounts anonymous, as far as they are there at the call. Harmless to repeat: what a crash
-/// left undone is done by the next call.
+/// Completes pending account deletions by anonymizing their orders and removing their reviews and messages.
+/// It is idempotent, so the next call finishes whatever a crash interrupted.
 ///
 /// # Errors
-/// When the home has no answer.
+/// If a group does not respond.
 pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
     loop {
         let deletions = replica.snapshot()?.accounts().unfinished_deletions(DELETIONS_READ)?;
@@ -209,7 +212,7 @@ pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
                     return Err(contradiction(format!("a review is not removed: {refusal}")));
                 }
             }
-            // What was on its way when the account was deleted.
+            // Remove the messages that were in flight when the account was deleted.
             match replica.messages(messages::Command::ForgetAccount { account: deletion.account }).await {
                 Ok(_) | Err(Failure::TooNew { .. }) => {}
                 Err(failure) => return Err(failure),
@@ -223,7 +226,7 @@ pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
     }
 }
 
-/// Orders by their venue, each of which has a home of its own.
+/// Groups orders by venue, because each venue may be owned by a different group.
 fn by_venue(orders: &[OrderId]) -> Vec<Vec<OrderId>> {
     let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
     for order in orders {
@@ -233,8 +236,8 @@ fn by_venue(orders: &[OrderId]) -> Vec<Vec<OrderId>> {
 }
 
 impl<'a> Service<'a> {
-    /// The service. `secret` is the node's, or its cluster's: it must be the same for as long as refresh tokens are
-    /// exchanged twice.
+    /// Creates the service. `secret` is the node's or cluster's secret. It must be stable, so that a retried
+    /// token refresh returns the same token.
     #[must_use]
     pub fn new(
         replica: &'a Replica,
@@ -251,19 +254,20 @@ impl<'a> Service<'a> {
         Self { replica, tokens, passwords, key, lifetimes }
     }
 
-    /// Makes a customer's account.
+    /// Creates a customer account.
     ///
     /// # Errors
-    /// As [`create_account`].
+    /// See [`create_account`].
     pub async fn sign_up(&self, key: Option<Key>, account: NewAccount) -> Result<Account, Error> {
         create_account(self.replica, self.passwords, key, account, Roles::default()).await
     }
 
-    /// Begins a session of the account that is kept under one of these forms of an address ([`EmailAddress::known_as`]).
-    /// `secret` is random; with a key it is the same for every repetition, which then gets the tokens of the first.
+    /// Starts a session for the account registered under one of these spellings of an e-mail address
+    /// ([`EmailAddress::known_as`]). `secret` is random. With an idempotency key it must be the same for
+    /// every retry, which then returns the original tokens.
     ///
     /// # Errors
-    /// [`Error::CredentialsWrong`], whether the address or the password is wrong.
+    /// [`Error::CredentialsWrong`] for both an unknown e-mail address and a wrong password.
     pub async fn sign_in(
         &self,
         key: Option<Key>,
@@ -306,16 +310,16 @@ impl<'a> Service<'a> {
                 Ok(self.signed_in(&continued, &refresh))
             }
             Ok(other) => Err(unexpected(&other)),
-            // The account was deleted, or its password changed, while the password was checked.
+            // The account was deleted or its password changed during the password check.
             Err(Refusal::UnknownAccount | Refusal::CredentialChanged) => Err(Error::CredentialsWrong),
             Err(refusal) => Err(refusal.into()),
         }
     }
 
-    /// Exchanges a refresh token against new tokens.
+    /// Exchanges a refresh token for new tokens.
     ///
     /// # Errors
-    /// [`Error::RefreshInvalid`] when it continues no session. If it came a second time, its session has ended.
+    /// [`Error::RefreshInvalid`] if the token belongs to no active session. Reusing a token ends its session.
     pub async fn refresh(&self, key: Option<Key>, token: &RefreshToken) -> Result<SignedIn, Error> {
         let next = token.next(&self.key);
         let left_ms =
@@ -343,10 +347,10 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// The sessions of who asks that go on, those first that were used last.
+    /// Returns the caller's active sessions, most recently used first.
     ///
     /// # Errors
-    /// When the storage broke.
+    /// If storage fails.
     pub fn sessions(&self, by: &Claims) -> Result<Vec<Session>, Error> {
         let now_ms = self.replica.now_ms();
         let mut sessions = self.replica.snapshot()?.accounts().sessions(by.account)?;
@@ -355,29 +359,29 @@ impl<'a> Service<'a> {
         Ok(sessions)
     }
 
-    /// Ends one session of who asks; it may have ended already.
+    /// Ends one of the caller's sessions. Succeeds if it has already ended.
     ///
     /// # Errors
-    /// When the home has no answer.
+    /// If the group does not respond.
     pub async fn end_session(&self, by: &Claims, session: SessionId) -> Result<(), Error> {
         self.replica.accounts(None, Command::EndSession { account: by.account, session }).await??;
         Ok(())
     }
 
-    /// Ends all sessions of who asks, or all but the one that they ask in.
+    /// Ends all of the caller's sessions, except the current one if `keeps_own` is set.
     ///
     /// # Errors
-    /// When the home has no answer.
+    /// If the group does not respond.
     pub async fn end_sessions(&self, by: &Claims, keeps_own: bool) -> Result<(), Error> {
         let except = keeps_own.then_some(by.session);
         self.replica.accounts(None, Command::EndSessions { account: by.account, except }).await??;
         Ok(())
     }
 
-    /// An account: one's own, or for support any.
+    /// Returns an account. Callers may read their own, and support staff may read any.
     ///
     /// # Errors
-    /// [`Error::Forbidden`], whether there is such an account or not.
+    /// [`Error::Forbidden`], whether or not the account exists.
     pub fn read(&self, by: &Claims, account: AccountId) -> Result<Account, Error> {
         if by.account != account && !by.roles.may_act_as(Role::Support) {
             return Err(forbidden(by, "this is somebody else's account"));
@@ -385,9 +389,9 @@ impl<'a> Service<'a> {
         known(self.replica, account)
     }
 
-    /// Changes an account, all that is asked or nothing. People change their own; support changes names and postal codes
-    /// of customers; operators change everything. Who has the account gets another address once that is proved, and the present one is told
-    /// of it.
+    /// Updates an account atomically. Users can change their own account, support staff can change customers'
+    /// names and postal codes, and operators can change everything. When users change their own e-mail
+    /// address, the current address is notified and the new one takes effect after verification.
     ///
     /// # Errors
     /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::UnfitPassword`]; [`Refusal::Stale`] and
@@ -436,7 +440,7 @@ impl<'a> Service<'a> {
             if version.is_some_and(|version| version != account.version) {
                 return Err(Refusal::Stale { version: account.version }.into());
             }
-            // First: nobody gets another address without the present one being told.
+            // Notify the current e-mail address first, so that it can never change without notice.
             addresses::warn(self.replica, id, &account.email, &patch.language).await?;
         }
         if let Some(email) = &email {
@@ -453,7 +457,7 @@ impl<'a> Service<'a> {
             keep: is_own.then_some(by.session),
             next_email,
         };
-        // What changes, not to what: that is personal.
+        // Log which fields change but not their values, which are personal data.
         let (name, zip, password) = (update.name.is_some(), update.zip.is_some(), update.password.is_some());
         let (email, asks) = (update.email.clone(), update.next_email.is_some());
         match self.replica.accounts(None, Command::Update(update)).await? {
@@ -479,7 +483,8 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// Lets whoever has a link to choose a new password do so; all sessions end, and the address is proved. Tells that.
+    /// Sets a new password using a reset link, ends all sessions and marks the e-mail address as verified.
+    /// Returns that address.
     ///
     /// # Errors
     /// [`Error::LinkOver`], [`Error::UnfitPassword`].
@@ -516,8 +521,9 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// Removes an account and everything that is known of the person. People remove their own with their password;
-    /// support removes customers, operators everyone. Nobody who still has something on sale is removed.
+    /// Deletes an account and all of its personal data. Users can delete their own with their password,
+    /// support staff can delete customers, and operators can delete anyone. An account with upcoming
+    /// performances cannot be deleted.
     ///
     /// # Errors
     /// [`Error::Forbidden`], [`Error::PasswordWrong`], [`Error::Sells`].
@@ -542,13 +548,13 @@ impl<'a> Service<'a> {
             }
         };
         self.sells_nothing(id)?;
-        // First, since nobody knows the address afterwards.
+        // Delete related data first, because the e-mail address is unknown once the account is gone.
         match self.replica.support(None, support::Command::Forget { account: id }).await {
             Ok(Ok(_forgotten)) => {}
             Ok(Err(refusal)) => {
                 return Err(contradiction(format!("conversations are not forgotten: {refusal}")).into());
             }
-            // As with messages.
+            // A group at an older feature level has no conversations.
             Err(Failure::TooNew { .. }) => {}
             Err(failure) => return Err(failure.into()),
         }
@@ -583,7 +589,8 @@ impl<'a> Service<'a> {
         }
     }
 
-    /// Gives an account these roles; for operators. They cannot take their own from themselves, so that one remains.
+    /// Replaces an account's roles. Requires the operator role. Operators cannot remove that role from
+    /// themselves, so at least one remains.
     ///
     /// # Errors
     /// [`Error::Forbidden`].
@@ -605,7 +612,7 @@ impl<'a> Service<'a> {
         known(self.replica, id)
     }
 
-    /// Checks somebody's own current password; tells its number.
+    /// Verifies an account's current password and returns its credential number.
     async fn prove(&self, id: AccountId, password: Option<Password>) -> Result<u64, Error> {
         let password = password.ok_or(Error::PasswordWrong)?;
         let credential =
@@ -620,8 +627,8 @@ impl<'a> Service<'a> {
     }
 
     fn signed_in(&self, continued: &Continued, refresh: &RefreshToken) -> SignedIn {
-        // The instant comes from the command's outcome: a repetition gets the same token, and none outlives what is
-        // remembered of its session.
+        // The expiry comes from the command's outcome, so a retry gets the same token and no token outlives
+        // its session's record.
         let claims = Claims {
             account: continued.account,
             session: continued.session,
@@ -637,8 +644,8 @@ impl<'a> Service<'a> {
     }
 }
 
-/// Support manages customers, organizers and box offices; those who could manage others are managed by operators only,
-/// so that no role leads to a higher one.
+/// Checks that the caller may manage `account`. Support staff manage customers, organizers and box office
+/// accounts. Only operators manage support staff and operators, which prevents privilege escalation.
 fn may_manage(by: &Claims, account: &Account) -> Result<(), Error> {
     let is_staff = account.roles.contains(Role::Support) || account.roles.contains(Role::Operator);
     let needed = if is_staff { Role::Operator } else { Role::Support };
@@ -653,7 +660,7 @@ pub(crate) fn known(replica: &Replica, id: AccountId) -> Result<Account, Error> 
 }
 
 fn forbidden(by: &Claims, why: &'static str) -> Error {
-    // Every refusal is logged.
+    // Every authorization failure is logged.
     tracing::info!(account = %by.account, why, "refused");
     Error::Forbidden(why)
 }

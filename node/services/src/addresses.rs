@@ -1,7 +1,8 @@
-//! Addresses of accounts: proved by a letter, changed by one, and kept by another.
+//! Verifying an account's e-mail address, changing it, and reverting a change.
 //!
-//! Only who is signed in to an account proves its address: somebody who was signed up by a stranger, and follows the link, must not make
-//! the stranger's account good for what was booked with the address. They choose a password by mail instead, which proves it as well.
+//! Verification requires being signed in to the account. Otherwise, someone whom a stranger signed up could
+//! follow the link and give the stranger's account access to their guest bookings. Such a person resets the
+//! password by e-mail instead, which also verifies the address.
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::AccountId;
@@ -14,23 +15,25 @@ use crate::choices;
 use crate::links::AccountLink;
 use crate::telling::tell;
 
-/// Within this time, a second letter of a kind is the same message.
+/// The window in which repeated requests of one kind produce one e-mail.
 const SAME_MS: u64 = 5 * 60_000;
 
-/// Writes to the address that an account has not proved: the next one, if it is to get one. Nothing if there is none.
+/// Sends a verification e-mail to the account's pending new address, or else to its current address if that
+/// is unverified.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn ask_for_proof(replica: &Replica, account: &Account, language: &str) -> Result<(), Failure> {
     let unproved = (!account.address.is_proved).then_some(&account.email);
     let Some(to) = account.address.next.as_ref().or(unproved) else { return Ok(()) };
     write(replica, to, About::Address { account: account.id }, (account.id, b"prove-address"), language).await
 }
 
-/// Tells an address that an account has, or had lately, that it gets another one, with a link that stops that.
+/// Notifies an account's current or recent e-mail address of an address change, with a link to stop or revert
+/// it.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub(crate) async fn warn(
     replica: &Replica,
     account: AccountId,
@@ -54,12 +57,12 @@ async fn write(
 }
 
 impl Service<'_> {
-    /// Proves the address that a link was sent to, for who is signed in to the account: its own, or the next one, which it has from then
-    /// on.
+    /// Verifies the e-mail address that a link was sent to, for a caller signed in to the account. If it is
+    /// the pending new address, it becomes the account's address.
     ///
     /// # Errors
-    /// [`Error::LinkOver`]; [`Error::LinkOfAnother`]; [`Refusal::EmailTaken`] if somebody else has got the
-    /// next address meanwhile.
+    /// [`Error::LinkOver`]; [`Error::LinkOfAnother`]; [`Refusal::EmailTaken`] if another account has taken
+    /// the new address in the meantime.
     pub async fn prove_address(&self, by: &Claims, link: Option<AccountLink>) -> Result<Account, Error> {
         let link = link.ok_or(Error::LinkOver)?;
         if link.account != by.account {
@@ -84,8 +87,8 @@ impl Service<'_> {
         }
     }
 
-    /// Lets whoever is at an address that an account has, or had lately, keep it, with another password; all sessions end. Tells the
-    /// address.
+    /// Stops or reverts an e-mail address change, using the link sent to the current or previous address.
+    /// Sets a new password, ends all sessions, and returns the address that was kept.
     ///
     /// # Errors
     /// [`Error::LinkOver`], [`Error::UnfitPassword`].
@@ -113,7 +116,8 @@ impl Service<'_> {
         }
     }
 
-    /// Notes that a letter to an account's address was read: what it was about was done. It is no harm if that cannot be noted.
+    /// Marks an account's e-mail address as verified, because a link sent to it was used. A failure is only
+    /// logged.
     pub(crate) async fn note_proved(&self, account: &Account) {
         if account.address.is_proved {
             return;
@@ -126,7 +130,7 @@ impl Service<'_> {
     }
 }
 
-/// The address that a link lets somebody keep: there must be something that it stops.
+/// Returns the e-mail address that a link keeps, or `None` if there is no change to stop or revert.
 fn kept_by<'a>(link: &AccountLink, account: &'a Account, now_ms: u64) -> Option<&'a EmailAddress> {
     let present = Some(&account.email).filter(|_present| account.address.next.is_some());
     [present, account.address.returns_to(now_ms)].into_iter().flatten().find(|email| link.is_for(email))

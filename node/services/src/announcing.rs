@@ -1,8 +1,8 @@
-//! Announcing: organizers write to all who have tickets.
+//! Announcements: messages from an organizer to all ticket holders.
 //!
-//! What is said is kept in the shard of the organizer's account first. Its home brings it to everybody: it asks the performances'
-//! homes who has tickets, and writes each a message whose id is made of the announcement and the address. So it may be begun again
-//! after whatever happened, and nobody reads it twice.
+//! An announcement is first stored in the shard of the organizer's account. That shard's leader queries the
+//! performances' groups for ticket holders and queues a message for each. The message id is derived from the
+//! announcement and the e-mail address, so the process can restart after any failure without duplicates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,16 +20,16 @@ use marquee_state::messages::{
 use crate::posting::Slot;
 use crate::telling::{Telling, ask};
 
-/// How many announcements are read at a time.
+/// The batch size for reading pending announcements.
 const READ: usize = 1_000;
-/// How many orders a home is asked for at a time.
+/// The number of orders requested per query.
 const ORDERS_READ: usize = 500;
-/// The longest sleep: a home that was lost in between left something behind.
+/// The maximum sleep, so that work left by a failed leader is picked up.
 const LONGEST: Duration = Duration::from_secs(60);
 /// Delays between attempts to deliver an announcement.
 const RETRY: Backoff = Backoff::exponential(Duration::from_secs(5), Duration::from_secs(600));
 
-/// An announcement that not everybody has yet.
+/// The progress of an announcement that is not yet queued for everyone.
 #[derive(Default)]
 struct Bringing {
     telling: Telling,
@@ -37,10 +37,10 @@ struct Bringing {
     failures: u32,
 }
 
-/// Has something written to all who have tickets. With the same id, it is written once.
+/// Stores an announcement for all ticket holders. A retry with the same `id` sends it once.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn announce(
     replica: &Replica,
     by: AccountId,
@@ -50,10 +50,10 @@ pub async fn announce(
     Ok(replica.messages(Command::Announce { by, id, announced }).await?.map(drop))
 }
 
-/// To how many people it would be written.
+/// Returns the number of people that an announcement for these performances would reach.
 ///
 /// # Errors
-/// When a performance's home does not answer.
+/// If a performance's group does not respond.
 pub async fn reach(replica: &Replica, performances: &[PerformanceId]) -> Result<usize, Failure> {
     let mut people = BTreeSet::new();
     for performance in performances {
@@ -65,7 +65,8 @@ pub async fn reach(replica: &Replica, performances: &[PerformanceId]) -> Result<
     Ok(people.len())
 }
 
-/// Brings what was announced to people, as long as this node is the group's home. Never ends.
+/// Queues pending announcements for their recipients whenever this node is the group's leader. Runs until the
+/// replica closes.
 pub async fn bring_all(replica: Replica, slot: Arc<Slot>) {
     let worker = replica.worker("announcements");
     worker.run_on_leader(|| deliver_announcements(&worker, &replica, &slot)).await;
@@ -142,7 +143,7 @@ fn draft(announcement: &Announcement, performance: PerformanceId, recipient: Rec
     }
 }
 
-/// Who has tickets of a performance, some at a time, from its home.
+/// Pages through a performance's orders or ticket holders, by querying its group.
 pub(crate) struct Pages {
     wish: OrderWish,
     is_end: bool,
@@ -164,7 +165,7 @@ impl Pages {
         Ok(orders.map(|orders| orders.iter().flat_map(recipients_of).collect()))
     }
 
-    /// The orders themselves.
+    /// Returns the next page of orders, or `None` after the last.
     pub(crate) async fn orders(&mut self, replica: &Replica) -> Result<Option<Vec<Order>>, Failure> {
         if self.is_end {
             return Ok(None);

@@ -1,7 +1,8 @@
-//! Letters that come back.
+//! Handles bounces and spam complaints.
 //!
-//! Each letter has a sender of its own on its envelope, which names it and is signed by the cluster: `bounces+TOKEN@example.com`. Whatever
-//! comes back has that address in it. Who never saw the letter cannot make one, so nobody has others' letters come back.
+//! Each e-mail has its own envelope sender, `bounces+TOKEN@example.com`. The token identifies the message and
+//! is signed with the cluster's secret. Every bounce contains that address, and someone who has not seen the
+//! e-mail cannot forge it.
 
 use data_encoding::BASE32_NOPAD;
 use marquee_cluster::replica::{Failure, Replica};
@@ -12,15 +13,15 @@ use subtle::ConstantTimeEq;
 
 use crate::telling::ask;
 
-/// A shard and a message's id.
+/// The size of the token's payload: a shard number and a message id.
 const BODY_BYTES: usize = 1 + 16;
 const MAC_BYTES: usize = 8;
-/// How long the token is in an address.
+/// The length of the base32-encoded token.
 const TOKEN_CHARS: usize = (BODY_BYTES + MAC_BYTES) * 8 / 5;
-/// How many addresses of a message are looked at.
+/// The maximum number of candidate tokens checked per message.
 const TRIED_MAX: usize = 100;
 
-/// A letter that was sent.
+/// Identifies a sent e-mail by its shard and message id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SentLetter {
     shard: u8,
@@ -28,14 +29,15 @@ pub struct SentLetter {
 }
 
 impl SentLetter {
-    /// The letter that a message is sent as.
+    /// Returns the identifier of the e-mail for a message.
     #[must_use]
     pub fn of(draft: &Draft) -> Self {
         // There are 64 shards.
         Self { shard: u8::try_from(shard_of(&draft.to)).unwrap_or_default(), id: draft.id }
     }
 
-    /// The address that it comes back to; `returns` is the mailbox where all do, and `secret` the cluster's.
+    /// Returns the e-mail's bounce address. `returns` is the shared bounce mailbox, and `secret` is the
+    /// cluster's secret.
     #[must_use]
     pub fn address(self, returns: &str, secret: &SecretKey) -> Option<String> {
         let (name, domain) = returns.split_once('@')?;
@@ -44,7 +46,7 @@ impl SentLetter {
         Some(format!("{name}+{}@{domain}", BASE32_NOPAD.encode(&bytes).to_ascii_lowercase()))
     }
 
-    /// The letter that a message names anywhere.
+    /// Finds a valid bounce token anywhere in `message`, and returns the e-mail that it identifies.
     #[must_use]
     pub fn named_in(message: &[u8], secret: &SecretKey) -> Option<Self> {
         let begins =
@@ -52,7 +54,7 @@ impl SentLetter {
         let tokens = begins.filter_map(|at| {
             let (token, rest) = message[at..].split_at_checked(TOKEN_CHARS)?;
             let is_whole = !rest.first().is_some_and(u8::is_ascii_alphanumeric);
-            // Servers on the way may write it in capitals.
+            // Relaying servers may convert the address to uppercase.
             BASE32_NOPAD.decode(&token.to_ascii_uppercase()).ok().filter(|_bytes| is_whole)
         });
         tokens.take(TRIED_MAX).find_map(|bytes| {
@@ -78,10 +80,10 @@ fn mac(secret: &SecretKey, body: &[u8; BODY_BYTES]) -> [u8; MAC_BYTES] {
     mac
 }
 
-/// Takes in a message that came back, or a complaint. What is neither, or names no letter of ours, changes nothing.
+/// Records a bounce or spam complaint. Ignores other messages, and those without a valid token.
 ///
 /// # Errors
-/// When there is no answer: then it has to be delivered again.
+/// If the group does not respond. The message must then be delivered again.
 pub async fn take_back(replica: &Replica, secret: &SecretKey, message: &[u8]) -> Result<(), Failure> {
     let Some(known) = marquee_mail::Return::read(message) else { return Ok(()) };
     let Some(letter) = SentLetter::named_in(message, secret) else { return Ok(()) };

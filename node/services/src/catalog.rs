@@ -1,7 +1,7 @@
-//! Writing to the catalog, checked.
+//! Validated writes to the catalog.
 //!
-//! The part trusts the facts that it is given; here is where they are cleared and checked, whatever way they come: by HTTP, from a
-//! page, from a document.
+//! The catalog's state machine trusts its input. All input is sanitized and validated here, whether it comes
+//! from the API, a web page or an import.
 
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::replica::{Failure, Replica};
@@ -17,64 +17,66 @@ use marquee_state::partition::Partition;
 use marquee_state::visible::clear;
 use marquee_state::{directory, levels};
 
-/// The longest reason for cancelling, in characters.
+/// The maximum length of a cancellation reason, in characters.
 pub const REASON_CHARS_MAX: usize = 1_000;
 
-/// For how long those who had bought get the whole price back after a start was moved; not longer than until the new start.
+/// How long existing buyers can get a full refund after a performance is rescheduled. The period ends at the
+/// new start at the latest.
 const WHOLE_BACK_MS: u64 = 14 * 24 * 60 * 60 * 1_000;
 
-/// Writes to the catalog in somebody's name.
+/// Writes to the catalog on behalf of an account.
 #[derive(Clone)]
 pub struct Writer {
     replica: Replica,
     by: By,
 }
 
-/// Why something was not written.
+/// The reason a catalog write failed.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// It has faults; pointers are relative to what the action is made of.
+    /// Validation failed. Each JSON pointer is relative to the action's input.
     #[error("{}", told(.0))]
     Invalid(Vec<Fault>),
-    /// Another performance has the hall at that time.
+    /// Another performance occupies the hall at that time.
     #[error("{detail}")]
     HallTaken {
-        /// Which.
+        /// The conflicting performance.
         by: PerformanceId,
-        /// The same in words.
+        /// A description of the conflict.
         detail: String,
     },
-    /// The catalog refuses.
+    /// The catalog rejected the command.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// There is no answer.
+    /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
 impl Writer {
-    /// Writes in the name of this account; an operator also writes what others own.
+    /// Creates a writer for `account`. An operator may also change what others own.
     #[must_use]
     pub const fn new(replica: Replica, account: AccountId, operator: bool) -> Self {
         Self { replica, by: By { account, operator } }
     }
 
-    /// In whose name.
+    /// Returns the account on whose behalf this writes.
     #[must_use]
     pub const fn by(&self) -> By {
         self.by
     }
 
-    /// Where it is written.
+    /// Returns the replica through which this writes.
     #[must_use]
     pub const fn home(&self) -> &Replica {
         &self.replica
     }
 
-    /// Checks and carries out. The key makes a repetition harmless.
+    /// Validates and executes an action. The idempotency key makes a retry safe.
     ///
     /// # Errors
-    /// When it has faults, is refused, or has no answer. Only without an answer may it have been carried out.
+    /// If the action is invalid or rejected, or there is no response. Only in the last case may it have been
+    /// applied.
     pub async fn write(&self, key: Option<Key>, mut action: Action) -> Result<Outcome, WriteError> {
         let mut faults = Faults::default();
         check(&mut action, &mut faults);
@@ -111,7 +113,8 @@ impl Writer {
         }
     }
 
-    /// "No versions" changes nothing where there are none. Unsaid, it needs no level that a cluster may still lack.
+    /// Omits an empty list of formats where it changes nothing, so that the command does not need a feature
+    /// level that the cluster may lack.
     fn drop_idle_formats(&self, action: &mut Action) {
         if let Action::CreatePerformance { offer, .. } = action {
             offer.formats.take_if(|formats| formats.is_empty());
@@ -123,7 +126,8 @@ impl Writer {
         }
     }
 
-    /// Refuses a date of a draft in a group whose home may know no drafts, and would sell it.
+    /// Rejects a performance of a draft event if its venue's group does not support drafts yet and would put
+    /// it on sale.
     async fn check_keeps_draft(&self, event: EventId, venue: u32) -> Result<(), Failure> {
         if self.replica.catalog_copy().read().draft(event).is_none() {
             return Ok(());
@@ -136,7 +140,7 @@ impl Writer {
         if level >= levels::SHOWCASE { Ok(()) } else { Err(Failure::TooNew { group, level }) }
     }
 
-    /// Says who has a hall, and when.
+    /// Describes the performance that occupies a hall, and its times.
     fn who_has_the_hall(&self, by: PerformanceId) -> String {
         let index = self.replica.catalog_copy().read();
         let Some(shown) = index.performance_or_draft(by) else {
@@ -156,8 +160,8 @@ impl Writer {
         format!("from {from} until {until} the hall has {title}")
     }
 
-    /// Says how long a performance has its hall: as long as its event is; and who may not be able to come because its start is
-    /// moved. Until the venue's group can keep that, nothing is said.
+    /// Sets how long a performance occupies its hall, based on its event's duration, and which buyers a
+    /// rescheduling affects. Leaves this unset until the venue's group has the required feature level.
     fn occupy(
         &self,
         event: Option<EventId>,
@@ -180,8 +184,8 @@ impl Writer {
         });
     }
 
-    /// The action with what its group cannot know by itself: a venue's number, who owns an event of another group, and how long
-    /// that is.
+    /// Adds the data that the action's group cannot look up itself: a new venue's number, and the owner and
+    /// duration of an event in another group.
     async fn addressed(&self, key: Option<Key>, mut action: Action) -> Result<Action, WriteError> {
         match &mut action {
             Action::CreateVenue { number: number @ None, facts, .. } => {
@@ -205,11 +209,11 @@ impl Writer {
             Action::PutSeatMap { hall, seat_map, .. } => {
                 fit_to_level(&self.replica, hall.partition(), seat_map)
             }
-            // Its performances may be in other groups, where the catalog does not see them.
+            // The event's performances may be in other groups, which its own group cannot see.
             Action::DeleteEvent { event, version } => {
                 let index = self.replica.catalog_copy().read();
                 let known = index.event_or_draft(*event).map(|event| event.stamp.version);
-                // Whoever deletes another version than there is hears that first.
+                // A version conflict takes precedence over this error.
                 let is_current = version.is_none() || *version == known;
                 if is_current && index.performances_of(*event).next().is_some() {
                     return Err(Refusal::HasPerformances.into());
@@ -231,7 +235,7 @@ impl Writer {
         Ok(action)
     }
 
-    /// Has a venue placed; tells its number.
+    /// Assigns a new venue to a group and returns the venue's number.
     async fn place(&self, key: Option<Key>, facts: &VenueFacts) -> Result<u32, Failure> {
         let context = self.replica.context();
         let group = context.views.now().group_for_venue(self.replica.id(), facts.point);
@@ -243,15 +247,15 @@ impl Writer {
                 return Err(Failure::Broken(marquee_ledger::Broken::Contradiction { what }));
             }
         };
-        // This node must know where the venue is before it writes to it.
+        // This node must know the venue's group before it can write to the venue.
         context.await_placement(venue).await?;
         Ok(venue)
     }
 
-    /// Makes one thing and tells its id.
+    /// Executes an action that creates one object, and returns its id.
     ///
     /// # Errors
-    /// As [`write`](Self::write).
+    /// See [`write`](Self::write).
     pub async fn create(&self, key: Option<Key>, action: Action) -> Result<Created, WriteError> {
         match self.write(key, action).await? {
             Outcome::Created(made) if made.len() == 1 => Ok(made[0]),
@@ -266,8 +270,9 @@ impl Writer {
     }
 }
 
-/// Leaves out of a map what its venue's group cannot keep yet and nobody asked for, so that halls can be drawn while a cluster is
-/// updated. A focal point that its author set stays, and is refused until then.
+/// Removes automatically derived seat map data that the venue's group does not support yet, so that halls can
+/// be edited during a rolling upgrade. An explicitly set focal point is kept, and is rejected until the
+/// upgrade completes.
 pub fn fit_to_level(replica: &Replica, venue: u32, map: &mut SeatMap) {
     let home = replica.replica_for(Partition::Venue(venue));
     if home.as_ref().unwrap_or(replica).group().level() < levels::FOCAL_POINTS {
@@ -275,7 +280,8 @@ pub fn fit_to_level(replica: &Replica, venue: u32, map: &mut SeatMap) {
     }
 }
 
-/// What follows for those who had bought, or were about to, when a performance gets this start.
+/// Returns the refund terms for existing and in-progress orders when a performance is rescheduled to
+/// `starts_at_ms`.
 fn moved(before: &Performance, starts_at_ms: u64, now_ms: u64) -> Option<Moved> {
     if before.schedule.starts_at_ms == starts_at_ms {
         return before.schedule.occupancy.and_then(|occupancy| occupancy.moved);
@@ -287,13 +293,14 @@ fn moved(before: &Performance, starts_at_ms: u64, now_ms: u64) -> Option<Moved> 
     })
 }
 
-/// Until when those who had bought get the whole price back if the start is moved now.
+/// Returns the deadline for a full refund if a performance is rescheduled now.
 #[must_use]
 pub fn whole_until_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
     now_ms.saturating_add(WHOLE_BACK_MS).min(starts_at_ms)
 }
 
-/// The key of the placement that belongs to a request's key: a repetition gets the same number.
+/// Derives the idempotency key of a venue's placement from the request's key, so that a retry gets the same
+/// venue number.
 const fn for_placement(key: Key) -> Key {
     Key { id: key.id ^ 0x706c_6163_656d_656e_7400, body: key.body }
 }
@@ -336,7 +343,8 @@ fn check(action: &mut Action, faults: &mut Faults) {
             }
             faults.text("/reason", reason, REASON_CHARS_MAX);
         }
-        // The part checks the seat map itself, and an album its captions; the others have no facts.
+        // The state machine validates seat maps, and `Album` validates captions. The other actions have no
+        // input to validate.
         Action::PutSeatMap { .. }
         | Action::EditPictures { .. }
         | Action::DeleteVenue { .. }

@@ -1,7 +1,8 @@
-//! What people choose to be written about, and the links in letters by which they do without signing in.
+//! E-mail preferences, and the unsubscribe links that change them without signing in.
 //!
-//! A link names the mailbox, not the address, and what its letter was about, signed by the cluster. It is good for ever: who finds an
-//! old letter may still say that it was one too many.
+//! A link contains a hash of the e-mail address, never the address itself, and the e-mail's topic. It is
+//! signed with the cluster's secret. It never expires, so that an old e-mail can still be used to
+//! unsubscribe.
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::queries::messages::UnwantedAt;
@@ -18,19 +19,19 @@ use crate::telling::{ask, is_too_early};
 const BODY_BYTES: usize = 4 + 8 + 16 + 1;
 const MAC_BYTES: usize = 16;
 
-/// The right to choose what comes to a mailbox.
+/// An unsubscribe link, which authorizes changing a mailbox's e-mail preferences.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LetterLink {
-    /// Where the letter went.
+    /// The recipient's mailbox.
     pub at: Mailbox,
-    /// Whose account it was for, if it was for one.
+    /// The recipient's account, if any.
     pub account: Option<AccountId>,
-    /// What it was about.
+    /// The topic of the e-mail.
     pub topic: Topic,
 }
 
 impl LetterLink {
-    /// The token in the link; `secret` is the cluster's.
+    /// Returns the link's token, signed with the cluster's `secret`.
     #[must_use]
     pub fn token(&self, secret: &SecretKey) -> String {
         let mut bytes = self.body().to_vec();
@@ -38,7 +39,7 @@ impl LetterLink {
         BASE64URL_NOPAD.encode(&bytes)
     }
 
-    /// What a token says, if it is one of ours.
+    /// Parses a token. Returns `None` if it is malformed or forged.
     #[must_use]
     pub fn read(token: &str, secret: &SecretKey) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(token.as_bytes()).ok()?;
@@ -75,10 +76,10 @@ fn mac(secret: &SecretKey, body: &[u8; BODY_BYTES]) -> [u8; MAC_BYTES] {
     mac
 }
 
-/// What an account does not want to be written at a mailbox, or a guest.
+/// Returns the topics from which an account or guest has unsubscribed at a mailbox.
 ///
 /// # Errors
-/// When the mailbox's home does not answer.
+/// If the mailbox's group does not respond.
 pub async fn unwanted(
     replica: &Replica,
     at: Mailbox,
@@ -88,11 +89,12 @@ pub async fn unwanted(
     replica.context().query(group, UnwantedAt { at, account }).await
 }
 
-/// What an account does not want to be written anywhere else than at its present address: what it chose there. Letters about tickets
-/// go to the address that these were bought with, also when the account has another by then.
+/// Returns the account's opt-outs at its current e-mail address, if that is not `at`. They apply at `at` too,
+/// because e-mails about tickets go to the address used for the purchase even after the account's address has
+/// changed.
 ///
 /// # Errors
-/// When the account's home, or its mailbox's, does not answer.
+/// If the account's group or its mailbox's group does not respond.
 pub(crate) async fn unwanted_elsewhere(
     replica: &Replica,
     at: Mailbox,
@@ -113,14 +115,14 @@ pub(crate) async fn unwanted_elsewhere(
     unwanted(replica, present, Some(account)).await
 }
 
-/// Notes what somebody does not want to be written about.
+/// Stores the topics from which a recipient has unsubscribed.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn choose(replica: &Replica, at: Mailbox, by: Chooser, unwanted: Unwanted) -> Result<(), Failure> {
     let choose = |unwanted| ask(replica, Command::Choose { at, by, unwanted });
     match choose(unwanted).await {
-        // Its group goes by earlier rules, by which nobody is written about returned tickets.
+        // A group at an older feature level has no waitlist e-mails, so omit that topic.
         Err(failure) if unwanted.has(Topic::Returns) && is_too_early(&failure) => {
             choose(unwanted.with(Topic::Returns, false)).await
         }
@@ -128,18 +130,19 @@ pub async fn choose(replica: &Replica, at: Mailbox, by: Chooser, unwanted: Unwan
     }
 }
 
-/// Nobody at a mailbox is written about a topic any more.
+/// Unsubscribes everyone at a mailbox from a topic.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn refuse(replica: &Replica, at: Mailbox, topic: Topic) -> Result<(), Failure> {
     ask(replica, Command::Refuse { at, topic }).await
 }
 
-/// Lets an account's choice hold at its next address, before it has that: nothing is written there against it.
+/// Copies an account's opt-outs to its new e-mail address before the change, so that no unwanted e-mail is
+/// sent there.
 ///
 /// # Errors
-/// When there is no answer.
+/// If a group does not respond.
 async fn carry(
     replica: &Replica,
     account: AccountId,
@@ -153,10 +156,11 @@ async fn carry(
     choose(replica, Mailbox::of(to), Chooser::Account(account), chosen).await
 }
 
-/// Forgets an account's choice at an address that it has left: there counts what it chooses at the next one ([`unwanted_elsewhere`]).
+/// Clears an account's opt-outs at its previous e-mail address. From then on, those at its current address
+/// apply ([`unwanted_elsewhere`]).
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 async fn leave(replica: &Replica, account: AccountId, from: &EmailAddress) -> Result<(), Failure> {
     let at = Mailbox::of(from);
     let (own, others) = (unwanted(replica, at, Some(account)).await?, unwanted(replica, at, None).await?);
@@ -166,7 +170,7 @@ async fn leave(replica: &Replica, account: AccountId, from: &EmailAddress) -> Re
     choose(replica, at, Chooser::Account(account), others).await
 }
 
-/// [`carry`] for an account that gets another address. Its letters are no reason to refuse that.
+/// Calls [`carry`] before an e-mail address change. A failure is logged and does not block the change.
 pub(crate) async fn bring(replica: &Replica, account: AccountId, from: &EmailAddress, to: &EmailAddress) {
     if from.folded() != to.folded()
         && let Err(failure) = carry(replica, account, from, to).await
@@ -175,7 +179,7 @@ pub(crate) async fn bring(replica: &Replica, account: AccountId, from: &EmailAdd
     }
 }
 
-/// [`leave`] for an account that has got another address.
+/// Calls [`leave`] after an e-mail address change. A failure is only logged.
 pub(crate) async fn drop_at(replica: &Replica, account: AccountId, from: &EmailAddress, to: &EmailAddress) {
     if from.folded() != to.folded()
         && let Err(failure) = leave(replica, account, from).await

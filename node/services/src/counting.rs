@@ -1,8 +1,8 @@
-//! Counting: the home has the ledger [count](marquee_ledger::turnover) what each performance sells.
+//! Sales totals. The leader makes the ledger [count](marquee_ledger::turnover) each performance's sales.
 //!
-//! A performance is counted from when it is made. Those of earlier versions, and of venues that came from where nobody counted, have sold
-//! already: their orders are added a few at a time, so that nobody who buys meanwhile waits for that. When a venue's clocks turn out
-//! to show something else, its days are counted again.
+//! A performance is counted from its creation. Performances from older versions, or from a group that did not
+//! count, already have orders. Those are backfilled in small batches, so that buyers are not delayed. If a
+//! venue's time zone changes, its daily totals are recounted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,25 +20,25 @@ use marquee_state::machine::Listener;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// How many orders one command counts: about a millisecond.
+/// The number of orders that one command counts, which takes about a millisecond.
 const ORDERS_AT_ONCE: u32 = 200;
-/// How many performances are counted at a time.
+/// The number of performances counted concurrently.
 const AT_ONCE: usize = 4;
-/// How many performances are looked at in one go.
+/// The batch size for scanning performances.
 const LOOKED: usize = 200;
-/// How many performances are named; when there are more, all are looked at.
+/// The maximum number of changed performances tracked. Beyond that, all are scanned.
 const NAMED_MAX: usize = 10_000;
-/// How often all performances are looked at: time zones are corrected, and change by law.
+/// The interval between full scans, which pick up corrected time zones and changed time zone rules.
 const AGAIN: Duration = Duration::from_secs(600);
-/// How often it is looked whether the group may count.
+/// The interval for checking whether the group has reached the feature level for counting.
 const LEVEL_AGAIN: Duration = Duration::from_secs(5);
-/// How long to wait when the ledger does not answer.
+/// The retry delay when the ledger does not respond.
 const PAUSE: Duration = Duration::from_secs(1);
 const YEAR_MS: u64 = 366 * 24 * 3_600_000;
-/// For how long a clock is set: what is later is told by the last time.
+/// The period covered by a venue's table of UTC offsets. Later times use its last offset.
 const CLOCK_MS: u64 = 10 * YEAR_MS;
 
-/// The performances that are new, or came with their venue.
+/// Collects the performances that were created, changed or moved here with their venue.
 #[derive(Default)]
 pub struct Arrivals {
     named: Mutex<BTreeSet<PerformanceId>>,
@@ -57,7 +57,7 @@ impl Listener for Arrivals {
         });
         let mut changed = changed.peekable();
         if changed.peek().is_some() {
-            // One more than are looked at one by one says that there were too many.
+            // One entry beyond the limit signals an overflow.
             let mut named = self.named.lock();
             let left = (NAMED_MAX + 1).saturating_sub(named.len());
             named.extend(changed.take(left));
@@ -67,7 +67,7 @@ impl Listener for Arrivals {
     }
 }
 
-/// Has everything counted that a group sells, as long as this node is its home. Never ends.
+/// Keeps a group's sales totals complete whenever this node is its leader. Runs until the replica closes.
 pub async fn count_all(replica: Replica, arrivals: Arc<Arrivals>) {
     let worker = replica.worker("sales-counts");
     worker.run_on_leader(|| count_sales(&worker, &replica, &arrivals)).await;
@@ -100,7 +100,7 @@ async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &Arrivals) {
     }
 }
 
-/// Looks at all performances, some at a time.
+/// Scans all performances in batches.
 async fn count_every(replica: &Replica) -> Result<(), Failure> {
     let mut after = None;
     loop {
@@ -111,12 +111,12 @@ async fn count_every(replica: &Replica) -> Result<(), Failure> {
         if is_end {
             return Ok(());
         }
-        // When all are counted, nothing above waits for anything.
+        // If everything is already counted, nothing above yields.
         tokio::task::yield_now().await;
     }
 }
 
-/// Counts those of the performances that are not counted by their venue's clock.
+/// Counts the performances whose totals are incomplete or use outdated UTC offsets.
 async fn count_some(replica: &Replica, performances: Vec<PerformanceId>) -> Result<(), Failure> {
     let wanted = {
         let state = replica.snapshot()?;
@@ -125,9 +125,9 @@ async fn count_some(replica: &Replica, performances: Vec<PerformanceId>) -> Resu
         let mut clocks: BTreeMap<(VenueId, u64), Clock> = BTreeMap::new();
         let mut wanted = Vec::new();
         for id in performances {
-            // What the catalog does not know yet is named again when it is all looked at.
+            // A performance that is not in the catalog copy yet is picked up by the next full scan.
             let Some(performance) = catalog.performance_or_draft(id) else { continue };
-            // What a venue puts on within a year has one clock.
+            // A venue's performances created in the same year share one offset table.
             let (venue, year) = (performance.venue, id.millis() / YEAR_MS);
             let clock =
                 clocks.entry((venue, year)).or_insert_with(|| clock_of(&catalog.zone(venue), year * YEAR_MS));
@@ -151,7 +151,7 @@ async fn count(replica: &Replica, performance: PerformanceId, clock: Clock) -> R
         let command = Command::CountTurnover { performance, clock: clock.clone(), limit: ORDERS_AT_ONCE };
         match replica.ledger(Request { key: None, command }).await?.result {
             Ok(Outcome::Treated { count: ORDERS_AT_ONCE }) => {}
-            // It was removed meanwhile, or left with its venue.
+            // Counting is complete, or the performance was removed or moved with its venue.
             Ok(_) | Err(Refusal::UnknownPerformance | Refusal::Moved) => return Ok(()),
             Err(refusal) => {
                 tracing::error!(%performance, %refusal, "what a performance sells is not counted");
@@ -161,7 +161,7 @@ async fn count(replica: &Replica, performance: PerformanceId, clock: Clock) -> R
     }
 }
 
-/// What the clocks of a zone show from an instant on.
+/// Returns a time zone's table of UTC offsets from `from_ms` on.
 fn clock_of(zone: &TimeZone, from_ms: u64) -> Clock {
     let instant = |ms: u64| {
         i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or(Timestamp::MAX)
@@ -170,7 +170,7 @@ fn clock_of(zone: &TimeZone, from_ms: u64) -> Clock {
     let mut changes = vec![(0, zone.to_offset(from).seconds())];
     for change in zone.following(from).take_while(|change| change.timestamp() <= until) {
         let ahead_s = change.offset().seconds();
-        // Some changes are of the name only.
+        // Some transitions change only the zone's abbreviation.
         if changes.last().is_some_and(|(_from, before_s)| *before_s != ahead_s) {
             changes.push((u64::try_from(change.timestamp().as_millisecond()).unwrap_or(0), ahead_s));
         }
@@ -185,12 +185,12 @@ mod tests {
 
     #[test]
     fn a_clock_is_set_when_the_zone_says_so() {
-        // The first of July 2026 in Berlin; the clocks go back on 25 October at 01:00 UTC.
+        // July 1, 2026 in Berlin. Daylight saving time ends on October 25 at 01:00 UTC.
         let from_ms = 1_782_864_000_000;
         let clock = clock_of(&TimeZone::get("Europe/Berlin").unwrap(), from_ms);
         assert_eq!(clock.0[..2], [(0, 7_200), (1_792_890_000_000, 3_600)]);
         assert_eq!(clock.0.len(), 21, "ten years, two changes each");
-        // That day has 25 hours: it ends at 23:00 UTC, not at 22:00 as the one before.
+        // That day has 25 hours: it ends at 23:00 UTC, while the previous day ended at 22:00.
         let midnight = 1_792_969_200_000;
         assert_eq!(clock.day(midnight - 1), clock.day(midnight - 25 * 3_600_000));
         assert_eq!(clock.day(midnight), clock.day(midnight - 1) + 1);

@@ -1,7 +1,8 @@
-//! Devices: whoever has an account is written to when somebody signs in with one that is not known for theirs.
+//! E-mails an account's owner about a sign-in from an unknown device.
 //!
-//! A browser is known by a cookie that only the cluster can make, so nothing is kept of it. Programs without cookies are known by the name
-//! that they give themselves and the network that they come from: their letter has a name made of both, and is written once.
+//! A browser is recognized by a cookie that the cluster signs, so nothing is stored about it. API clients
+//! without cookies are identified by user agent and network. Their message id is derived from both, so the
+//! e-mail is sent once.
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_state::accounts::{Claims, UserAgent};
@@ -10,13 +11,13 @@ use marquee_state::messages::{About, Draft, MessageId};
 use crate::selling::unpaid::Network;
 use crate::telling::tell;
 
-/// How long after signing up the first session is no news, in milliseconds.
+/// How long after sign-up the first session causes no e-mail, in milliseconds.
 const SIGNED_UP_MS: u64 = 24 * 3_600_000;
 
-/// Writes to an account that somebody has signed in to it, with a device that is not known.
+/// Queues an e-mail about a sign-in from an unknown device.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn tell_of_sign_in(
     replica: &Replica,
     began: &Claims,

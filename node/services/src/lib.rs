@@ -1,15 +1,15 @@
-//! What people do here, below HTTP: each service checks who may do it, and has the state of the home changed.
+//! The application services below HTTP. Each service authorizes the caller and proposes commands to the group
+//! that owns the data. Background jobs run here too.
 //!
-//! [`selling`] holds, sells and shows seats; [`accounts`], [`catalog`] and [`reviews`] write to their parts; [`finding`]
-//! keeps the search index; the [`outbox`] does what must happen outside, above all with money; [`counting`] has what was
-//! sold counted; [`posting`] sends what people are written, and [`recovery`] is how they find back in by it, with [`links`]; [`addresses`]
-//! has accounts prove theirs, and [`devices`] tells of sign-ins; [`support`] is how
-//! they ask for help, and who gives it. [`reminding`], [`news`] and [`announcing`] write of what is near, of what people follow, and
-//! for organizers, to who wants that ([`choices`]); [`timing`] does so at a set time for each date, and [`waiting`] when tickets come
-//! back; [`telling`] brings it to them. [`bouncing`] takes letters that come back. Organizers' own programs hear of sales by [`webhooks`].
-//! [`relaying`] sends SMS and push messages; [`viewing`] counts how often seat maps are seen; [`patrolling`] compares orders and seats.
-//! A box [`office`] has tills, doors and branches. [`publishing`] makes drafts public at their time. [`pictures`] are taken in and rendered.
-//! [`wallets`] keeps the passes on phones true to their tickets.
+//! | area | modules |
+//! |---|---|
+//! | Sales | [`selling`] (seats, holds, orders, tickets), [`office`] (tills, door scanning, branches), [`wallets`] (Apple and Google passes) |
+//! | Side effects | [`outbox`] (charges, refunds and other tasks after a commit), [`webhooks`] (organizers' endpoints) |
+//! | Catalog | [`catalog`] (validated writes), [`publishing`] (scheduled drafts), [`pictures`] (images), [`reviews`], [`finding`] (search and recommendations) |
+//! | Accounts | [`accounts`], [`addresses`] (e-mail verification), [`recovery`] (password resets and lost bookings), [`links`] (signed account links), [`devices`] (new-device alerts), [`support`] (support conversations) |
+//! | Notifications | [`reminding`] (reminders), [`news`] (follower updates), [`announcing`] and [`timing`] (organizers' immediate and scheduled messages), [`waiting`] (waitlists), [`choices`] (e-mail preferences) |
+//! | Delivery | [`telling`] (queues messages in recipients' shards), [`posting`] (e-mail), [`relaying`] (SMS and push), [`bouncing`] (bounces and complaints) |
+//! | Statistics and checks | [`counting`] (sales totals), [`viewing`] (seat map views), [`patrolling`] (consistency check) |
 
 pub mod accounts;
 pub mod addresses;

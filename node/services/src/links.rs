@@ -1,7 +1,8 @@
-//! Links in letters that give a right to an account, without anything being kept for them.
+//! Stateless signed links in e-mails that authorize an action on an account.
 //!
-//! A link names the account, the address that it was sent to and what it is good for, signed by the cluster. That it is good once follows
-//! from the account: a password that was chosen has another number, an address that was proved is to be proved no more.
+//! A link contains the account, a hash of the recipient's e-mail address and its purpose, signed with the
+//! cluster's secret. The account's state makes it single-use: a new password has a new credential number, and
+//! a verified address is no longer pending.
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::AccountId;
@@ -14,29 +15,30 @@ const HOUR_MS: u64 = 3_600_000;
 const BODY_BYTES: usize = 16 + 8 + 8 + 8;
 const MAC_BYTES: usize = 16;
 
-/// What a link is good for.
+/// The action that a link authorizes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Right {
-    /// To choose another password than the one with this number.
+    /// Reset the password that has this credential number.
     Password(u64),
-    /// To prove the address, as who is signed in to the account.
+    /// Verify the e-mail address, while signed in to the account.
     ProveAddress,
-    /// To keep the address, with another password.
+    /// Revert or stop an e-mail address change, and set a new password.
     KeepAddress,
 }
 
 impl Right {
-    /// How long after its letter a link is good, in milliseconds.
+    /// Returns how long a link is valid after its e-mail was queued, in milliseconds.
     const fn lasts_ms(self) -> u64 {
         match self {
             Self::Password(_) => HOUR_MS,
             Self::ProveAddress => 7 * 24 * HOUR_MS,
-            // The account may get its next address on the last day on which that can be proved.
+            // The new address may be verified on the last possible day, and the period for reverting starts
+            // then.
             Self::KeepAddress => Self::ProveAddress.lasts_ms() + RETURN_MS,
         }
     }
 
-    /// By which its links are signed: one is not good for what another is.
+    /// Returns the key derivation context, which keeps a link for one action from being valid for another.
     const fn purpose(self) -> &'static str {
         match self {
             Self::Password(_) => "marquee 2026 link to choose a password",
@@ -53,33 +55,33 @@ impl Right {
     }
 }
 
-/// The right to something of an account's.
+/// A signed authorization for one action on an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AccountLink {
-    /// Which account.
+    /// The account to act on.
     pub account: AccountId,
-    /// What it is good for.
+    /// The authorized action.
     pub right: Right,
-    /// A hash of the address that it was sent to.
+    /// A hash of the recipient's e-mail address.
     address: u64,
-    /// Until when, in milliseconds since 1970.
+    /// The expiry time, in Unix milliseconds.
     pub until_ms: u64,
 }
 
 impl AccountLink {
-    /// For a message that was written at an instant.
+    /// Creates a link for a message queued at `written_ms`.
     #[must_use]
     pub fn new(account: AccountId, right: Right, to: &EmailAddress, written_ms: u64) -> Self {
         Self { account, right, address: hash_of(to), until_ms: written_ms.saturating_add(right.lasts_ms()) }
     }
 
-    /// Whether it was sent to this address.
+    /// Returns whether the link was sent to this e-mail address.
     #[must_use]
     pub fn is_for(&self, address: &EmailAddress) -> bool {
         self.address == hash_of(address)
     }
 
-    /// The token in the link; `secret` is the cluster's.
+    /// Returns the link's token, signed with the cluster's `secret`.
     #[must_use]
     pub fn token(&self, secret: &SecretKey) -> String {
         let mut bytes = [0; BODY_BYTES + MAC_BYTES];
@@ -89,20 +91,20 @@ impl AccountLink {
         BASE64URL_NOPAD.encode(&bytes)
     }
 
-    /// The account that a token names, whether it is good or not.
+    /// Returns the account id in a token, without verifying the token.
     #[must_use]
     pub fn account_in(token: &str) -> Option<AccountId> {
         let (body, _mac) = decoded(token)?;
         Some(AccountId(u128::from_be_bytes(*body.first_chunk()?)))
     }
 
-    /// What a token says that lets somebody choose a password, if it is one of ours and its time is not over.
+    /// Parses a password reset token. Returns `None` if it is forged or expired.
     #[must_use]
     pub fn read_password(token: &str, secret: &SecretKey, now_ms: u64) -> Option<Self> {
         Self::read(token, Right::Password, secret, now_ms)
     }
 
-    /// The same for one that has no number.
+    /// Parses a token for verifying or keeping an e-mail address. Returns `None` if it is forged or expired.
     #[must_use]
     pub fn read_address(token: &str, right: Right, secret: &SecretKey, now_ms: u64) -> Option<Self> {
         Self::read(token, |_number| right, secret, now_ms)

@@ -1,7 +1,9 @@
-//! News: who follows something hears when dates of it are announced, once a day at the most, by the home of their account.
+//! Notifies followers of newly announced performances, at most once a day. The leader of each account's group
+//! sends them.
 //!
-//! What is new follows from when performances were made, as their ids say, or published with their event, and from what the account was told last. So nothing is kept
-//! for it: whoever begins again after a crash, or at another home, comes to the same.
+//! New performances are determined from their creation time, which their id contains, or their event's
+//! publication time, and from the account's last notification. The job stores no state of its own, so a
+//! restarted or new leader gets the same result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,26 +25,27 @@ use marquee_state::messages::{About, Draft, MessageId};
 use crate::finding::documents::point_of;
 use crate::telling::Telling;
 
-/// How often it is looked what is new.
+/// The interval between checks for new performances.
 const LOOK: Duration = Duration::from_secs(10 * 60);
-/// How many accounts are read at a time.
+/// The batch size for reading followers.
 const ACCOUNTS_READ: usize = 200;
-/// By when every node has heard of a performance that was made.
+/// The time after which every node is assumed to know a new performance.
 const HEARD_MS: u64 = 10 * MINUTE_MS;
-/// The longest time that it takes to tell everybody: what was made meanwhile is not in the news that are written last.
+/// The maximum duration of one pass over all accounts. Performances created during a pass are missing even
+/// from its last messages.
 const PASS_MS: u64 = 60 * MINUTE_MS;
-/// What is older is no news.
+/// The maximum age of a performance that counts as new.
 const NEW_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
-/// The shortest time between two messages to the same account.
+/// The minimum time between two notifications to one account.
 const BETWEEN_MS: u64 = 20 * 60 * MINUTE_MS;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 const MINUTE_MS: u64 = 60_000;
-/// Within these hours of the place people are written to.
+/// The hours during which notifications are sent, in the venue's time zone.
 const HOURS: std::ops::Range<i8> = 9..20;
-/// How far away a place may be, unless it is followed itself.
+/// The maximum distance to a venue, unless the venue itself is followed.
 const NEAR_KM: f64 = 100.0;
 
-/// Tells the news as long as this node is the group's home. Never ends.
+/// Sends follower notifications whenever this node is the group's leader. Runs until the replica closes.
 pub async fn tell_all(replica: Replica) {
     let worker = replica.worker("follower-notifications");
     let start = || async {
@@ -56,10 +59,10 @@ pub async fn tell_all(replica: Replica) {
     worker.run_on_leader(start).await;
 }
 
-/// Tells everybody of this group's accounts what is new for them.
+/// Queues notifications for all of this group's accounts that follow something with new performances.
 ///
 /// # Errors
-/// When a shard gives no answer. Who was told stays so: it may be tried again.
+/// If a shard does not respond. It is safe to retry, because nobody is notified twice.
 pub async fn tell_news(replica: &Replica) -> Result<(), Failure> {
     let now_ms = replica.now_ms();
     let fresh = Fresh::of(&replica.catalog_copy().read(), now_ms);
@@ -84,7 +87,7 @@ pub async fn tell_news(replica: &Replica) -> Result<(), Failure> {
     telling.finish()
 }
 
-/// A performance that was made lately, and where it is.
+/// A recently announced performance and its location.
 #[derive(Clone)]
 struct Date {
     performance: Arc<Performance>,
@@ -93,7 +96,7 @@ struct Date {
     is_day: bool,
 }
 
-/// The last news that an account had.
+/// An account's last follower notification.
 #[derive(Clone, Copy, Default)]
 struct Told<'t> {
     at_ms: u64,
@@ -101,18 +104,19 @@ struct Told<'t> {
 }
 
 impl Told<'_> {
-    /// Up to when performances of an event were made that it told of. One date stands for all that its event had.
+    /// Returns the announcement time up to which this notification covered an event's performances. One
+    /// listed performance stands for all of its event's.
     fn until_ms(&self, dates: &[Date]) -> u64 {
         let is_named = dates.iter().any(|date| self.performances.contains(&date.performance.id));
         self.at_ms.saturating_sub(if is_named { HEARD_MS } else { HEARD_MS + PASS_MS })
     }
 }
 
-/// Performances that were made lately, can still be bought, and are known to every node.
+/// Recently announced performances that can still be bought and are known to every node.
 #[derive(Default)]
 struct Fresh {
     by_event: BTreeMap<EventId, Vec<Date>>,
-    /// The events of each.
+    /// The events with new performances, by venue and by performer.
     by_venue: BTreeMap<marquee_ledger::VenueId, BTreeSet<EventId>>,
     by_performer: BTreeMap<String, BTreeSet<EventId>>,
 }
@@ -147,7 +151,7 @@ impl Fresh {
         fresh
     }
 
-    /// What an account is to be told; none if there is nothing new for it, or it is not the time.
+    /// Returns an account's notification, or `None` if nothing is new or it is not yet time to send one.
     fn draft(
         &self,
         state: &Snapshot,
@@ -155,7 +159,7 @@ impl Fresh {
         follows: &[Follow],
         now_ms: u64,
     ) -> Result<Option<Draft>, Failure> {
-        // Most accounts follow nothing that has dates just now.
+        // Most accounts follow nothing that has new performances.
         if follows.iter().all(|follow| self.events_of(&follow.what).next().is_none()) {
             return Ok(None);
         }
@@ -185,7 +189,7 @@ impl Fresh {
         }))
     }
 
-    /// The next date of each event that is new to somebody, by their start.
+    /// Returns the earliest performance of each event that is new to the account, ordered by start time.
     fn dates(&self, account: &Account, follows: &[Follow], last: Told<'_>) -> Vec<Date> {
         let home = account.zip.as_ref().and_then(|zip| places::home(zip.as_str())?.point);
         let mut found: BTreeMap<EventId, Date> = BTreeMap::new();
@@ -217,7 +221,7 @@ impl Fresh {
         dates
     }
 
-    /// The events with fresh dates that belong to what is followed.
+    /// Returns the events with new performances that match a follow.
     fn events_of(&self, what: &Followed) -> impl Iterator<Item = &EventId> {
         let (one, many) = match what {
             Followed::Event(id) => (self.by_event.get_key_value(id).map(|(id, _dates)| id), None),

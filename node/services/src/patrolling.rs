@@ -1,7 +1,9 @@
-//! Patrolling: every replica compares orders, their index and their seats, slowly, for the performances that are still to come.
+//! The background consistency check. Every replica slowly compares the orders, order index and seats of
+//! upcoming performances.
 //!
-//! Checksums find what a disk did; this finds what memory or a mistake did before a page got its checksum. What is over is left to
-//! backups and `marquee ledger verify`: a page that cannot be mended stops the node that reads it, and need not for last year's orders.
+//! Checksums detect disk corruption. This detects memory errors and bugs that occurred before a page was
+//! checksummed. Past performances are left to backups and `marquee ledger verify`, because reading an
+//! unrepairable page stops the node, which last year's orders do not justify.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,13 +15,13 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::audit::Patrol;
 use marquee_state::partition::Partition;
 
-/// How many orders a step reads, and the pause after it: 1,000 a second at most.
+/// The orders read per step and the pause after each step, for at most 1,000 orders per second.
 const ORDERS_AT_ONCE: usize = 100;
 const PAUSE: Duration = Duration::from_millis(100);
 /// The pause before each round.
 const REST: Duration = Duration::from_mins(10);
 
-/// Walks round after round, and counts what is wrong. Never ends.
+/// Runs the consistency check forever, and counts the problems found in `violations`.
 pub async fn patrol_all(replica: Replica, violations: Arc<AtomicU64>) {
     let worker = replica.worker("consistency-check");
     worker.run(|| check_ledger(&worker, &replica, &violations)).await;
@@ -53,7 +55,7 @@ fn step(replica: &Replica, patrol: &mut Patrol) -> Result<Option<Vec<String>>, F
     Ok(patrol.step(&replica.group().snapshot()?, &replica.id().namespace(), ORDERS_AT_ONCE)?)
 }
 
-/// Those of this group, the next first.
+/// Returns this group's upcoming performances, soonest first.
 fn coming(replica: &Replica) -> Vec<PerformanceId> {
     let is_own = |id: &PerformanceId| {
         replica.context().group(Partition::Venue(id.partition()), replica.id()) == replica.id()

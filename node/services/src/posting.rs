@@ -1,7 +1,8 @@
-//! Posting: what people were written is put in words and sent, by the home of each address's shard.
+//! E-mail delivery. The leader of each recipient's shard renders and sends the queued messages.
 //!
-//! A [`Composer`] puts a message in words when it is sent, from what is so then. What became of it is noted in the same group. A home
-//! that is lost in between leaves a message that waits, which the next one sends again under the same name.
+//! A [`Composer`] renders a message at send time, from the current state. The result is recorded in the same
+//! group. If the leader fails before recording it, the message stays queued and the next leader sends it
+//! again with the same `Message-ID`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,42 +28,42 @@ use tokio::sync::Notify;
 use crate::choices;
 use crate::telling::{ask, tell};
 
-/// How many messages are on their way at a time.
+/// The maximum number of concurrent sends.
 const AT_ONCE: usize = 16;
-/// How many are read at a time.
+/// The batch size for reading due messages.
 const READ: usize = 128;
-/// The longest sleep: a clock that was set forward is noticed by then.
+/// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const LONGEST: Duration = Duration::from_secs(30);
 /// Delays between attempts to send a message.
 const RETRY: Backoff = Backoff::exponential(Duration::from_secs(30), Duration::from_hours(6));
-/// How long another group is asked what a reader chose.
+/// The timeout for querying a recipient's preferences in another group.
 const CHOICE_MAX: Duration = Duration::from_secs(2);
-/// How long a message is tried.
+/// How long a message is retried.
 const TRIED_MS: u64 = 3 * 24 * 3_600_000;
 
-/// How many times a day a buyer has the tickets of an order written again.
+/// How many times per day an order's tickets can be resent.
 const TICKETS_PER_DAY: u8 = 5;
-/// Within which time that is done once, in milliseconds.
+/// The window in which repeated resend requests produce one e-mail, in milliseconds.
 const ONCE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 3_600_000;
 
-/// Why a message cannot be put in words just now.
+/// The reason a message cannot be rendered right now.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct Uncomposed(pub String);
 
-/// Puts messages in words.
+/// Renders messages as e-mails.
 pub trait Composer: Send + Sync {
-    /// The letter that a message is; none if there is nothing to say any more.
+    /// Renders a message. Returns `None` if it is no longer relevant.
     fn compose<'m>(&'m self, message: &'m Message) -> BoxFuture<'m, Result<Option<Letter>, Uncomposed>>;
 }
 
-/// Tells when messages wait that did not.
+/// Wakes the delivery loop when new messages are queued.
 #[derive(Default)]
 pub struct Slot(Notify);
 
 impl Slot {
-    /// Resolves when something was written since the last time.
+    /// Waits until a message has been queued since the last call.
     pub(crate) async fn written(&self) {
         self.0.notified().await;
     }
@@ -76,7 +77,7 @@ impl Listener for Slot {
     }
 }
 
-/// What was written to an order's buyer, the oldest first. While that cannot be known, it is nothing.
+/// Returns the messages to an order's buyer, oldest first. Returns an empty list if they cannot be read.
 pub async fn written_about(replica: &Replica, order: &Order) -> Vec<Message> {
     let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Vec::new() };
     if order.buyer.language.is_empty() {
@@ -90,14 +91,16 @@ pub async fn written_about(replica: &Replica, order: &Order) -> Vec<Message> {
     })
 }
 
-/// Writes a message once more, under a name of its own: mail programs would hide the same one. Within a minute, it is written once.
+/// Queues a message again with a new id, because mail clients would hide a duplicate. Requests in the same
+/// minute produce one e-mail.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn write_again(replica: &Replica, message: &Message) -> Result<(), Failure> {
     let (draft, minute) = (&message.draft, replica.now_ms() / 60_000);
     let id = MessageId::of(&draft.to, &[b"again", &draft.id.0.to_be_bytes(), &minute.to_be_bytes()]);
-    // Whoever wants it sent again says that it can arrive there. A group that goes by earlier rules does not know of letters that came back.
+    // A resend implies that the e-mail address works, so clear its bounce status. A group at an older feature
+    // level does not track bounces.
     let right = Command::Return { shard: shard_of(&draft.to), id: draft.id, news: Return::AddressRight };
     if let Err(failure) = ask(replica, right).await {
         tracing::debug!(%failure, "an address that letters came back from stays so");
@@ -105,25 +108,26 @@ pub async fn write_again(replica: &Replica, message: &Message) -> Result<(), Fai
     tell(replica, vec![Draft { id, ..draft.clone() }]).await
 }
 
-/// Why a message that somebody stopped was not sent, as it is kept.
+/// The stored reason for a message that was stopped manually.
 pub const STOPPED: &str = "stopped";
 
-/// Has a message that waits not be sent. One that is on its way just then may arrive all the same.
+/// Cancels a queued message. A message that is already being sent may still arrive.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn stop(replica: &Replica, message: &Message) -> Result<(), Failure> {
     let stopped = Sending::GivenUp { because: STOPPED.to_owned() };
     let (shard, results) = (shard_of(&message.draft.to), vec![(message.draft.id, stopped)]);
     ask(replica, Command::Settle { shard, results }).await
 }
 
-/// Writes an order's buyer their tickets once more; within a minute, it is written once. False if that was done often enough today.
+/// Resends an order's tickets to its buyer. Requests within a minute produce one e-mail. Returns `false` if
+/// the daily limit is reached.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn write_tickets(replica: &Replica, order: &Order, language: &str) -> Result<bool, Failure> {
-    // Whose name was removed is not written to any more.
+    // An anonymized order has no e-mail address.
     let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(true) };
     let (order, account) = (order.id, order.buyer.account);
     let group = replica.context().group(Partition::Shard(shard_of(&to)), replica.id());
@@ -135,7 +139,8 @@ pub async fn write_tickets(replica: &Replica, order: &Order, language: &str) -> 
     Ok(true)
 }
 
-/// The name under which tickets are written next: a day has a few, and the last one is good for a minute.
+/// Returns the message id for the next ticket resend, or `None` at the daily limit. Each day has a fixed set
+/// of ids, and an id is reused for a minute.
 fn name_of_tickets(to: &EmailAddress, order: OrderId, now_ms: u64, written: &[Message]) -> Option<MessageId> {
     let day = (now_ms / DAY_MS).to_be_bytes();
     let name = |nth: u8| MessageId::of(to, &[b"tickets", &order.0.to_be_bytes(), &day, &[nth]]);
@@ -145,12 +150,13 @@ fn name_of_tickets(to: &EmailAddress, order: OrderId, now_ms: u64, written: &[Me
     })
 }
 
-/// Sends what waits in a group, as long as this node is its home. Never ends.
+/// Sends a group's queued e-mails whenever this node is its leader. Runs until the replica closes.
 pub async fn post_all(replica: Replica, post: Arc<Post>, composer: Arc<dyn Composer>, slot: Arc<Slot>) {
     let worker = replica.worker("email");
     let start = || async {
         loop {
-            // What no server takes yet waits where more urgent letters overtake it.
+            // Read only as many messages as the servers can accept. The rest stay queued, where more urgent
+            // ones can overtake them.
             let Ok(room) = tokio::time::timeout(LONGEST, post.room()).await else {
                 worker.failed();
                 continue;
@@ -212,7 +218,7 @@ async fn send_due(
         by_shard.entry(shard).or_default().push(result);
     }
     for (shard, results) in by_shard {
-        // Nothing else is sent before: what is not noted would be sent again.
+        // Record the results before sending more, because an unrecorded message would be sent again.
         while let Err(failure) = replica.messages(Command::Settle { shard, results: results.clone() }).await {
             worker.failed();
             tracing::warn!(%failure, "failed to commit e-mail delivery results; will retry");
@@ -222,7 +228,8 @@ async fn send_due(
     Ok(Some(Duration::ZERO))
 }
 
-/// Whether its reader has chosen not to be written about this: there while it waited, or at the address that their account has now.
+/// Returns whether the recipient has unsubscribed from the message's topic, either at this e-mail address
+/// since it was queued or at their account's current one.
 async fn is_unwanted(replica: &Replica, message: &Message) -> Result<bool, Failure> {
     let Some(topic) = message.draft.about.topic() else { return Ok(false) };
     let (at, account) = (Mailbox::of(&message.draft.to), message.draft.account);
@@ -231,7 +238,8 @@ async fn is_unwanted(replica: &Replica, message: &Message) -> Result<bool, Failu
     }
     let Some(account) = account else { return Ok(false) };
     let asked = tokio::time::timeout(CHOICE_MAX, choices::unwanted_elsewhere(replica, at, account));
-    // Without an answer the letter is put off: whoever refused it must not get it, and an account reads the same in its notifications.
+    // On a timeout, postpone the e-mail. Someone who unsubscribed must not get it, and account holders also
+    // see it in their notifications.
     Ok(asked.await.unwrap_or(Err(Failure::OutcomeUnknown))?.has(topic))
 }
 
@@ -281,7 +289,7 @@ mod tests {
     use super::*;
     use crate::accounts::{NewAccount, create_account};
 
-    /// Says the same to everybody.
+    /// A composer that renders the same text for every message.
     struct Plain;
 
     impl Composer for Plain {
@@ -343,7 +351,7 @@ mod tests {
         replica.messages(command).await.unwrap().unwrap();
     }
 
-    /// The message as soon as it does not wait for its first attempt any more.
+    /// Waits for the message's first delivery attempt, then returns the message.
     async fn tried(replica: &Replica, draft: &Draft) -> Message {
         let looks = async {
             loop {
@@ -368,7 +376,7 @@ mod tests {
         let sends = tokio::spawn(sends);
         let ann = tried(&replica, &draft("ann@example.org")).await;
         assert!(matches!(ann.state, State::Sent { .. }), "{ann:?}");
-        // Nobody tells this replica's machine of the slot.
+        // The slot is not registered with this replica's state machine, so notify it manually.
         write(&replica, &draft("bob@example.org")).await;
         slot.messages_written();
         tried(&replica, &draft("bob@example.org")).await;
@@ -468,7 +476,7 @@ mod tests {
         let gone =
             (0..10_000).map(|nth| Draft { about: about.clone(), ..draft(&format!("{nth}@gone.example")) });
         tell(&replica, gone.collect()).await.unwrap();
-        // It would close for the night if more than a few of them were tried.
+        // The server stops after 100 attempts, so the test fails unless most of the backlog is skipped.
         let (server, slot) = (Scripted::start(100).await, Arc::<Slot>::default());
         let (first, _next_ms) = replica.snapshot().unwrap().messages().due(u64::MAX >> 2, 500).unwrap();
         let sends =

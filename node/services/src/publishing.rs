@@ -1,6 +1,7 @@
-//! Publishing: the home of the events publishes drafts when their time has come.
+//! Scheduled publishing. The leader of the group that owns the events publishes drafts when they are due.
 //!
-//! The times are in the log and nothing is kept here, so a node that restarts, or becomes home, catches up at its first look.
+//! The schedule is replicated and this task keeps no state, so a restarted or newly elected leader catches up
+//! on its first check.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,10 +15,11 @@ use marquee_state::partition::Partition;
 
 use crate::catalog::{WriteError, Writer};
 
-/// The longest pause between two looks.
+/// The maximum interval between checks.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Publishes whenever this node is the home of the events. Ends at once for any other group.
+/// Publishes due drafts whenever this node is the leader. Returns immediately if the group does not own the
+/// events.
 pub async fn publish_all(replica: Replica) {
     if replica.context().group(Partition::Venue(0), replica.id()) != replica.id() {
         return;
@@ -39,10 +41,10 @@ async fn publish_on_time(worker: &Worker, replica: &Replica) {
     }
 }
 
-/// Publishes the drafts that are due, the earliest [`EVENTS_MAX`] of them, in one commit.
+/// Publishes the earliest due drafts, at most [`EVENTS_MAX`], in one commit.
 ///
 /// # Errors
-/// When the log gives no answer. It may be tried again.
+/// If the group does not respond. It is safe to retry.
 pub async fn publish_due(replica: &Replica) -> Result<(), WriteError> {
     let now_ms = replica.now_ms();
     let due: BTreeSet<_> = {
@@ -51,7 +53,7 @@ pub async fn publish_due(replica: &Replica) -> Result<(), WriteError> {
         due.map(|(_at_ms, event)| event).take(EVENTS_MAX).collect()
     };
     if !due.is_empty() {
-        // In nobody's name: their owners decided when they set the time.
+        // Not attributed to any account: the owners authorized this when they scheduled it.
         let writer = Writer::new(replica.clone(), AccountId(0), true);
         writer.write(None, Action::Programme(Act::PublishDue(due))).await?;
     }

@@ -1,7 +1,8 @@
-//! Ways back by mail: for who forgot a password, and for guests who lost the page of their booking.
+//! Recovery by e-mail: password resets, and booking links for guests who lost theirs.
 //!
-//! Whoever asks is told the same, whether anything is known of the address or not; what there is to say goes to that address. Within
-//! some minutes a second question is the same message: nobody's mailbox can be filled.
+//! The caller gets the same response whether or not the e-mail address is known. Any information goes only to
+//! that address. Repeated requests in the same five-minute window produce one message, so a mailbox cannot be
+//! flooded.
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::AccountId;
@@ -11,13 +12,14 @@ use marquee_state::messages::{About, Draft, MessageId};
 use crate::addresses;
 use crate::telling::tell;
 
-/// Within this time, a second question is the same message.
+/// The window in which repeated requests produce one message.
 const SAME_MS: u64 = 5 * 60_000;
 
-/// Writes to whoever has an account under one of these forms of an address, so that they can choose a new password.
+/// Sends a password reset e-mail to the account registered under one of these spellings of an e-mail address,
+/// if there is one.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn forgot_password(
     replica: &Replica,
     forms: &[EmailAddress],
@@ -36,7 +38,8 @@ pub async fn forgot_password(
         known
     };
     let Some((account, credential, form)) = known else { return Ok(()) };
-    // Whoever is at the address that the account had gets it back by that, not by a letter to the other one.
+    // This is the account's previous e-mail address. Send it the link that reverts the change, instead of a
+    // reset link to the new address.
     if form.folded() != account.email.folded() {
         return addresses::warn(replica, account.id, form, language).await;
     }
@@ -44,10 +47,10 @@ pub async fn forgot_password(
     write(replica, account.email, Some(account.id), about, language).await
 }
 
-/// Writes to an address what was booked with it.
+/// E-mails the list of bookings made with the address `to`, if there are any.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn find_bookings(replica: &Replica, to: EmailAddress, language: &str) -> Result<(), Failure> {
     if replica.snapshot()?.messages().orders(&to, 1)?.is_empty() {
         return Ok(());

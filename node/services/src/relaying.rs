@@ -1,6 +1,8 @@
-//! Relaying: short messages are put in words and handed to the operator's relay, by the home of each account's shard.
+//! SMS and push delivery. The leader of each account's shard renders the queued messages and sends them to
+//! the operator's relay.
 //!
-//! A home that is lost before it has noted the answer leaves a message that waits, which the next one sends under the same id.
+//! If the leader fails before recording the result, the message stays queued and the next leader sends it
+//! again with the same id.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,20 +22,21 @@ use crate::posting::{Slot, Uncomposed};
 use crate::telling::ask;
 use crate::webhooks::delivering::instant;
 
-/// How many messages are on their way at a time.
+/// The maximum number of concurrent sends.
 const AT_ONCE: usize = 16;
-/// The longest sleep: a clock that was set forward is noticed by then.
+/// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const LONGEST: Duration = Duration::from_secs(30);
 /// Delays between attempts to send a message.
 const RETRY: Backoff = Backoff::exponential(Duration::from_secs(2), Duration::from_secs(512));
 /// The delay before a failed read or commit is retried.
 const PAUSE: Duration = Duration::from_secs(2);
-/// How long a message is tried. What is older would wake somebody with what their e-mail has told them.
+/// How long a message is retried. Any later, it might wake someone for something they have already read by
+/// e-mail.
 const TRIED_MS: u64 = 2 * 3_600_000;
 
-/// Puts short messages in words.
+/// Renders SMS and push messages.
 pub trait ShortComposer: Send + Sync {
-    /// None if it is not wanted any more, or there is nothing to say.
+    /// Renders a message. Returns `None` if the recipient has opted out or the message is no longer relevant.
     fn compose_short(
         &self,
         message: &ShortMessage,
@@ -41,7 +44,8 @@ pub trait ShortComposer: Send + Sync {
     ) -> Result<Option<Dispatch>, Uncomposed>;
 }
 
-/// Sends what waits in a group, as long as this node is its home. Never ends.
+/// Sends a group's queued SMS and push messages whenever this node is its leader. Runs until the replica
+/// closes.
 pub async fn relay_all(
     replica: Replica,
     relay: Arc<Relay>,
@@ -72,7 +76,7 @@ pub async fn relay_all(
     worker.run_on_leader(start).await;
 }
 
-/// Sends the first that are due; tells how long it is until the next ones are.
+/// Sends the next batch of due messages. Returns how long to wait before the next batch.
 async fn relay_some(
     worker: &Worker,
     replica: &Replica,
@@ -85,7 +89,8 @@ async fn relay_some(
         is_down.fetch_and(next_ms.is_some(), Ordering::Relaxed);
         return Ok(next_ms.map_or(LONGEST, |next_ms| Duration::from_millis(next_ms.saturating_sub(now_ms))));
     }
-    // A home that is cut off could not note what it has sent, and would send it over and over.
+    // Confirm leadership first. A partitioned leader could not record its results and would send the same
+    // messages repeatedly.
     replica.read_barrier().await?;
     if worker.is_draining() {
         return Ok(Duration::ZERO);
@@ -97,7 +102,7 @@ async fn relay_some(
         if let Sending::GivenUp { because } = &result {
             tracing::warn!(%account, serial, because, "a short message is given up");
         }
-        // What is not noted would be sent again.
+        // Retry until the result is recorded, because an unrecorded message would be sent again.
         let settle = || Command::SettleShort { account, serial, result: result.clone() };
         while ask(replica, settle()).await.is_err() {
             worker.failed();
@@ -124,7 +129,7 @@ async fn send(
         Ok(None) => return Ok(Sending::Unwanted),
         Err(Uncomposed(because)) => return Ok(later(because)),
     };
-    // With its time: a state that was restored gives out running numbers again.
+    // The id includes the time, because serial numbers are reused after a restore from backup.
     let id = format!("{}_{}_{}", message.account, message.serial, message.written_ms);
     let answer = relay.send(&id, message.channel.name(), &dispatch, instant(replica.clock_ms())).await;
     // Other client errors can be caused by a single recipient.

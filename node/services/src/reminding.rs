@@ -1,11 +1,13 @@
-//! Reminding: who has tickets hears of them a day before, or when the organizer wants it, by the home of the performance's venue.
+//! Reminders for ticket holders, sent a day before a performance or at the time the organizer chose. The
+//! leader of the venue's group sends them.
 //!
-//! Nothing is planned ahead, so nothing can be out of date: what is due follows from when performances start as the catalog has it, and
-//! who is reminded from their orders. A message's id is made of the performance, the day on which it starts and the address. So
-//! whoever begins again, after a crash, at another home or when the venue has moved, reminds nobody twice; and who was reminded of a
-//! performance that was then moved to another day is reminded of that.
+//! Nothing is scheduled ahead, so nothing can become stale: due reminders are computed from the start times
+//! in the catalog, and recipients from the orders. A message's id is derived from the performance, its start
+//! date and the e-mail address. A restart, leader change or venue move therefore reminds nobody twice, while
+//! rescheduling to another day produces a new reminder.
 //!
-//! Accounts may want further reminders. When one is due, their homes are asked which of them do.
+//! Accounts can opt in to extra reminders. When one is due, the recipients' groups are queried for the
+//! accounts that opted in.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,40 +29,41 @@ use marquee_state::partition::Partition;
 
 use crate::telling::{ANSWER_MAX, Silence, Telling};
 
-/// How often it is looked who is to be reminded.
+/// The interval between checks for due reminders.
 const LOOK: Duration = Duration::from_secs(60);
-/// Nobody is to be reminded earlier in the day, or later, by the clock of the venue.
+/// The earliest and latest time of day for a reminder, in the venue's time zone.
 const DAY: (Time, Time) = (time(9, 0, 0, 0), time(20, 0, 0, 0));
-/// Until then it is written what was due by the end of the day: to look, and to write to everybody, takes a while.
+/// The time of day at which sending stops. It is later than the last due time, because checking and sending
+/// take a while.
 const NIGHT: Time = time(21, 0, 0, 0);
-/// The longest time from a reminder to the start: from the last one in the evening to the end of the next day, and an hour for clocks
-/// that are set.
+/// The maximum time from a default reminder to the start: from 20:00 to the end of the next day, plus an hour
+/// for daylight saving time.
 const AHEAD_MS: u64 = 29 * HOUR_MS;
-/// The same if the organizer chose the longest time.
+/// The maximum time from a reminder to the start if the organizer chose the longest lead time.
 const AHEAD_MAX_MS: u64 = AHEAD_MS + *REMINDER_HOURS.end() as u64 * HOUR_MS;
-/// Who is on the way already is not reminded any more.
+/// No reminder is sent this close to the start, when people are already on their way.
 const TOO_LATE_MS: u64 = 2 * HOUR_MS;
-/// Who has just bought remembers.
+/// Orders placed less than this long before the reminder is due get none.
 const JUST_MS: u64 = 12 * HOUR_MS;
-/// For how long a further reminder stays due.
+/// How long an extra reminder stays due.
 const MADE_UP_MS: u64 = 24 * HOUR_MS;
-/// The least time between it and the usual one, or the purchase.
+/// The minimum time between an extra reminder and the default reminder or the purchase.
 const APART_MS: u64 = 2 * HOUR_MS;
 const HOUR_MS: u64 = 3_600_000;
 const DAY_HOURS: u16 = 24;
-/// How many orders are read at a time.
+/// The batch size for reading orders.
 const ORDERS_READ: usize = 500;
 
-/// A performance of which people are to be reminded.
+/// A reminder that is due for a performance.
 struct Due {
     performance: PerformanceId,
-    /// Which further reminder it is; none for the one that everybody gets.
+    /// The lead time of an extra reminder; `None` for the default reminder.
     lead: Option<Lead>,
-    /// On which day it starts.
+    /// The performance's local start date.
     on: Date,
-    /// At which instant, in milliseconds since 1970.
+    /// The start time, in Unix milliseconds.
     starts_at_ms: u64,
-    /// Since when people are to be reminded, in milliseconds since 1970.
+    /// The time at which the reminder became due, in Unix milliseconds.
     since_ms: u64,
 }
 
@@ -72,17 +75,17 @@ impl Due {
     }
 }
 
-/// The performances of which everybody was reminded. It saves looking at the same orders every minute; who begins without it writes
-/// nothing twice.
+/// In-memory progress of reminders, which avoids rereading the same orders every minute. Losing it causes no
+/// duplicates.
 #[derive(Default)]
 pub struct Reminded {
     done: BTreeMap<Reminder, Due>,
-    /// Those of which not everybody was, because a home gave no answer.
+    /// The reminders that are incomplete because a group did not respond.
     under_way: BTreeMap<Reminder, (Date, Telling)>,
     silence: Silence,
 }
 
-/// Reminds people as long as this node is the group's home. Never ends.
+/// Sends reminders whenever this node is the group's leader. Runs until the replica closes.
 pub async fn remind_all(replica: Replica) {
     let worker = replica.worker("reminders");
     let start = || async {
@@ -95,7 +98,7 @@ pub async fn remind_all(replica: Replica) {
     worker.run_on_leader(start).await;
 }
 
-/// Reminds everybody whom it is time to remind. What fails is left for the next time.
+/// Queues all reminders that are due. Failures are retried on the next call.
 pub async fn remind_now(replica: &Replica, Reminded { done, under_way, silence }: &mut Reminded) {
     let now_ms = replica.now_ms();
     done.retain(|_reminder, due| due.starts_at_ms > now_ms);
@@ -110,7 +113,7 @@ pub async fn remind_now(replica: &Replica, Reminded { done, under_way, silence }
         let (_on, telling) =
             under_way.entry(due.reminder()).or_insert_with(|| (due.on, Telling::amid(silence)));
         match remind(replica, &due, telling, silence).await {
-            // Its venue is on the move: it is reminded where it arrives, or here if it stays.
+            // The venue is being moved. The group that ends up owning it sends the reminders.
             Ok(false) => {}
             Ok(true) => {
                 under_way.remove(&due.reminder());
@@ -123,7 +126,7 @@ pub async fn remind_now(replica: &Replica, Reminded { done, under_way, silence }
     }
 }
 
-/// The performances of this group's venues of which people are to be reminded now.
+/// Returns the reminders that are due now for this group's venues.
 fn due(replica: &Replica, now_ms: u64) -> Vec<Due> {
     let catalog = replica.catalog_copy().read();
     let coming = catalog.starting(now_ms.saturating_add(TOO_LATE_MS), now_ms.saturating_add(AHEAD_MAX_MS));
@@ -143,7 +146,7 @@ fn due(replica: &Replica, now_ms: u64) -> Vec<Due> {
         let starts = zoned(starts_at_ms, &zone)?;
         let at_ms = |hours| u64::try_from(remind_at(&starts, hours)?.timestamp().as_millisecond()).ok();
         let since_ms = at_ms(hours)?;
-        // A further reminder is not made up for, and does not come on the heels of the usual one.
+        // Skip an extra reminder that is long overdue or too close to the default one.
         let is_needless = lead.is_some()
             && (now_ms >= since_ms.saturating_add(MADE_UP_MS)
                 || at_ms(usual).is_some_and(|usual_ms| usual_ms.abs_diff(since_ms) < APART_MS));
@@ -162,8 +165,9 @@ fn zoned(at_ms: u64, zone: &TimeZone) -> Option<ZonedDateTime> {
     Some(Timestamp::from_millisecond(i64::try_from(at_ms).ok()?).ok()?.to_zoned_datetime(zone.clone()))
 }
 
-/// So many hours before, but by day: whole days before, at the same time, which is the day before unless the organizer chose; else
-/// on the evening before if it would be too early. None if nobody is to be reminded.
+/// Returns the reminder time, `hours` (default 24) before the start, adjusted to daytime. For whole days, it
+/// is the same local time, clamped to `DAY`. Otherwise a time that is too early moves to the previous
+/// evening. Returns `None` if `hours` is 0, which disables reminders.
 fn remind_at(starts: &ZonedDateTime, hours: Option<u16>) -> Option<ZonedDateTime> {
     let hours = i64::from(hours.unwrap_or(DAY_HOURS));
     let day = match hours {
@@ -182,7 +186,8 @@ fn remind_at(starts: &ZonedDateTime, hours: Option<u16>) -> Option<ZonedDateTime
     day.to_zoned_datetime(starts.time_zone().clone()).ok()
 }
 
-/// Writes to everybody who has tickets of a performance; false if this group does not sell it just now.
+/// Queues the reminder for all of a performance's ticket holders. Returns `false` if this group is not
+/// currently selling the venue.
 async fn remind(
     replica: &Replica,
     due: &Due,
@@ -215,7 +220,8 @@ async fn remind(
     }
 }
 
-/// The accounts among the recipients that want a further reminder. Those whose home gives no answer are left for the next pass.
+/// Returns the recipients' accounts that opted in to this extra reminder. Accounts whose group does not
+/// respond are left for the next pass.
 async fn wanting(
     replica: &Replica,
     drafts: &[Draft],
@@ -238,7 +244,7 @@ async fn wanting(
             Err(Failure::OutcomeUnknown)
         } else {
             let asked = tokio::time::timeout(ANSWER_MAX, async {
-                // Nodes of earlier versions do not understand the question, and nobody there has chosen any.
+                // Older nodes do not support this query, and no account in their groups has opted in.
                 if replica.status_of(group).await?.level < levels::PHONES {
                     return Ok(Vec::new());
                 }
@@ -281,7 +287,7 @@ mod tests {
             ("2026-06-12T19:30:00[Europe/Berlin]", "2026-06-11T19:30:00[Europe/Berlin]"),
             ("2026-06-12T23:59:00[Europe/Berlin]", "2026-06-11T20:00:00[Europe/Berlin]"),
             ("2026-06-12T00:10:00[America/New_York]", "2026-06-11T09:00:00[America/New_York]"),
-            // The clocks are set in between, and the night is a day's border elsewhere.
+            // Daylight saving time starts or ends between the reminder and the start.
             ("2026-03-29T12:00:00[Europe/Berlin]", "2026-03-28T12:00:00[Europe/Berlin]"),
             ("2026-10-25T23:30:00[Europe/Berlin]", "2026-10-24T20:00:00[Europe/Berlin]"),
         ] {

@@ -1,4 +1,4 @@
-//! Who may write which review.
+//! Authorization and commands for event reviews.
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::order::{OrderStatus, TicketStatus};
@@ -7,33 +7,33 @@ use marquee_state::accounts::{self, Claims, PersonName, Role};
 use marquee_state::reviews::command::{Command, Outcome, Refusal};
 use marquee_state::reviews::entity::{Review, Stars};
 
-/// How many orders of an account are read at a time.
+/// The batch size for reading an account's orders.
 const ORDERS: usize = 50;
-/// How long an event lasts that does not say so, in minutes.
+/// The default duration of an event, in minutes.
 const DURATION_MIN: u32 = 120;
 const GONE: &str = "the account is gone";
 
-/// Why nothing was written.
+/// The reason a review operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// No such event.
+    /// The event does not exist.
     #[error("there is no such event")]
     UnknownEvent,
-    /// The account had no ticket to a performance of it that is over.
+    /// The account had no ticket for a finished performance of the event.
     #[error("only who had a ticket can review an event, once the performance is over")]
     NotThere,
-    /// The account may not do this.
+    /// The account is not allowed to do this.
     #[error("{0}")]
     Forbidden(&'static str),
-    /// The reviews refuse.
+    /// The state machine rejected the command.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// There is no answer.
+    /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
-/// Writes somebody's review of an event, or writes it anew.
+/// Creates or replaces the caller's review of an event.
 ///
 /// # Errors
 /// See [`Error`].
@@ -50,7 +50,8 @@ pub async fn write(
     }
     let account = replica.context().account(replica.id(), by.account).await?;
     let author = account.map(|account| shown_name(&account.name)).unwrap_or_default();
-    // Noted first: a review that nobody could find again would outlive its author's account.
+    // Index the review on the account first. Otherwise it could not be found and removed when the account is
+    // deleted.
     let note = accounts::Command::NoteReview { account: by.account, event };
     if replica.accounts(None, note).await?.is_err() {
         return Err(Error::Forbidden(GONE));
@@ -59,7 +60,7 @@ pub async fn write(
     let Outcome::Written { number } = replica.reviews(command).await?? else {
         return Err(Refusal::UnknownReview.into());
     };
-    // A deletion that was through before the review was written has not found it.
+    // An account deletion that finished before the review was written has missed it, so remove it here.
     if replica.context().account(replica.id(), by.account).await?.is_none() {
         replica.reviews(Command::Remove { event, account: by.account }).await??;
         return Err(Error::Forbidden(GONE));
@@ -67,7 +68,7 @@ pub async fn write(
     read(replica, event, number)
 }
 
-/// Takes somebody's own review of an event back.
+/// Removes the caller's own review of an event.
 ///
 /// # Errors
 /// See [`Error`].
@@ -76,7 +77,7 @@ pub async fn remove(replica: &Replica, by: &Claims, event: EventId) -> Result<()
     Ok(())
 }
 
-/// Answers a review of an own event, or takes the answer back.
+/// Sets the organizer's reply to a review, or removes the reply if `text` is `None`.
 ///
 /// # Errors
 /// See [`Error`].
@@ -96,7 +97,7 @@ pub async fn answer(
     read(replica, event, number)
 }
 
-/// Hides a review, or shows it again.
+/// Hides a review with the reason `because`, or unhides it if that is `None`.
 ///
 /// # Errors
 /// See [`Error`].
@@ -116,7 +117,7 @@ pub async fn hide(
     read(replica, event, number)
 }
 
-/// The event's owner.
+/// Returns the event's owner, or an error if the event does not exist.
 fn is_known(replica: &Replica, event: EventId) -> Result<AccountId, Error> {
     let index = replica.catalog_copy().read();
     index.event(event).map(|event| event.stamp.owner).ok_or(Error::UnknownEvent)
@@ -128,7 +129,7 @@ fn read(replica: &Replica, event: EventId, number: u64) -> Result<Review, Error>
     review.ok_or_else(|| Refusal::UnknownReview.into())
 }
 
-/// Whether an account has a valid ticket to a performance of the event that is over.
+/// Returns whether an account has a valid ticket for a finished performance of the event.
 async fn was_there(replica: &Replica, account: AccountId, event: EventId) -> Result<bool, Failure> {
     let mut before: Option<OrderId> = None;
     loop {
@@ -153,7 +154,7 @@ async fn was_there(replica: &Replica, account: AccountId, event: EventId) -> Res
     }
 }
 
-/// What readers see of a name: the first word, and the initial of the last.
+/// Returns the public form of a name: the first word and the initial of the last.
 fn shown_name(name: &PersonName) -> String {
     let words: Vec<&str> = name.as_str().split_whitespace().collect();
     match words.as_slice() {

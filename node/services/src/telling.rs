@@ -1,10 +1,11 @@
-//! Telling: messages on their way to the shards of those who they are for.
+//! Queues messages in their recipients' shards.
 //!
-//! A message is written where its address belongs. The account that it is for may live in another shard: people change addresses, and
-//! book with others. Then the account is told there by itself. All of it may be repeated.
+//! A message is stored in the shard of its e-mail address. The recipient's account may be in another shard,
+//! because people change addresses or book with a different one. In that case a separate notification is
+//! stored in the account's shard. All of this is idempotent.
 //!
-//! A shard whose group has no home gives no answer. It is noted, and not asked again for a moment: many who write one
-//! after the other wait for it once.
+//! A shard whose group has no leader does not respond. It is then skipped for a short time, so that
+//! consecutive senders do not each wait for the timeout.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,22 +18,22 @@ use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::AT_ONCE_MAX;
 use marquee_state::messages::{Command, Draft, Note, Refusal};
 
-/// How long a shard is waited for when others come after it.
+/// The timeout for a shard when other work is waiting.
 pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// When a shard that gave no answer is asked again.
+/// How long an unresponsive shard is skipped.
 const SILENT: Duration = Duration::from_secs(10);
 
-/// Writes messages, each into the shard of its address.
+/// Queues each message in the shard of its e-mail address.
 ///
 /// # Errors
-/// When a shard gives no answer. The others have theirs, and it may all be tried again.
+/// If a shard does not respond. The other shards have their messages, and it is safe to retry everything.
 pub async fn tell(replica: &Replica, drafts: Vec<Draft>) -> Result<(), Failure> {
     let mut telling = Telling::default();
     telling.tell(replica, drafts).await;
     telling.finish()
 }
 
-/// The shards that gave no answer a moment ago. Clones are the same.
+/// The shards that recently failed to respond. Clones share the set.
 #[derive(Clone, Default)]
 pub(crate) struct Silence(Arc<Mutex<BTreeMap<u32, Instant>>>);
 
@@ -48,29 +49,29 @@ impl Silence {
     }
 }
 
-/// Has many people told, some at a time, in as many passes as it takes. A shard that gives no answer holds up nobody else, and those
-/// that had everything are left out of the next pass.
+/// Queues messages for many recipients in batches, over as many passes as needed. An unresponsive shard
+/// blocks no others, and shards that received everything are skipped in later passes.
 #[derive(Default)]
 pub(crate) struct Telling {
     silence: Silence,
-    /// Whether others come after it.
+    /// Whether other work is waiting, in which case requests time out.
     has_successors: bool,
-    /// Those of addresses.
+    /// The progress of the e-mail addresses' shards.
     letters: Shards,
-    /// Those of accounts that are told in another shard than that of their address.
+    /// The progress of the account shards that need a separate notification.
     notes: Shards,
     failure: Option<Failure>,
-    /// Whether this pass does not come to everybody, whatever shards answer.
+    /// Whether this pass missed some recipients, regardless of the shards' responses.
     has_gap: bool,
 }
 
 impl Telling {
-    /// One that leaves out what others found silent.
+    /// Creates a sender that shares the set of unresponsive shards with others.
     pub(crate) fn amid(silence: &Silence) -> Self {
         Self { silence: silence.clone(), has_successors: true, ..Self::default() }
     }
 
-    /// Writes messages, each into the shard of its address, and tells accounts elsewhere of them.
+    /// Queues each message in the shard of its e-mail address, and notifies accounts in other shards.
     pub(crate) async fn tell(&mut self, replica: &Replica, drafts: Vec<Draft>) {
         let mut notes: Vec<(u32, Note)> = Vec::new();
         let mut letters: Vec<(u32, Draft)> = Vec::new();
@@ -83,7 +84,8 @@ impl Telling {
         let write = |shard, drafts| within(answer_max, write_all(replica, shard, drafts));
         let failure = self.letters.bring(&self.silence, letters, write).await;
         self.failure = self.failure.take().or(failure);
-        // Whoever is told counts as written to: so the letter comes first.
+        // An account's notification counts as proof that the e-mail was queued, so the e-mail must come
+        // first.
         let (told, missing): (Vec<_>, Vec<_>) =
             notes.into_iter().partition(|(written, _note)| !self.letters.missing.contains(written));
         self.notes.missing.extend(missing.iter().map(|(_written, note)| note.account.partition()));
@@ -93,13 +95,13 @@ impl Telling {
         self.failure = self.failure.take().or(failure);
     }
 
-    /// Whether all came that concerns a message, of those that were told in this pass.
+    /// Returns whether a message from this pass was fully stored, including its account notification.
     pub(crate) fn has_told(&self, draft: &Draft) -> bool {
         let is_noted = |note: Note| !self.notes.missing.contains(&note.account.partition());
         !self.letters.missing.contains(&shard_of(&draft.to)) && elsewhere(draft).is_none_or(is_noted)
     }
 
-    /// Notes that some people could not be found: the next pass is for everybody.
+    /// Records that some recipients could not be loaded, so this pass completes no shard.
     pub(crate) fn fail(&mut self, failure: Failure) {
         self.has_gap = true;
         self.failure.get_or_insert(failure);
@@ -108,7 +110,7 @@ impl Telling {
     /// Ends a pass.
     ///
     /// # Errors
-    /// What failed first in it: then there has to be another.
+    /// The first failure of the pass. Another pass is then needed.
     pub(crate) fn finish(&mut self) -> Result<(), Failure> {
         for shards in [&mut self.letters, &mut self.notes] {
             shards.finish(!self.has_gap);
@@ -118,24 +120,25 @@ impl Telling {
     }
 }
 
-/// What an account is told that belongs to another shard than the address.
+/// Returns the account notification for a message, if the account and the e-mail address are in different
+/// shards.
 fn elsewhere(draft: &Draft) -> Option<Note> {
     Note::of(draft).filter(|note| note.account.partition() != shard_of(&draft.to))
 }
 
-/// Which shards have had what is for them.
+/// The delivery progress per shard.
 #[derive(Default)]
 struct Shards {
-    /// All of it.
+    /// The shards that received everything in an earlier pass.
     done: BTreeSet<u32>,
-    /// What came in this pass.
+    /// The shards that accepted a batch in this pass.
     told: BTreeSet<u32>,
-    /// Not all that came in this pass.
+    /// The shards that missed a batch in this pass.
     missing: BTreeSet<u32>,
 }
 
 impl Shards {
-    /// Brings each shard what is for it, unless it has everything or is silent. Gives the first failure.
+    /// Sends each shard its items, skipping complete and unresponsive shards. Returns the first failure.
     async fn bring<T, F: Future<Output = Result<(), Failure>>>(
         &mut self,
         silence: &Silence,
@@ -192,7 +195,7 @@ async fn write_all(replica: &Replica, shard: u32, drafts: Vec<Draft>) -> Result<
 async fn note_all(replica: &Replica, shard: u32, notes: Vec<Note>) -> Result<(), Failure> {
     for some in notes.chunks(AT_ONCE_MAX) {
         match ask(replica, Command::Tell { shard, notes: some.to_vec() }).await {
-            // Accounts of a group that goes by earlier rules do not read there what they were told.
+            // A group at an older feature level has no account notifications.
             Err(failure) if is_too_early(&failure) => {}
             answered => answered?,
         }
@@ -203,14 +206,14 @@ async fn note_all(replica: &Replica, shard: u32, notes: Vec<Note>) -> Result<(),
 async fn write(replica: &Replica, shard: u32, messages: Vec<Draft>) -> Result<(), Failure> {
     let is_plain = |draft: &Draft| draft.about.topic().is_none();
     match ask(replica, Command::Write { shard, messages: messages.clone() }).await {
-        // A group that goes by earlier rules writes to buyers only.
+        // A group at an older feature level supports only messages to buyers.
         Err(failure)
             if is_too_early(&failure) && !messages.iter().all(|draft| draft.about.is_for_buyers()) =>
         {
             let known = messages.into_iter().filter(|draft| draft.about.is_for_buyers()).collect();
             Box::pin(write(replica, shard, known)).await
         }
-        // While nodes are updated, people are written to all the same.
+        // During a rolling upgrade, omit the newer field so that the message is still sent.
         Err(failure) if is_too_early(&failure) && messages.iter().all(is_plain) => {
             let plain = messages.into_iter().map(|draft| Draft { performance: None, ..draft });
             ask(replica, Command::Write { shard, messages: plain.collect() }).await
@@ -219,27 +222,27 @@ async fn write(replica: &Replica, shard: u32, messages: Vec<Draft>) -> Result<()
     }
 }
 
-/// Whether a group goes by the rules of an earlier level.
+/// Returns whether a command failed because the group is at an older feature level.
 pub(crate) const fn is_too_early(failure: &Failure) -> bool {
     matches!(failure, Failure::TooNew { .. })
 }
 
-/// Notes that an account has read what it was told up to an instant.
+/// Marks an account's notifications up to `until_ms` as read.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn read(replica: &Replica, account: AccountId, until_ms: u64) -> Result<(), Failure> {
     ask(replica, Command::Read { account, until_ms }).await
 }
 
-/// Forgets what an account was written at its address, was told, and has announced.
+/// Deletes an account's messages at the e-mail address `to`, its notifications and its announcements.
 ///
 /// # Errors
-/// When there is no answer.
+/// If a group does not respond.
 pub async fn forget(replica: &Replica, to: EmailAddress, account: AccountId) -> Result<(), Failure> {
     for command in [Command::Forget { to, account }, Command::ForgetAccount { account }] {
         match ask(replica, command).await {
-            // Its group goes by earlier rules, and has nothing of the kind.
+            // A group at an older feature level has no such data.
             Err(Failure::TooNew { .. }) => {}
             answered => answered?,
         }
@@ -247,7 +250,7 @@ pub async fn forget(replica: &Replica, to: EmailAddress, account: AccountId) -> 
     Ok(())
 }
 
-/// Asks for something that is only refused by mistake.
+/// Submits a message command whose rejection would be a bug.
 pub(crate) async fn ask(replica: &Replica, command: Command) -> Result<(), Failure> {
     let contradiction =
         |refusal: Refusal| Failure::Broken(Broken::Contradiction { what: refusal.to_string() });
@@ -268,7 +271,7 @@ mod tests {
             async move { if shard == 2 { Err(Failure::Overloaded) } else { Ok(()) } }
         };
         assert!(matches!(shards.bring(&silence, all(), bring).await, Some(Failure::Overloaded)));
-        // Somebody could not be found: they may be of any shard.
+        // Some recipients could not be loaded, and they may be in any shard.
         shards.finish(false);
         assert!(shards.done.is_empty());
         let failed = shards.bring(&silence, all(), bring).await;

@@ -1,8 +1,9 @@
-//! Timing: what organizers write goes out at a set time before or after each date, by the home of their account.
+//! Scheduled messages, which an organizer sets to go out at a fixed time before or after each performance.
+//! The leader of the organizer's group sends them.
 //!
-//! When that is follows from the dates as the catalog has them, so that one that is moved is written about at its next time, and one
-//! that is called off is not. A message's id is made of what is written, the date and the address: whoever begins again, after a crash
-//! or at another home, writes to nobody twice.
+//! Send times are computed from the current catalog, so a message follows a rescheduled performance and is
+//! skipped for a canceled one. Each e-mail's id is derived from the scheduled message, the performance and
+//! the e-mail address, so a restart or leader change causes no duplicates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -25,22 +26,22 @@ use marquee_state::messages::{
 use crate::announcing::Pages;
 use crate::telling::{Telling, ask};
 
-/// How often it is looked what is to be written.
+/// The interval between checks for due messages.
 const LOOK: Duration = Duration::from_secs(30);
-/// How many messages are read at a time.
+/// The batch size for reading scheduled messages.
 const READ: usize = 500;
-/// What could not be written for so long is not written any more.
+/// A message that is overdue by this much is no longer sent.
 const LATE_MS: u64 = DAY_MS;
 const DAY_MS: u64 = 24 * 3_600_000;
 
-/// Messages that not everybody has yet, each for a date.
+/// The progress of partly queued messages, by message and performance.
 #[derive(Default)]
 pub struct Writing(BTreeMap<(u128, PerformanceId), Telling>);
 
-/// Takes in a message, or changes it.
+/// Creates or updates a scheduled message.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn put(
     replica: &Replica,
     by: AccountId,
@@ -50,15 +51,15 @@ pub async fn put(
     Ok(replica.messages(Command::PutTimed { by, id, timed }).await?.map(drop))
 }
 
-/// Forgets a message. Where it went stays.
+/// Deletes a scheduled message. E-mails that were already queued are unaffected.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn remove(replica: &Replica, by: AccountId, id: u128) -> Result<(), Failure> {
     ask(replica, Command::RemoveTimed { by, id }).await
 }
 
-/// Writes what is due, as long as this node is the group's home. Never ends.
+/// Queues due scheduled messages whenever this node is the group's leader. Runs until the replica closes.
 pub async fn write_all(replica: Replica) {
     let worker = replica.worker("scheduled-messages");
     let start = || async {
@@ -73,10 +74,10 @@ pub async fn write_all(replica: Replica) {
     worker.run_on_leader(start).await;
 }
 
-/// Writes what is due. What fails is left for the next time.
+/// Queues all scheduled messages that are due. Failures are retried on the next call.
 ///
 /// # Errors
-/// When the storage failed.
+/// If storage fails.
 pub async fn write_due(replica: &Replica, Writing(writing): &mut Writing) -> Result<(), Failure> {
     let now_ms = replica.now_ms();
     let (mut after, mut due) = (None, Vec::new());
@@ -112,15 +113,15 @@ pub async fn write_due(replica: &Replica, Writing(writing): &mut Writing) -> Res
     Ok(())
 }
 
-/// Whether its author may still write to who has tickets of the event.
+/// Returns whether the message's author is still allowed to e-mail ticket holders.
 fn may_write(state: &Snapshot, message: &TimedMessage) -> Result<bool, Failure> {
     let author = state.accounts().account(message.by)?;
     Ok(author.is_none_or(|author| author.roles.may_act_as(Role::Organizer)))
 }
 
-/// The dates for which a message is to be written now, whether it was or not.
+/// Returns the performances for which a message is due, whether or not it has been sent.
 fn dates_due(catalog: &CatalogIndex, message: &TimedMessage, now_ms: u64) -> Vec<PerformanceId> {
-    // A day more than the time itself for the hour of the day, and another one for the time zone.
+    // Widen the window by one day for the time of day and by another for the time zone.
     let from_ms = shifted(now_ms, -i64::from(message.timed.days) - 3);
     let until_ms = shifted(now_ms, -i64::from(message.timed.days) + 2);
     let near = catalog.ahead_of(message.timed.event, from_ms);
@@ -136,7 +137,7 @@ fn shifted(at_ms: u64, days: i64) -> u64 {
     at_ms.saturating_add_signed(days * DAY_MS.cast_signed())
 }
 
-/// The date for which a message is written next, and when.
+/// Returns the next performance for which a message will be sent, and the send time.
 #[must_use]
 pub fn next(catalog: &CatalogIndex, message: &TimedMessage, now_ms: u64) -> Option<(PerformanceId, u64)> {
     let from_ms = shifted(now_ms, -i64::from(message.timed.days) - 3);
@@ -145,14 +146,14 @@ pub fn next(catalog: &CatalogIndex, message: &TimedMessage, now_ms: u64) -> Opti
         let is_next = at_ms > now_ms && is_on(message, performance, at_ms, now_ms);
         is_next.then_some((performance.id, at_ms))
     });
-    // They come by their start, which is nearly the order in which they are written about: venues lie in several time zones.
+    // Performances are ordered by start time, which differs slightly from send order across time zones.
     coming.take(NEAR).min_by_key(|(_performance, at_ms)| *at_ms)
 }
 
-/// Among how many dates the next one is.
+/// The number of upcoming performances searched for the next send time.
 const NEAR: usize = 50;
 
-/// When a message is due for a date; none if it is not meant for that.
+/// Returns when a message is due for a performance, or `None` if it does not apply to it.
 fn time_of(catalog: &CatalogIndex, message: &TimedMessage, performance: &Performance) -> Option<u64> {
     let Timed { performance: only, days, minute, .. } = message.timed;
     let is_meant = only.is_none_or(|only| only == performance.id);
@@ -160,7 +161,7 @@ fn time_of(catalog: &CatalogIndex, message: &TimedMessage, performance: &Perform
     if is_meant { time_at(performance.schedule.starts_at_ms, &zone, days, minute) } else { None }
 }
 
-/// So many days after the day of an instant, at a minute of the day.
+/// Returns the local time `minute` minutes past midnight, `days` days after the start date.
 fn time_at(starts_at_ms: u64, zone: &TimeZone, days: i16, minute: u16) -> Option<u64> {
     let starts = Timestamp::from_millisecond(i64::try_from(starts_at_ms).ok()?).ok()?;
     let day = zone.to_datetime(starts).date().checked_add(Span::new().days(days)).ok()?;
@@ -169,8 +170,9 @@ fn time_at(starts_at_ms: u64, zone: &TimeZone, days: i16, minute: u16) -> Option
     u64::try_from(at.timestamp().as_millisecond()).ok()
 }
 
-/// Whether a message is written for a date, if it was not yet: nothing is made up for that was due before somebody wrote it, before
-/// there was the date, or before a start that is over.
+/// Returns whether an unsent message should be sent for a performance. It is skipped if it was due before it
+/// was written or the performance was created, if it is long overdue, or if it was due before a start that
+/// has passed.
 fn is_on(message: &TimedMessage, performance: &Performance, at_ms: u64, now_ms: u64) -> bool {
     let starts_at_ms = performance.schedule.starts_at_ms;
     performance.status == PerformanceStatus::Scheduled
@@ -179,10 +181,10 @@ fn is_on(message: &TimedMessage, performance: &Performance, at_ms: u64, now_ms: 
         && !(at_ms < starts_at_ms && starts_at_ms <= now_ms)
 }
 
-/// Whom a message is for, among who has tickets for a date.
+/// The subset of a performance's ticket holders or buyers that a message targets.
 struct Audience {
     readers: Readers,
-    /// The price categories by their places in the hall; none if all are meant.
+    /// The targeted price categories, by their index in the seat map; `None` for all.
     categories: Option<BTreeSet<u8>>,
 }
 
@@ -208,10 +210,10 @@ impl Audience {
     }
 }
 
-/// To how many people each of some messages would be written for a date.
+/// Returns the number of recipients that each message would have for a performance.
 ///
 /// # Errors
-/// When the performance's home does not answer.
+/// If the performance's group does not respond.
 pub async fn reach(
     replica: &Replica,
     performance: PerformanceId,
@@ -284,7 +286,7 @@ mod tests {
         for (starts, zone, days, minute, due) in [
             ("2026-06-12T19:30:00-07:00", "America/Los_Angeles", -3, 600, "2026-06-09T10:00:00-07:00"),
             ("2026-06-12T23:30:00-07:00", "America/Los_Angeles", 1, 630, "2026-06-13T10:30:00-07:00"),
-            // The clocks are set in between, and 2:30 is left out on that day.
+            // Daylight saving time starts in between, and 2:30 does not exist on that day.
             ("2026-03-30T19:30:00+02:00", "Europe/Berlin", -2, 600, "2026-03-28T10:00:00+01:00"),
             ("2026-03-30T19:30:00+02:00", "Europe/Berlin", -1, 150, "2026-03-29T03:30:00+02:00"),
         ] {

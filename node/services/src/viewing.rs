@@ -1,7 +1,8 @@
-//! Viewing: how often seat maps are seen, for the organizer's conversion.
+//! Counts seat map views, for organizers' conversion rates.
 //!
-//! A view must not cost an entry of the log, so views gather in memory and reach the ledger twice a minute, a command for each
-//! performance. They are counted at most once: what a node had gathered when it stopped, or could not hand over, is left out.
+//! A view must not cost a log entry, so views accumulate in memory and are flushed to the ledger every 30
+//! seconds, in one command per performance. Each view is counted at most once: unflushed views are lost if
+//! the node stops or a flush fails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,22 +14,22 @@ use marquee_ledger::{Command, PerformanceId, Request};
 use parking_lot::Mutex;
 
 const GATHERED: Duration = Duration::from_secs(30);
-/// How many commands wait for the log at a time.
+/// The maximum number of concurrent commands.
 const AT_ONCE: usize = 32;
 
-/// Views that the ledger has not counted yet: at most a number for each performance of the catalog.
+/// The unflushed view counts, at most one per performance in the catalog.
 #[derive(Default)]
 pub struct Views(Mutex<BTreeMap<PerformanceId, u32>>);
 
 impl Views {
-    /// Somebody looks at the seats of a performance that exists.
+    /// Records a view of a seat map. The caller must have checked that the performance exists.
     pub fn note(&self, performance: PerformanceId) {
         let mut all = self.0.lock();
         let views = all.entry(performance).or_default();
         *views = views.saturating_add(1);
     }
 
-    /// Hands the ledger what has gathered.
+    /// Flushes the accumulated views to the ledger.
     pub async fn count(&self, replica: &Replica) {
         let gathered = std::mem::take(&mut *self.0.lock());
         let counted =
@@ -42,7 +43,7 @@ impl Views {
     }
 }
 
-/// Has views counted as they gather. Never ends.
+/// Flushes views periodically. Never returns.
 pub async fn count_all(replica: Replica, views: Arc<Views>) {
     let worker = replica.worker("view-counts");
     let start = || async {

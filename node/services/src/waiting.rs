@@ -1,8 +1,10 @@
-//! Waiting: who waits for tickets of a performance that is sold out, or not on sale yet, hears when there are some, by the home of the performance's line.
+//! Waitlists for performances that are sold out or not yet on sale. The leader of the waitlist's group
+//! e-mails people when tickets become available.
 //!
-//! Five people a seat are written to in the order in which they asked, and as many again every half hour while seats stay free. Who
-//! bought meanwhile, or refused such letters, is passed over and leaves the line. A message's id is made of the performance, the round
-//! and the address: whoever begins again writes to nobody twice.
+//! Five people per available seat are notified in the order in which they joined, and as many again every
+//! half hour while seats remain. Anyone who has since bought tickets or unsubscribed is skipped and removed.
+//! A message's id is derived from the performance, the round and the e-mail address, so a restart causes no
+//! duplicates.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -24,21 +26,22 @@ use crate::choices;
 use crate::selling::free_of;
 use crate::telling::{Telling, ask};
 
-/// How often it is looked whether seats came back.
+/// The interval between checks for available seats.
 const LOOK: Duration = Duration::from_secs(30);
-/// How many people are written to for a seat.
+/// The number of people notified per available seat.
 const PER_SEAT: u32 = 5;
-/// After this time others are written to if seats are free all the same.
+/// The delay before more people are notified if seats are still available.
 const AGAIN_MS: u64 = 30 * 60_000;
-/// How many performances are read at a time.
+/// The batch size for reading performances with waitlists.
 const READ: usize = 500;
-/// Of how many people it is asked at a time whether they wait still.
+/// The number of entries checked concurrently for whether they are still waiting.
 const AT_ONCE: usize = 16;
 
-/// Puts somebody in the line for a performance's tickets, once. An account that asks wants such letters again, if it refused them.
+/// Adds a person to a performance's waitlist, at most once. An account that had unsubscribed from waitlist
+/// e-mails is resubscribed.
 ///
 /// # Errors
-/// When there is no answer.
+/// If a group does not respond.
 pub async fn wish(
     replica: &Replica,
     performance: PerformanceId,
@@ -59,15 +62,15 @@ pub async fn wish(
     Ok(replica.messages(Command::Wish { performance, who, language }).await?.map(drop))
 }
 
-/// Lets somebody leave the line.
+/// Removes a person from a performance's waitlist.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn unwish(replica: &Replica, performance: PerformanceId, who: Wisher) -> Result<(), Failure> {
     ask(replica, Command::Unwish { performance, who: vec![who] }).await
 }
 
-/// Writes to who waits, as long as this node is the group's home. Never ends.
+/// Notifies waitlists whenever this node is the group's leader. Runs until the replica closes.
 pub async fn call_all(replica: Replica) {
     let worker = replica.worker("waitlist");
     let start = || async {
@@ -82,11 +85,12 @@ pub async fn call_all(replica: Replica) {
     worker.run_on_leader(start).await;
 }
 
-/// Writes to whom it is time to write. `free` has the performances that had free seats at the last look: a seat that is free for a
-/// moment, since somebody let it go and another one took it, has not come back.
+/// Queues the waitlist notifications that are due. `free` holds the performances that had available seats at
+/// the previous check. Seats must be available at two consecutive checks, so that a briefly released seat
+/// triggers nothing.
 ///
 /// # Errors
-/// When the storage failed.
+/// If storage fails.
 pub async fn call_now(replica: &Replica, free: &mut BTreeSet<PerformanceId>) -> Result<(), Failure> {
     let mut after = None;
     let before = std::mem::take(free);
@@ -116,19 +120,20 @@ pub async fn call_now(replica: &Replica, free: &mut BTreeSet<PerformanceId>) -> 
     }
 }
 
-/// Whether a performance is sold by a box office that does not answer: its seats come back when its line does.
+/// Returns whether a performance is sold by a box office that is offline. Its seats cannot be bought online
+/// until it reconnects.
 async fn is_cut_off(replica: &Replica, performance: PerformanceId) -> bool {
     let view = replica.context().views.now();
     let group = view.group_of_venue(performance.partition());
     view.is_box_office(NodeId(group.0)) && replica.status_of(group).await.is_err()
 }
 
-/// What is known of a performance's seats.
+/// A performance's availability, as far as this node knows.
 enum Seats {
     Unknown,
-    /// Nobody can buy any more.
+    /// Sales have ended, or the performance is canceled.
     Over,
-    /// So many can be bought.
+    /// This many seats can be bought.
     Free(u32),
 }
 
@@ -150,13 +155,13 @@ fn state_of(replica: &Replica, id: PerformanceId) -> Result<Seats, Failure> {
     Ok(free.map_or(Seats::Unknown, |free| Seats::Free(free.free)))
 }
 
-/// What is to be done for who waits.
+/// The next action for a waitlist.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
     Nothing,
-    /// All seats are gone: who waits hears of the next ones.
+    /// The seats are sold out again, so end the round. The next available seats start a new one.
     End,
-    /// So many people are written to.
+    /// Notify this many people.
     Call(u32),
 }
 
@@ -212,7 +217,8 @@ async fn call(
     for who in gone.chunks(AT_ONCE_MAX) {
         ask(replica, Command::Unwish { performance, who: who.to_vec() }).await?;
     }
-    // Those who are not reached now are tried again, and those who were have their letter under the same name.
+    // On a failure the batch is retried. People who were already notified get the same message id, so there
+    // are no duplicates.
     telling.finish()?;
     if place == calls.place {
         return Ok(());
@@ -221,7 +227,7 @@ async fn call(
     ask(replica, Command::NoteCalls { performance, calls }).await
 }
 
-/// Where somebody is written to; none if they do not wait any more.
+/// Returns an entry's e-mail address, or `None` if the person is no longer waiting.
 async fn address_of(
     replica: &Replica,
     performance: PerformanceId,

@@ -1,4 +1,4 @@
-//! Where programs may be.
+//! Restricts outgoing requests to public IP addresses, to prevent server-side request forgery (SSRF).
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -10,36 +10,36 @@ use http::Uri;
 use hyper_util::client::legacy::connect::dns::Name;
 use tower::util::{ServiceFn, service_fn};
 
-/// Where programs may be that are told something.
+/// The destinations that outgoing requests may reach.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// At public addresses, by `https`.
+    /// Only public IP addresses, over `https`.
     Public,
-    /// Anywhere, also by plain `http`.
+    /// Any host, also over plain `http`.
     Any,
 }
 
-/// An address at which no program is told anything.
+/// The reason a URL is not an allowed destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnfitUrl {
-    /// It is no URL with a host.
+    /// It is not an HTTP URL with a host.
     #[error("must be an address such as https://example.com/webhooks")]
     NoUrl,
-    /// It is not encrypted.
+    /// It uses plain `http`.
     #[error("must begin with https://")]
     Plain,
-    /// It has a name and a password, which would stand in logs.
+    /// It contains a user name or password, which would appear in logs.
     #[error("must not have a name or a password in it")]
     Credentials,
-    /// It is in a private network, or on the node's machine.
+    /// It points to a private network or to the node itself.
     #[error("must be a public address, not one of a private network")]
     Private,
 }
 
-/// Says whether a program may be at an address, as far as that can be seen without looking up its name.
+/// Checks that `url` is an allowed destination, as far as possible without a DNS lookup.
 ///
 /// # Errors
-/// Why not.
+/// The reason the URL is not allowed.
 pub fn check(url: &str, reach: Reach) -> Result<Uri, UnfitUrl> {
     let uri: Uri = url.parse().map_err(|_garbage| UnfitUrl::NoUrl)?;
     let host = uri.host().filter(|host| !host.is_empty()).ok_or(UnfitUrl::NoUrl)?;
@@ -51,7 +51,7 @@ pub fn check(url: &str, reach: Reach) -> Result<Uri, UnfitUrl> {
         (Some("http"), Reach::Public) => return Err(UnfitUrl::Plain),
         _others => return Err(UnfitUrl::NoUrl),
     }
-    // The client connects to an address that is written as such without looking it up.
+    // The HTTP client bypasses the resolver for IP literals, so check them here.
     let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
     let is_local = host.trim_end_matches('.').rsplit('.').next().is_some_and(|last| last == "localhost");
     if reach == Reach::Public && (is_local || literal.is_ok_and(|address| !is_public(address))) {
@@ -60,9 +60,9 @@ pub fn check(url: &str, reach: Reach) -> Result<Uri, UnfitUrl> {
     Ok(uri)
 }
 
-/// Special ranges of IPv4: their first address and how many bits they share. From the registry of IANA.
+/// Special-purpose IPv4 ranges from the IANA registry, as network address and prefix length.
 const SPECIAL_V4: [(Ipv4Addr, u32); 15] = [
-    // This network, private ones, shared ones of providers, this machine, and the link.
+    // "This network", private networks, carrier-grade NAT, loopback and link-local.
     (Ipv4Addr::new(0, 0, 0, 0), 8),
     (Ipv4Addr::new(10, 0, 0, 0), 8),
     (Ipv4Addr::new(100, 64, 0, 0), 10),
@@ -70,31 +70,32 @@ const SPECIAL_V4: [(Ipv4Addr, u32); 15] = [
     (Ipv4Addr::new(169, 254, 0, 0), 16),
     (Ipv4Addr::new(172, 16, 0, 0), 12),
     (Ipv4Addr::new(192, 168, 0, 0), 16),
-    // Protocols, documentation, former relays and benchmarks.
+    // Protocol assignments, documentation, former 6to4 relays and benchmarking.
     (Ipv4Addr::new(192, 0, 0, 0), 24),
     (Ipv4Addr::new(192, 0, 2, 0), 24),
     (Ipv4Addr::new(192, 88, 99, 0), 24),
     (Ipv4Addr::new(198, 18, 0, 0), 15),
     (Ipv4Addr::new(198, 51, 100, 0), 24),
     (Ipv4Addr::new(203, 0, 113, 0), 24),
-    // Many at once, and what is reserved, with everybody's address.
+    // Multicast, and the reserved range including broadcast.
     (Ipv4Addr::new(224, 0, 0, 0), 4),
     (Ipv4Addr::new(240, 0, 0, 0), 4),
 ];
 
-/// Special ranges within the public ones of IPv6: protocols with Teredo, documentation, and 6to4, which has addresses of IPv4 in it.
+/// Special-purpose ranges within IPv6 global unicast: protocol assignments (including Teredo), documentation,
+/// and 6to4, which embeds IPv4 addresses.
 const SPECIAL_V6: [(Ipv6Addr, u32); 4] = [
     (Ipv6Addr::new(0x2001, 0, 0, 0, 0, 0, 0, 0), 23),
     (Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 0), 32),
     (Ipv6Addr::new(0x2002, 0, 0, 0, 0, 0, 0, 0), 16),
     (Ipv6Addr::new(0x3fff, 0, 0, 0, 0, 0, 0, 0), 20),
 ];
-/// All that is given out to the public in IPv6.
+/// The IPv6 global unicast range.
 const PUBLIC_V6: (Ipv6Addr, u32) = (Ipv6Addr::new(0x2000, 0, 0, 0, 0, 0, 0, 0), 3);
-/// Through these, networks with IPv6 only reach what has an address of IPv4: the last 32 bits.
+/// The NAT64 prefix, through which IPv6-only networks reach the IPv4 address in the last 32 bits.
 const TRANSLATED: (Ipv6Addr, u32) = (Ipv6Addr::new(0x64, 0xff9b, 0, 0, 0, 0, 0, 0), 96);
 
-/// Whether an address is one that everybody can reach.
+/// Returns whether an IP address is publicly routable.
 #[must_use]
 pub fn is_public(address: IpAddr) -> bool {
     match address {
@@ -115,10 +116,10 @@ pub fn is_public(address: IpAddr) -> bool {
     }
 }
 
-/// What a name stands for.
+/// The future of a DNS lookup.
 type Found = BoxFuture<'static, io::Result<IntoIter<SocketAddr>>>;
 
-/// Looks names up.
+/// A DNS resolver that enforces a [`Reach`].
 pub(crate) type Resolver = ServiceFn<fn(Name) -> Found>;
 
 pub(crate) fn resolver(reach: Reach) -> Resolver {
@@ -134,7 +135,8 @@ async fn look_up(name: Name, reach: Reach) -> io::Result<IntoIter<SocketAddr>> {
     fit(found, reach)
 }
 
-/// The addresses, if a program may be at all of them: a name with a public and a private one is a trick.
+/// Returns the IP addresses if all of them are allowed. A mix of public and private addresses suggests an
+/// attack and is rejected.
 fn fit(found: Vec<SocketAddr>, reach: Reach) -> io::Result<IntoIter<SocketAddr>> {
     if reach == Reach::Public && found.iter().any(|address| !is_public(address.ip())) {
         return Err(io::Error::new(io::ErrorKind::PermissionDenied, UnfitUrl::Private));

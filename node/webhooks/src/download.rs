@@ -1,4 +1,5 @@
-//! Fetches a file from an address that an organizer names, behind the same guard as notices: every hop of a redirect passes it.
+//! Downloads a file from a URL supplied by an organizer. The URL and every redirect pass the same SSRF check
+//! as webhooks.
 
 use std::time::Duration;
 
@@ -16,41 +17,41 @@ use crate::address::{Reach, Resolver, UnfitUrl, check, resolver};
 
 const REDIRECTS_MAX: usize = 5;
 
-/// Fetches files.
+/// An HTTP client for downloading files.
 pub struct Downloader {
     client: Client<HttpsConnector<HttpConnector<Resolver>>, Empty<Bytes>>,
     reach: Reach,
     deadline: Duration,
 }
 
-/// Why there is no file.
+/// The reason a download failed.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DownloadError {
-    /// It, or where it leads, is no address of the web.
+    /// The URL or a redirect target is not an HTTP URL.
     #[error("the address must begin with https://")]
     NoUrl,
-    /// It, or where it leads, was not asked.
+    /// The URL or a redirect target is not allowed and was not requested.
     #[error("the address {0}")]
     Unfit(UnfitUrl),
-    /// A retry may be useful.
+    /// The download timed out. A retry may succeed.
     #[error("the address gives no whole answer within {0:?}")]
     Late(Duration),
-    /// Neither a success nor a redirect.
+    /// The response was neither a success nor a redirect.
     #[error("the address answers {0}")]
     Status(StatusCode),
-    /// Most likely a circle.
+    /// Too many redirects, most likely a loop.
     #[error("the address redirects more than {REDIRECTS_MAX} times")]
     Redirects,
-    /// Reading stopped at so many bytes.
+    /// The file exceeds this limit in bytes.
     #[error("the file has more than {0} bytes")]
     TooLarge(usize),
-    /// The name is unknown or private, or the connection failed.
+    /// The host name is unknown or resolves to a private address, or the connection failed.
     #[error("the address cannot be reached: {0}")]
     Failed(String),
 }
 
 impl Downloader {
-    /// A download takes at most `deadline`, from its first connection to its last byte.
+    /// Creates a downloader. `deadline` limits each download from the first connection to the last byte.
     #[must_use]
     pub fn new(reach: Reach, deadline: Duration) -> Self {
         let connector = connector_by(resolver(reach), deadline);
@@ -58,7 +59,8 @@ impl Downloader {
         Self { client, reach, deadline }
     }
 
-    /// The file at an address, written as a browser would take it. `accept` names the media types that are wanted.
+    /// Downloads the file at `url`, which is parsed as a browser would parse it. `accept` is the `Accept`
+    /// header.
     pub async fn download(
         &self,
         url: &str,
@@ -99,7 +101,8 @@ impl Downloader {
     }
 }
 
-/// What is asked for an address. Old programmes name `http` where their site has long had `https`, so that is asked instead.
+/// Returns the checked URI to request. With [`Reach::Public`], upgrades `http` to `https`, because old event
+/// listings often link to sites that have since moved to `https`.
 fn target(mut url: Url, reach: Reach) -> Result<Uri, DownloadError> {
     if reach == Reach::Public && url.scheme() == "http" {
         url.set_scheme("https").map_err(|()| DownloadError::NoUrl)?;

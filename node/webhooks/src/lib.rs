@@ -1,14 +1,16 @@
-//! Webhooks: telling programs of organizers what happened.
+//! Outgoing webhooks, which notify organizers' endpoints of events.
 //!
-//! A [`Notice`] is sent by the scheme of <https://www.standardwebhooks.com>: an id that stays the same however often it is sent, the time
-//! of sending, and a signature over both and the body, by a secret that only the receiver knows. Who is told what, and how often it is
-//! tried, is decided elsewhere.
+//! A [`Notice`] is sent as specified by <https://www.standardwebhooks.com>: with an id that stays the same
+//! across retries, a timestamp, and a signature over both and the body, made with the endpoint's secret. The
+//! caller decides which endpoints receive which events and how often to retry.
 //!
-//! An organizer names any address, so a node must not lend them its place in the network. A name is looked up once; if any of its
-//! addresses is not a [public](address::is_public) one nothing is sent, and the connection goes to just the addresses that were looked
-//! at. Redirects are not followed, and of an answer only its beginning is read.
+//! Organizers can enter any URL, so requests are protected against server-side request forgery (SSRF). The
+//! host name is resolved once. If any of its IP addresses is not [public](address::is_public), nothing is
+//! sent. The connection uses the checked addresses, which prevents DNS rebinding. Redirects are not followed,
+//! and only the start of a response is read.
 //!
-//! SMS and push messages go by the same scheme to the operator's [`Relay`]. The [`Downloader`] fetches pictures behind the same guard.
+//! SMS and push messages are sent to the operator's [`Relay`] in the same format. The [`Downloader`] fetches
+//! images with the same SSRF protection.
 
 pub mod address;
 mod download;

@@ -1,49 +1,49 @@
-//! What programs read.
+//! The JSON payload of a webhook.
 
 use jiff::Timestamp;
 use serde::Serialize;
 
-/// Something that happened.
+/// A webhook event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Notice {
-    /// Its id, the same however often it is sent.
+    /// The event's id, which stays the same across retries.
     #[serde(skip)]
     pub id: String,
-    /// What happened: a stable word.
+    /// The event type, a stable identifier.
     pub r#type: &'static str,
-    /// When it happened.
+    /// The time of the event.
     pub timestamp: Timestamp,
-    /// What it is about.
+    /// The objects that the event concerns.
     pub data: Data,
 }
 
-/// What a notice is about: the ids of things that the API tells more of.
+/// The objects that a webhook event concerns, as ids to look up in the API.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Data {
-    /// The event.
+    /// The id of the catalog event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event_id: Option<String>,
-    /// The performance.
+    /// The id of the performance.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub performance_id: Option<String>,
-    /// The booking.
+    /// The id of the booking.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub booking_id: Option<String>,
-    /// Its number, as people read it out.
+    /// The human-readable booking number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub booking_number: Option<String>,
-    /// The ticket.
+    /// The id of the ticket.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ticket_id: Option<String>,
-    /// The money that came, or goes back.
+    /// The amount paid or refunded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Amount>,
 }
 
-/// Money.
+/// An amount of money.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Amount {
-    /// Minor units, such as cents.
+    /// The amount in minor units, such as cents.
     pub amount: i64,
     /// ISO 4217 code.
     pub currency: String,

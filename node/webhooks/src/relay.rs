@@ -1,4 +1,4 @@
-//! The operator's relay, which hands short messages to a provider of SMS or push.
+//! Client for the operator's relay, which forwards messages to an SMS or push provider.
 
 use std::time::Duration;
 
@@ -11,49 +11,49 @@ use serde_json::json;
 use crate::address::{Reach, UnfitUrl, check};
 use crate::sender::{Answer, Sender, Unanswered};
 
-/// The way to the relay. The operator names it, so it may be in a private network.
+/// A client for the relay. The operator configures its URL, so it may be in a private network.
 pub struct Relay {
     sender: Sender,
     uri: Uri,
     key: StandardWebhook,
 }
 
-/// Why a relay cannot be used.
+/// The reason the relay's settings are invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidRelay {
-    /// Its address.
+    /// The URL is invalid.
     #[error("url {0}")]
     Url(UnfitUrl),
-    /// Its secret.
+    /// The signing secret is invalid.
     #[error(
         "secret must be whsec_ and base64 of at least 24 bytes; make one with: echo whsec_$(openssl rand -base64 32)"
     )]
     Secret,
 }
 
-/// A short message as the relay reads it.
+/// An SMS or push message, as sent to the relay.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 pub struct Dispatch {
-    /// Whose phone it is for.
+    /// The recipient's account id.
     pub account_id: String,
-    /// The number, for SMS.
+    /// The phone number, for SMS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
     /// `code`, or the kind of the notification.
     pub kind: &'static str,
     /// A BCP 47 tag.
     pub language: &'static str,
-    /// One line.
+    /// A one-line title.
     pub title: String,
-    /// For SMS all of the message; for push what stands below the title.
+    /// The whole message for SMS; the body below the title for push.
     pub text: String,
-    /// The page where there is more. It asks to sign in: no right travels in it.
+    /// The URL of a page with details. It carries no access token, so the page requires signing in.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
 }
 
 impl Relay {
-    /// An answer takes at most `deadline`, connecting included.
+    /// Creates the client. `deadline` limits each request, including connecting.
     pub fn new(url: &str, secret: &Secret, deadline: Duration) -> Result<Self, InvalidRelay> {
         Ok(Self {
             uri: check(url, Reach::Any).map_err(InvalidRelay::Url)?,
@@ -62,7 +62,8 @@ impl Relay {
         })
     }
 
-    /// Hands over a message for a channel, under an id that is the same each time. Any status is an answer.
+    /// Sends a message for `channel`. `id` must stay the same across retries. Returns `Ok` for any HTTP
+    /// status.
     pub async fn send(
         &self,
         id: &str,

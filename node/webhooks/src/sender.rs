@@ -1,4 +1,4 @@
-//! Sends notices.
+//! Signs and sends webhook requests.
 
 use std::time::Duration;
 
@@ -17,45 +17,45 @@ use marquee_payments::{Secret, StandardWebhook};
 use crate::address::{Reach, Resolver, UnfitUrl, check, resolver};
 use crate::notice::Notice;
 
-/// How much of an answer is read.
+/// The maximum number of bytes read from a response body.
 const ANSWER_BYTES_MAX: usize = 4 << 10;
-/// How long a connection is kept that nothing goes through, and how many to a receiver.
+/// The timeout for idle connections, and their maximum number per host.
 const IDLE: Duration = Duration::from_secs(30);
 const IDLE_MAX: usize = 4;
 const SIGNATURE: &str = "webhook-signature";
 
-/// Sends notices to programs.
+/// An HTTP client that delivers webhooks.
 pub struct Sender {
     client: Client<HttpsConnector<HttpConnector<Resolver>>, Full<Bytes>>,
     reach: Reach,
     deadline: Duration,
 }
 
-/// A program, and how it knows us.
+/// A webhook endpoint and its signing secrets.
 #[derive(Clone)]
 pub struct Receiver {
-    /// Where it is.
+    /// The endpoint's URL.
     pub url: String,
-    /// The secrets that sign for it: two while one is being replaced.
+    /// The signing secrets: two during a rotation, otherwise one.
     pub secrets: Vec<[u8; 32]>,
 }
 
-/// What a program answered.
+/// An endpoint's response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// The status.
+    /// The HTTP status.
     pub status: StatusCode,
-    /// The beginning of what it says.
+    /// The start of the response body.
     pub text: String,
 }
 
-/// Why there is no answer.
+/// The reason a request got no response.
 #[derive(Debug, thiserror::Error)]
 pub enum Unanswered {
-    /// Nothing was sent: no program may be there.
+    /// Nothing was sent because the URL is not an allowed destination.
     #[error("nothing is sent: the address {0}")]
     Unfit(#[from] UnfitUrl),
-    /// It took too long.
+    /// The request timed out.
     #[error("no answer within {0:?}")]
     Late(Duration),
     /// The connection failed.
@@ -63,14 +63,14 @@ pub enum Unanswered {
     Failed(String),
 }
 
-/// A secret as its receiver gets it.
+/// Formats a secret as it is shown to the endpoint's owner: `whsec_` followed by base64.
 #[must_use]
 pub fn secret_text(secret: &[u8; 32]) -> String {
     format!("whsec_{}", BASE64.encode(secret))
 }
 
 impl Sender {
-    /// Sends as far as that. An answer takes at most `deadline`, connecting included.
+    /// Creates a sender restricted to `reach`. `deadline` limits each request, including connecting.
     #[must_use]
     pub fn new(reach: Reach, deadline: Duration) -> Self {
         let client = Client::builder(TokioExecutor::new())
@@ -81,10 +81,10 @@ impl Sender {
         Self { client, reach, deadline }
     }
 
-    /// Tells a program something at `now`. Any status is an answer.
+    /// Sends `notice` to an endpoint, signed with the timestamp `now`. Returns `Ok` for any HTTP status.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If there is no response.
     pub async fn send(
         &self,
         receiver: &Receiver,
@@ -92,12 +92,12 @@ impl Sender {
         now: Timestamp,
     ) -> Result<Answer, Unanswered> {
         let uri = check(&receiver.url, self.reach)?;
-        // Text and numbers: there is nothing that could fail.
+        // Serializing strings and numbers cannot fail.
         let body = serde_json::to_vec(notice).unwrap_or_default();
         self.post(uri, signed(&receiver.secrets, &notice.id, &body, now), body).await
     }
 
-    /// Sends JSON to an address that was checked.
+    /// Posts JSON to a URL that the caller has already checked.
     pub(crate) async fn post(
         &self,
         uri: Uri,
@@ -121,7 +121,7 @@ impl Sender {
         let response = response.map_err(|error| Unanswered::Failed(with_sources(&error)))?;
         let (head, mut body) = response.into_parts();
         let mut text = Vec::new();
-        // The status is what counts: an answer that breaks off behind it is one.
+        // Only the status matters, so a response whose body is cut off still counts.
         while let Some(Ok(frame)) = body.frame().await {
             let Ok(data) = frame.into_data() else { continue };
             text.extend_from_slice(&data[..data.len().min(ANSWER_BYTES_MAX - text.len())]);
@@ -133,7 +133,7 @@ impl Sender {
     }
 }
 
-/// The headers that make a body believable, by each of the secrets.
+/// Returns the signature headers, with one signature per secret.
 fn signed(secrets: &[[u8; 32]], id: &str, body: &[u8], now: Timestamp) -> HeaderMap {
     let keys =
         secrets.iter().filter_map(|secret| StandardWebhook::new(&Secret::new(secret_text(secret))).ok());
@@ -162,7 +162,7 @@ mod tests {
         Notice { id: "whd_1".to_owned(), r#type: "test", timestamp: NOW, data: Data::default() }
     }
 
-    /// A program that answers one request with these bytes, and gives what it was asked.
+    /// Starts an endpoint that responds to one request with `answer`. Its task returns the request.
     async fn program(answer: Vec<u8>) -> (Receiver, tokio::task::JoinHandle<String>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/hook", listener.local_addr().unwrap());
@@ -173,7 +173,7 @@ mod tests {
             while !asked[..length].ends_with(b"}}") {
                 length += stream.read(&mut asked[length..]).await.unwrap();
             }
-            // Whoever reads only the beginning hangs up.
+            // The client may disconnect after reading only the start.
             let _ = stream.write_all(&answer).await;
             String::from_utf8_lossy(&asked[..length]).into_owned()
         });

@@ -1,4 +1,4 @@
-//! A mail server that delivers nothing and shows everything.
+//! An SMTP server for demos and tests that displays e-mails instead of delivering them.
 
 mod page;
 mod smtp;
@@ -13,10 +13,10 @@ use tokio::net::TcpListener;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 
-/// How many messages are kept; the oldest go first.
+/// The maximum number of stored messages. The oldest is evicted first.
 const KEPT: usize = 500;
 
-/// The running server, with a page that shows what was sent. It stops when it is dropped.
+/// A running mail catcher, with a web page that lists the received e-mails. It stops when dropped.
 pub struct Catcher {
     smtp: SocketAddr,
     http: SocketAddr,
@@ -24,57 +24,57 @@ pub struct Catcher {
     _stopping: DropGuard,
 }
 
-/// What was sent.
+/// The received messages, oldest first.
 #[derive(Default)]
 struct Caught(Mutex<Vec<CaughtMessage>>);
 
-/// A message that was sent.
+/// An e-mail received by the catcher.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct CaughtMessage {
-    /// Its `Message-ID`.
+    /// The `Message-ID` header.
     pub id: String,
-    /// The addresses that it was for.
+    /// The envelope recipients.
     pub to: Vec<String>,
-    /// Its subject.
+    /// The decoded subject.
     pub subject: String,
-    /// What it says, as plain text.
+    /// The plain-text body.
     pub text: String,
-    /// The same as HTML.
+    /// The HTML body.
     pub html: String,
-    /// What came with it.
+    /// The attached files.
     pub attachments: Vec<CaughtFile>,
-    /// Where answers go; empty for the sender.
+    /// The `Reply-To` address; empty if there is none.
     pub reply_to: String,
-    /// Where letters like this are refused; empty if they cannot be.
+    /// The `List-Unsubscribe` URL; empty if there is none.
     pub unsubscribe: String,
-    /// What a mail program posts there.
+    /// The `List-Unsubscribe-Post` header; empty if there is none.
     pub unsubscribe_post: String,
-    /// Where it comes back if it is not delivered.
+    /// The envelope sender, which receives bounces.
     pub returns_to: String,
 }
 
-/// A file that came with a message.
+/// An attachment of a received e-mail.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct CaughtFile {
-    /// Its name.
+    /// The file name.
     pub name: String,
-    /// How large it is.
+    /// The size in bytes.
     pub bytes: usize,
 }
 
 impl Catcher {
-    /// Starts it at ports of this machine that are free.
+    /// Starts the catcher on free loopback ports.
     ///
     /// # Errors
-    /// When there are none.
+    /// If a port cannot be bound.
     pub async fn start() -> io::Result<Self> {
         Self::start_at(TcpListener::bind("127.0.0.1:0").await?).await
     }
 
-    /// Starts it with its page at this port.
+    /// Starts the catcher and serves its web page on `page`.
     ///
     /// # Errors
-    /// When there is no other one for mail.
+    /// If no loopback port can be bound for SMTP.
     pub async fn start_at(page: TcpListener) -> io::Result<Self> {
         let http = page.local_addr()?;
         let mail = TcpListener::bind("127.0.0.1:0").await?;
@@ -86,19 +86,19 @@ impl Catcher {
         Ok(Self { smtp, http, caught, _stopping: stopping.drop_guard() })
     }
 
-    /// Where it takes mail.
+    /// Returns the URL of the SMTP server.
     #[must_use]
     pub fn smtp_url(&self) -> String {
         format!("smtp://{}", self.smtp)
     }
 
-    /// Its page, which also has the messages as JSON, under `/messages`.
+    /// Returns the URL of the web page. The messages are also available as JSON at `/messages`.
     #[must_use]
     pub fn url(&self) -> String {
         format!("http://{}", self.http)
     }
 
-    /// What was sent, the latest first.
+    /// Returns the received messages, newest first.
     #[must_use]
     pub fn messages(&self) -> Vec<CaughtMessage> {
         self.caught.all()
@@ -106,7 +106,7 @@ impl Catcher {
 }
 
 impl Caught {
-    /// A message that comes a second time is shown once, as mail programs do.
+    /// Stores a message. Like a mail client, ignores a duplicate with the same id and recipients.
     fn add(&self, message: CaughtMessage) {
         let mut all = self.0.lock();
         if all.iter().any(|known| known.id == message.id && known.to == message.to) {

@@ -1,4 +1,4 @@
-//! The page that shows what was sent.
+//! The web page that lists the received e-mails.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ async fn page(State(caught): State<Arc<Caught>>) -> impl IntoResponse {
     let mut page = HEAD.to_owned();
     for CaughtMessage { to, subject, text, attachments, .. } in caught.all() {
         let files: Vec<_> = attachments.iter().map(|file| escaped(&file.name)).collect();
-        // Memory takes every text.
+        // Writing to a `String` cannot fail.
         let _ = write!(
             page,
             "<article><h2>{}</h2><small>To {}</small><pre>{}</pre><p><small>{}</small></article>",
@@ -51,14 +51,14 @@ fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
-/// A text whose addresses can be followed.
+/// Escapes `text` as HTML and turns its URLs into links.
 fn with_links(text: &str) -> String {
     let words = escaped(text);
     let mut page = String::with_capacity(words.len());
     for word in words.split_inclusive(char::is_whitespace) {
         let address = word.trim_end();
         if address.starts_with("http://") || address.starts_with("https://") {
-            // Memory takes every text.
+            // Writing to a `String` cannot fail.
             let _ = write!(page, "<a href=\"{address}\">{address}</a>{}", &word[address.len()..]);
         } else {
             page.push_str(word);

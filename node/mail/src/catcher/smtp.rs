@@ -1,4 +1,4 @@
-//! As much of RFC 5321 as a program needs to get rid of its mail.
+//! The minimal subset of SMTP (RFC 5321) that a client needs to submit an e-mail.
 
 use std::io;
 use std::sync::Arc;
@@ -10,13 +10,13 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::{Caught, CaughtFile, CaughtMessage};
 
-/// The largest message.
+/// The maximum message size in bytes.
 const BYTES_MAX: usize = 32 << 20;
-/// The longest line.
+/// The maximum line length in bytes.
 const LINE_MAX: u64 = 64 << 10;
-/// How long a client may be silent.
+/// The maximum duration of a connection.
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Nobody has an address there: who sends to it learns how a refusal is treated.
+/// Recipients in this domain are rejected, so that the handling of rejections can be tested.
 const NOBODY: &str = "@invalid>";
 
 pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {
@@ -70,20 +70,20 @@ async fn talk(mut stream: TcpStream, caught: &Caught) -> io::Result<()> {
     Ok(())
 }
 
-/// The address in a command.
+/// Extracts the e-mail address from a `MAIL` or `RCPT` command.
 fn address(command: &str) -> Option<&str> {
     let (address, _rest) = command.split_once('<')?.1.split_once('>')?;
     Some(address)
 }
 
-/// The next line with its end; none at the end of the connection, or when it is too long.
+/// Reads a line, including its terminator. Returns `None` at end of stream or if the line is too long.
 async fn line(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let mut line = Vec::new();
     reader.take(LINE_MAX).read_until(b'\n', &mut line).await?;
     Ok(line.ends_with(b"\n").then_some(line))
 }
 
-/// A message up to the line with a lone dot; other lines that begin with one have another before it.
+/// Reads a message up to the line with a single dot, and undoes dot-stuffing.
 async fn content(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let mut content = Vec::new();
     while let Some(line) = line(reader).await? {

@@ -1,5 +1,5 @@
-//! The sandbox's books: intents, refunds, events and what is due when. No clock, no IO: the caller brings `now` and takes
-//! out what is to be delivered.
+//! The sandbox's state: intents, refunds, events and timers. It has no clock or I/O. The caller passes the
+//! time and takes the events to deliver.
 
 use std::{
     collections::{BTreeMap, HashMap, VecDeque},
@@ -17,7 +17,7 @@ use super::{
     },
 };
 
-/// What the hosted page shows.
+/// The data for the hosted approval page.
 pub(super) struct PageView {
     pub(super) intent: IntentView,
     pub(super) return_url: String,
@@ -30,25 +30,25 @@ pub(super) struct Book {
     refunds: Shelf<RefundRecord>,
     events: VecDeque<Arc<EventView>>,
     undelivered: VecDeque<Arc<EventView>>,
-    /// At most one for each intent and refund; it leaves with its record.
+    /// At most one timer per intent or refund. It is removed with its record.
     timers: BTreeMap<TimerKey, Timer>,
     timers_set: u64,
     pub(super) stats: Stats,
 }
 
-/// What happens later.
+/// A delayed action.
 enum Timer {
-    /// The intent's payment comes through, if it is still open.
+    /// Completes the intent's payment, if it is still processing.
     Complete(u64),
-    /// The refund ends.
+    /// Moves the refund to its final state.
     FinishRefund(u64, RefundState),
-    /// The event goes out again.
+    /// Delivers the event again.
     Redeliver(Arc<EventView>),
 }
 
-/// `GET /v1/intents?order=` shows at most so many.
+/// The maximum number of intents that `GET /v1/intents?order=` returns.
 const INTENTS_OF_ORDER_MAX: usize = 100;
-/// `card_refund_fails` says `pending` first, so that the failure comes as news.
+/// The minimum time that a `card_refund_fails` refund is `pending`, so that its failure arrives as an event.
 const REFUND_FAILS_AFTER: Duration = Duration::from_millis(100);
 
 impl Book {
@@ -66,7 +66,7 @@ impl Book {
         }
     }
 
-    /// Creates and confirms an intent, or shows the one that this key made.
+    /// Creates and confirms an intent, or returns the one already created with `key`.
     pub(super) fn charge(&mut self, now_ms: i64, key: &str, new: NewIntent) -> Result<IntentView, Rejection> {
         if let Some(number) = self.intents.number_of(key) {
             let record = self.intents.get(number).ok_or(Rejection::NoSuchIntent)?;
@@ -120,7 +120,7 @@ impl Book {
         Ok(self.intent_view(number, record))
     }
 
-    /// The intents of an order, latest first.
+    /// Returns an order's intents, newest first.
     pub(super) fn intents_of(&self, order: &str) -> Vec<IntentView> {
         let latest = self.latest_of_order.get(order).copied();
         std::iter::successors(latest, |number| self.intents.get(*number)?.previous_of_order)
@@ -129,7 +129,7 @@ impl Book {
             .collect()
     }
 
-    /// Takes some or all of the authorised money.
+    /// Captures some or all of the authorized amount.
     pub(super) fn capture(
         &mut self,
         now_ms: i64,
@@ -152,7 +152,7 @@ impl Book {
         self.intent(id)
     }
 
-    /// Cancels what is open; shows what has settled.
+    /// Cancels an open intent. Returns a settled intent unchanged.
     pub(super) fn cancel(&mut self, now_ms: i64, id: &str) -> Result<IntentView, Rejection> {
         let number = self.intent_number(id)?;
         if !self.intents.get(number).ok_or(Rejection::NoSuchIntent)?.is_settled() {
@@ -162,7 +162,7 @@ impl Book {
         self.intent(id)
     }
 
-    /// Ends the wait of an intent: the customer's decision, or a test's.
+    /// Approves or declines a waiting intent, on behalf of the customer or a test.
     pub(super) fn complete(
         &mut self,
         now_ms: i64,
@@ -180,7 +180,7 @@ impl Book {
         self.intent(id)
     }
 
-    /// Gives money back, or shows the refund that this key made.
+    /// Creates a refund, or returns the one already created with `key`.
     pub(super) fn refund(&mut self, now_ms: i64, key: &str, new: NewRefund) -> Result<RefundView, Rejection> {
         if let Some(number) = self.refunds.number_of(key) {
             let record = self.refunds.get(number).ok_or(Rejection::NoSuchRefund)?;
@@ -238,7 +238,7 @@ impl Book {
         Ok(self.refund_view(number, record))
     }
 
-    /// The refund that a key made.
+    /// Returns the refund created with `key`.
     pub(super) fn refund_of(&self, key: &str) -> Option<RefundView> {
         let number = self.refunds.number_of(key)?;
         Some(self.refund_view(number, self.refunds.get(number)?))
@@ -250,7 +250,7 @@ impl Book {
         Ok(self.refund_view(number, record))
     }
 
-    /// The buyer's bank says how it stands with an objection to a payment.
+    /// Simulates the buyer's bank opening or deciding a dispute.
     pub(super) fn set_dispute(
         &mut self,
         now_ms: i64,
@@ -281,7 +281,7 @@ impl Book {
         })
     }
 
-    /// Gives money back as a person does at the gateway: everything that is left, unless it is said how much.
+    /// Simulates a manual refund in the gateway's dashboard. The amount defaults to the unrefunded remainder.
     pub(super) fn refund_by_hand(
         &mut self,
         now_ms: i64,
@@ -303,7 +303,7 @@ impl Book {
         self.refund(now_ms, &key, new)
     }
 
-    /// The page of a `card_two_step` intent, for whoever knows its token.
+    /// Returns the approval page of a `card_two_step` intent if `token` is valid.
     pub(super) fn page(&self, id: &str, token: &str) -> Result<PageView, Rejection> {
         let number = self.intent_number(id)?;
         let genuine = constant_time_eq(token.as_bytes(), self.page_token("page", number).as_bytes());
@@ -312,19 +312,20 @@ impl Book {
         Ok(PageView { intent: self.intent_view(number, record), return_url })
     }
 
-    /// A secret of one page for one purpose.
+    /// Derives a secret specific to an intent's page and a purpose.
     pub(super) fn page_secret(&self, purpose: &str, id: &str) -> Result<String, Rejection> {
         Ok(self.page_token(purpose, self.intent_number(id)?))
     }
 
-    /// Up to `limit` of the listed events after the one named, oldest first; all that are listed if it is not among them.
+    /// Returns up to `limit` events after `id`, oldest first. Starts at the oldest retained event if `id` is
+    /// not found.
     pub(super) fn events_after(&self, id: Option<&str>, limit: usize) -> Vec<Arc<EventView>> {
         let seen = id.and_then(|id| self.events.iter().position(|event| event.id == id));
         let from = seen.map_or(0, |place| place + 1);
         self.events.iter().skip(from).take(limit).cloned().collect()
     }
 
-    /// Does what is due at `now_ms`.
+    /// Fires the timers that are due at `now_ms`.
     pub(super) fn advance(&mut self, now_ms: i64) {
         while let Some(entry) = self.timers.first_entry().filter(|entry| entry.key().0 <= now_ms) {
             match entry.remove() {
@@ -340,7 +341,7 @@ impl Book {
         }
     }
 
-    /// When [`advance`](Self::advance) has something to do next, in Unix milliseconds.
+    /// Returns when [`advance`](Self::advance) is next due, in Unix milliseconds.
     pub(super) fn next_due_ms(&self) -> Option<i64> {
         self.timers.first_key_value().map(|((due_ms, _), _)| *due_ms)
     }
@@ -349,7 +350,7 @@ impl Book {
         !self.undelivered.is_empty()
     }
 
-    /// Takes what one delivery carries.
+    /// Removes and returns the events for one webhook delivery.
     pub(super) fn take_batch(&mut self) -> Vec<Arc<EventView>> {
         let count = self.undelivered.len().min(self.setup.limits.batch_events);
         self.undelivered.drain(..count).collect()
@@ -392,7 +393,7 @@ impl Book {
         self.announce_refund(now_ms, number);
     }
 
-    /// Lets the oldest intent go if there is no room; an open one is cancelled, so that its end is announced.
+    /// Evicts the oldest intent if storage is full. An open intent is canceled first, which emits an event.
     fn make_room_for_an_intent(&mut self, now_ms: i64) {
         let Some(number) = self.intents.crowded_out() else { return };
         if self.intents.get(number).is_some_and(|record| !record.is_settled()) {
@@ -406,7 +407,7 @@ impl Book {
         }
     }
 
-    /// Lets the oldest refund go if there is no room, whatever its state.
+    /// Evicts the oldest refund, whatever its state, if storage is full.
     fn make_room_for_a_refund(&mut self) {
         if self.refunds.crowded_out().is_some()
             && let Some(record) = self.refunds.remove_oldest()
@@ -434,7 +435,7 @@ impl Book {
         (due_ms, self.timers_set)
     }
 
-    /// Lists and enqueues what has become of an intent, except for `card_lost`, which nobody hears of.
+    /// Emits an event with the intent's current state. `card_lost` emits none.
     fn announce_intent(&mut self, now_ms: i64, number: u64) {
         let Some(record) = self.intents.get(number).filter(|record| record.card != Card::Lost) else {
             return;
@@ -471,7 +472,8 @@ impl Book {
         self.undelivered.push_back(event);
     }
 
-    /// The answer to a charge: the intent as it is, but for `card_lost`, whose answer never tells.
+    /// Returns the response to a charge: the intent's current state, except that `card_lost` always reports
+    /// `processing`.
     fn answer_to_charge(&self, number: u64, record: &IntentRecord) -> IntentView {
         let mut view = self.intent_view(number, record);
         if record.card == Card::Lost {
@@ -518,7 +520,7 @@ impl Book {
         self.number_in("pi", id).ok_or(Rejection::NoSuchIntent)
     }
 
-    /// Reads `kind_run_number` for this run.
+    /// Parses the number from an id of the form `kind_run_number` that belongs to this run.
     fn number_in(&self, kind: &str, id: &str) -> Option<u64> {
         let rest = id.strip_prefix(kind)?.strip_prefix('_')?;
         rest.strip_prefix(&*self.setup.run)?.strip_prefix('_')?.parse().ok()
@@ -532,7 +534,7 @@ impl Book {
     }
 }
 
-/// Compares secrets in a time that depends on their lengths alone.
+/// Compares secrets in a time that depends only on their lengths.
 pub(super) fn constant_time_eq(left: &[u8], right: &[u8]) -> bool {
     use subtle::ConstantTimeEq;
     left.ct_eq(right).into()

@@ -46,7 +46,7 @@ fn new_refund(intent: &str, amount_minor: i64) -> NewRefund {
     .unwrap()
 }
 
-/// What was delivered since the last look: each event's status, by its JSON name.
+/// Takes the undelivered events and returns each one's status by its JSON name.
 fn news(book: &mut Book) -> Vec<String> {
     let name = |value| serde_json::to_value(value).unwrap().as_str().unwrap().to_owned();
     let statuses = |event: &Arc<EventView>| match &event.subject {
@@ -57,7 +57,8 @@ fn news(book: &mut Book) -> Vec<String> {
     book.take_batch().iter().map(statuses).collect()
 }
 
-/// The card; the answer's status; the events at once; how long the story lasts; the events by then; the end.
+/// The card, the response status, the immediate events, the time to advance, the events by then, and the
+/// final status.
 type Story = (&'static str, Status, &'static [&'static str], i64, &'static [&'static str], Status);
 
 #[test]

@@ -21,25 +21,25 @@ use crate::{
     http::{HttpClient, base_url, bearer},
 };
 
-/// How many events are listed at a time.
+/// The page size for listing events.
 const EVENTS_LISTED: usize = 500;
 
-/// How a [`Client`] finds its server.
+/// Connection settings of a [`Client`].
 #[derive(Clone, Debug)]
 pub struct ClientOptions {
-    /// `http://127.0.0.1:8081`.
+    /// The server's base URL, such as `http://127.0.0.1:8081`.
     pub base_url: String,
-    /// The same for browsers, if it is another address.
+    /// The base URL for browsers, if it differs.
     pub public_url: Option<String>,
     /// The server's API key.
     pub api_key: Secret,
-    /// The secret that the server signs webhooks with: `whsec_` and base64.
+    /// The server's webhook signing secret: `whsec_` followed by base64.
     pub webhook_secret: Secret,
-    /// Every call ends by then.
+    /// The timeout of each call.
     pub deadline: Duration,
 }
 
-/// Talks to a sandbox [`Server`](super::Server).
+/// The gateway adapter for a sandbox [`Server`](super::Server).
 pub struct Client {
     http: HttpClient,
     deadline: Duration,
@@ -50,7 +50,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// Makes a client. Connections are opened by the first calls.
+    /// Creates a client. Connections are opened on first use.
     pub fn new(options: &ClientOptions) -> Result<Self, InvalidOptions> {
         Ok(Self {
             http: HttpClient::new(options.deadline),
@@ -72,7 +72,7 @@ impl Client {
         key: Option<&str>,
         body: &impl Serialize,
     ) -> Result<T, GatewayError> {
-        // The bodies are plain structs of text and numbers.
+        // The bodies contain only strings and numbers.
         let body = serde_json::to_vec(body).expect("a struct of text and numbers is JSON");
         self.call(Method::POST, path, key, body.into()).await
     }
@@ -99,7 +99,7 @@ impl Client {
         if answer.status.is_success() {
             return answer.json();
         }
-        // An earlier version knows fewer addresses, and says so without a word.
+        // An older sandbox has fewer routes, and responds to unknown ones without an error body.
         let is_unknown = matches!(answer.status, StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED);
         let told = answer.json();
         if is_unknown && told.is_err() {
@@ -165,7 +165,7 @@ impl PaymentGateway for Client {
         })
     }
 
-    /// It is seen at once, but may still be on its way.
+    /// A charge is visible immediately, but its request may still be in flight.
     fn search_lag(&self) -> Duration {
         self.deadline
     }

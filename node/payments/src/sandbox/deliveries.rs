@@ -1,4 +1,4 @@
-//! Brings events to the webhook's receiver: all that wait in one delivery, a few deliveries at a time, again until taken.
+//! Delivers the sandbox's events as webhooks, in batches, with bounded concurrency and retries.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,11 +16,11 @@ use super::{
 };
 use crate::{StandardWebhook, http::HttpClient};
 
-/// A receiver that takes longer is asked again.
+/// The timeout of one delivery attempt.
 const DEADLINE: Duration = Duration::from_secs(10);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
-/// Knows the receiver and signs for it.
+/// Signs and sends webhooks to the configured endpoint.
 pub(super) struct Sender {
     client: HttpClient,
     url: Uri,
@@ -39,7 +39,7 @@ impl Sender {
         })
     }
 
-    /// Sends until the receiver answers 2xx; says whether it did.
+    /// Retries until the endpoint responds with 2xx or the attempts run out. Returns whether it succeeded.
     async fn deliver(&self, id: &str, body: &Bytes) -> bool {
         let first = self.limits.backoff;
         let mut delays = Backoff::exponential(first, BACKOFF_MAX.max(first)).delays();
@@ -57,7 +57,7 @@ impl Sender {
         false
     }
 
-    /// Signed anew for each attempt, so that a late one is not stale.
+    /// Builds the request. Each attempt is signed again, so that its timestamp is current.
     fn request(&self, id: &str, body: &Bytes) -> Request<Full<Bytes>> {
         let mut request = Request::new(Full::new(body.clone()));
         *request.method_mut() = axum::http::Method::POST;
@@ -68,7 +68,7 @@ impl Sender {
     }
 }
 
-/// Delivers until the server stops; what is under way or waits then is given up.
+/// Delivers events until the server stops. Deliveries in flight or queued at that point are dropped.
 pub(super) async fn run(shared: Arc<Shared>, sender: Sender) {
     let sender = Arc::new(sender);
     let mut under_way = JoinSet::new();
@@ -77,7 +77,7 @@ pub(super) async fn run(shared: Arc<Shared>, sender: Sender) {
             () = shared.stopping.cancelled() => return,
             Some(_) = under_way.join_next(), if !under_way.is_empty() => {}
             () = shared.deliverable.notified(), if under_way.len() < sender.limits.deliveries_in_flight.max(1) => {
-                // Events beyond this batch wake us again: `with_book` looks at what is left.
+                // If events remain after this batch, `with_book` wakes this task again.
                 let batch = shared.with_book(|book, _| book.take_batch());
                 if !batch.is_empty() {
                     under_way.spawn(carry(Arc::clone(&shared), Arc::clone(&sender), batch));
@@ -92,7 +92,7 @@ async fn carry(shared: Arc<Shared>, sender: Arc<Sender>, batch: Vec<Arc<EventVie
     let Some(first) = data.first() else { return };
     let id = format!("msg_{}", first.id);
     let delivery = Delivery { kind: DeliveryKind::Events, timestamp: Timestamp::now(), data };
-    // The views are plain structs of text and numbers.
+    // The views contain only strings and numbers.
     let body = serde_json::to_vec(&delivery).expect("a struct of text and numbers is JSON");
     drop(batch);
     let taken = sender.deliver(&id, &body.into()).await;

@@ -1,26 +1,28 @@
-//! Faults on demand, for tests of whoever calls the sandbox. They come from the options or the control endpoint only.
+//! Fault injection for testing the sandbox's callers. Faults are set only through the options or the control
+//! endpoint.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// What goes wrong with the next calls to `/v1`. Each counter goes down by one per call it spoils, top to bottom.
+/// Faults to inject into the next calls to `/v1`. Each call decrements the first nonzero counter, in field
+/// order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Faults {
-    /// So many calls are answered 503 and not carried out.
+    /// The number of calls that get a 503 and are not executed.
     pub unavailable_next: u32,
-    /// So many calls are answered 429 with `Retry-After: 1` and not carried out.
+    /// The number of calls that get a 429 with `Retry-After: 1` and are not executed.
     pub rate_limited_next: u32,
-    /// So many calls are carried out and answered 503: the caller cannot know.
+    /// The number of calls that are executed but get a 503, so the caller cannot know the outcome.
     pub answer_lost_next: u32,
-    /// So many calls are carried out and never answered; the caller's deadline ends them.
+    /// The number of calls that are executed but get no response, so the caller times out.
     pub hang_next: u32,
-    /// Every call waits so long before it is carried out.
+    /// The delay before every call, in milliseconds.
     pub latency_ms: u64,
 }
 
-/// What happens to one call.
+/// The fault injected into one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
     None,
@@ -35,7 +37,7 @@ impl Faults {
         Duration::from_millis(self.latency_ms)
     }
 
-    /// Takes the next call's fault off the counters.
+    /// Returns the next call's fault and decrements its counter.
     pub(super) fn take(&mut self) -> Fault {
         for (counter, fault) in [
             (&mut self.unavailable_next, Fault::Unavailable),

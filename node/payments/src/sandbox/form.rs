@@ -1,6 +1,7 @@
-//! The form for means of payment that shops' pages show: a script for the page, and the card form in a frame of ours.
+//! The sandbox's embeddable payment form: a script for the shop's page, and a card form in an iframe served
+//! by the sandbox.
 //!
-//! It gives the name of a test card as its token. No other site could gain anything by framing it: there is no money here.
+//! The token it returns is the name of a test card. Any site may embed it, because no real money is involved.
 
 use askama::Template;
 use axum::{
@@ -13,11 +14,11 @@ use axum::{
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 
-/// A test card as people choose it.
+/// A test card offered in the form.
 struct TestCard {
     number: &'static str,
     method: &'static str,
-    /// The keys of what it is called, and of what happens.
+    /// The translation keys of the card's name and description.
     name: &'static str,
     hint: &'static str,
 }
@@ -31,7 +32,7 @@ const fn card(
     TestCard { number, method, name, hint }
 }
 
-/// The numbers are no bank's, and have the check digit that every card has.
+/// The numbers belong to no bank but pass the Luhn check.
 const CARDS: &[TestCard] = &[
     card("4242424242424242", "card_ok", "card-ok", "card-ok-hint"),
     card("4000002760003184", "card_two_step", "card-two-step", "card-two-step-hint"),

@@ -1,4 +1,5 @@
-//! The sandbox's paths: extract, one call into the book, convert.
+//! The sandbox's HTTP routes. Each handler parses the request, makes one call to the state and converts the
+//! result.
 
 use std::sync::Arc;
 
@@ -163,7 +164,7 @@ async fn stats(State(shared): State<Arc<Shared>>) -> Response {
     Json(shared.with_book(|book, _| book.stats)).into_response()
 }
 
-/// Lets only those pass who present the API key.
+/// Rejects requests without the API key.
 async fn authorize(State(shared): State<Arc<Shared>>, request: Request, next: Next) -> Response {
     let presented = request.headers().get(header::AUTHORIZATION).map_or(&b""[..], |value| value.as_bytes());
     if constant_time_eq(presented, shared.authorization.expose().as_bytes()) {
@@ -173,7 +174,7 @@ async fn authorize(State(shared): State<Arc<Shared>>, request: Request, next: Ne
     }
 }
 
-/// Carries out the faults that were asked for.
+/// Injects the configured faults.
 async fn spoil(State(shared): State<Arc<Shared>>, request: Request, next: Next) -> Response {
     let (latency, fault) = {
         let mut faults = shared.faults.lock();
@@ -196,7 +197,8 @@ async fn spoil(State(shared): State<Arc<Shared>>, request: Request, next: Next) 
         }
         Fault::Hang => {
             next.run(request).await;
-            // The caller's deadline closes the connection and drops this; a stop of the server must not wait for it.
+            // The caller's timeout closes the connection and drops this future. Server shutdown must not wait
+            // for that.
             shared.stopping.cancelled().await;
             unavailable()
         }

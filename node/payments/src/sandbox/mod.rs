@@ -1,58 +1,67 @@
-//! A payment gateway of our own, for demos, tests and load: no money, real HTTP.
+//! The built-in payment gateway for demos, tests and load tests. It uses real HTTP but moves no money.
 //!
-//! [`Server`] speaks payment intents, captures, refunds and signed webhooks, runs in the same binary on its own port, and
-//! keeps everything in memory. [`Client`] is the [`PaymentGateway`](super::PaymentGateway) that talks to it.
+//! [`Server`] implements payment intents, captures, refunds and signed webhooks. It runs in the same binary
+//! on its own port and keeps all state in memory. [`Client`] is the [`PaymentGateway`](super::PaymentGateway)
+//! adapter for it.
 //!
 //! # Test cards
 //!
-//! | `method` | what happens |
+//! | `method` | behavior |
 //! |---|---|
-//! | `card_ok` | succeeds in the answer |
-//! | `card_declined` | fails in the answer |
-//! | `card_two_step` | the customer approves or declines on a page of the sandbox, which sends them back to `return_url` |
+//! | `card_ok` | succeeds immediately |
+//! | `card_declined` | fails immediately |
+//! | `card_two_step` | the customer approves or declines on a sandbox page, which redirects to `return_url` |
 //! | `card_slow` | `processing`; succeeds after [`Delays::slow`] |
-//! | `card_late` | `processing`; succeeds after [`Delays::late`], by default later than any hold lives |
-//! | `card_twice` | succeeds in the answer; its webhook comes twice |
-//! | `card_lost` | succeeds, but the answer says `processing` and no webhook comes: only polling finds out |
-//! | `card_refund_fails` | succeeds in the answer; its refunds fail, by webhook |
+//! | `card_late` | `processing`; succeeds after [`Delays::late`], by default after the hold has expired |
+//! | `card_twice` | succeeds immediately; its webhook is delivered twice |
+//! | `card_lost` | succeeds, but responds `processing` and sends no webhook; only polling reveals it |
+//! | `card_refund_fails` | succeeds immediately; its refunds fail, which is reported by webhook |
 //!
-//! `hosted` is paid as `card_two_step`. Any other method is refused with `unknown_method`.
+//! `hosted` behaves like `card_two_step`. Any other method is rejected with `unknown_method`.
 //!
 //! # HTTP
 //!
-//! JSON in and out, `Authorization: Bearer <api key>`; both `POST`s that create need an `Idempotency-Key`. A repeat shows the
-//! object *as it is then*; the same key with another body is a 409. Errors are `{"error": {"code", "message"}}`.
+//! Requests and responses are JSON, authenticated with `Authorization: Bearer <api key>`. Creating an intent
+//! or a refund requires an `Idempotency-Key`. A retry returns the object's *current* state; the same key with
+//! a different body gets a 409. Errors are `{"error": {"code", "message"}}`.
 //!
-//! | | |
+//! | route | description |
 //! |---|---|
 //! | `POST /v1/intents` | `{order, amount_minor, currency, method, email, return_url, capture?: "automatic" \| "manual"}` |
-//! | `GET /v1/intents/{id}`, `GET /v1/intents?order=` | one; an order's, latest first, at most 100 |
+//! | `GET /v1/intents/{id}`, `GET /v1/intents?order=` | one intent; an order's intents, newest first, at most 100 |
 //! | `POST /v1/intents/{id}/capture` | `{amount_minor?}`; for `capture: "manual"` |
-//! | `POST /v1/intents/{id}/cancel` | what has settled stays as it is, and is shown |
-//! | `POST /v1/refunds` | `{intent, order, amount_minor, currency, reason}`, never above what is captured |
-//! | `GET /v1/refunds/{id}` | |
-//! | `GET /v1/events?after=&limit=` | the latest events, oldest first |
-//! | `POST /control/intents/{id}/complete` | settles a `processing` or `requires_action` intent at once |
-//! | `POST /control/intents/{id}/dispute`, `GET /v1/disputes/{id}` | `{status: "open" \| "won" \| "lost"}`: what the buyer's bank says |
-//! | `POST /control/intents/{id}/refund` | `{amount_minor?}`: money that a person gives back at the gateway |
+//! | `POST /v1/intents/{id}/cancel` | cancels an open intent; returns a settled one unchanged |
+//! | `POST /v1/refunds` | `{intent, order, amount_minor, currency, reason}`; at most the captured amount |
+//! | `GET /v1/refunds/{id}` | one refund |
+//! | `GET /v1/events?after=&limit=` | recent events, oldest first |
+//! | `POST /control/intents/{id}/complete` | settles a `processing` or `requires_action` intent immediately |
+//! | `POST /control/intents/{id}/dispute`, `GET /v1/disputes/{id}` | `{status: "open" \| "won" \| "lost"}`: simulates a dispute; returns it |
+//! | `POST /control/intents/{id}/refund` | `{amount_minor?}`: simulates a refund made in the gateway's dashboard |
 //! | `POST /control/faults` | replaces the [`Faults`] |
 //! | `GET /control/stats` | counters |
-//! | `GET /pay/{id}/{token}` | the page of `card_two_step` |
-//! | `GET /form.js`, `GET /form` | the card form for shops' pages |
+//! | `GET /pay/{id}/{token}` | the approval page of `card_two_step` |
+//! | `GET /form.js`, `GET /form` | the embeddable card form |
 //!
 //! # Webhooks
 //!
-//! Signed by [Standard Webhooks](https://www.standardwebhooks.com). One delivery carries *all* events that wait, up to
-//! [`Limits::batch_events`]: `{"type": "events", "timestamp": …, "data": [{"id", "type": "intent.updated" |
-//! "refund.updated", "created_ms", "object": {…}}, …]}`. An event is made when an intent settles or its authorisation waits
-//! for capture, and at each step of a refund. A delivery is repeated, with a doubling pause, until it is answered by 2xx or
-//! [`Limits::attempts`] are used up, and [`Limits::deliveries_in_flight`] bounds the deliveries under way.
+//! Webhooks are signed per [Standard Webhooks](https://www.standardwebhooks.com). One delivery contains *all*
+//! queued events, up to [`Limits::batch_events`]:
 //!
-//! # Bounds
+//! ```text
+//! {"type": "events", "timestamp": …, "data": [
+//!   {"id", "type": "intent.updated" | "refund.updated" | "dispute.updated", "created_ms", "object": {…}}, …]}
+//! ```
 //!
-//! The latest [`Limits::intents`] intents and refunds are kept; an older one, and its key, are forgotten (one that is still
-//! open then is cancelled first, with its event). Events that wait for delivery are bounded too: the oldest is dropped,
-//! and counted. Stopping the server forgets everything, undelivered events included.
+//! An event is emitted when an intent settles or is authorized and awaits capture, and at each step of a
+//! refund or dispute. A delivery is retried with exponential backoff until it gets a 2xx or
+//! [`Limits::attempts`] is reached. [`Limits::deliveries_in_flight`] limits concurrent deliveries.
+//!
+//! # Limits
+//!
+//! The newest [`Limits::intents`] intents and refunds are retained. Older ones are evicted with their
+//! idempotency keys; an open intent is canceled first, which emits an event. The queue of undelivered events
+//! is bounded too: the oldest event is dropped and counted. Stopping the server discards all state, including
+//! undelivered events.
 
 mod book;
 mod client;

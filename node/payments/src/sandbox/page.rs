@@ -1,7 +1,7 @@
-//! The page on which the customer of a `card_two_step` payment approves or declines it.
+//! The page on which the customer approves or declines a `card_two_step` payment.
 //!
-//! The page's address carries a token that only the shop and its customer learn. Its form carries a second one, is only
-//! taken from the page's own origin, and the page cannot be framed: no other site can press the button.
+//! The URL contains a token known only to the shop and the customer. To prevent CSRF and clickjacking, the
+//! form contains a second token, is accepted only from the page's own origin, and cannot be framed.
 
 use std::sync::Arc;
 
@@ -75,8 +75,8 @@ async fn decide(
         if !genuine || !is_same_origin(&headers) {
             return Ok(None);
         }
-        // A second click, or a page that stayed open too long, finds the payment settled: nothing changes, and the
-        // shop's page tells how it stands.
+        // After a second click or on a stale page, the payment has already settled. Nothing changes, and the
+        // shop's page shows the result.
         match book.complete(now_ms, &id, form.decision == Choice::Approve) {
             Ok(_) | Err(Rejection::NotOpen) => Ok(Some(page.return_url)),
             Err(other) => Err(other),
@@ -89,7 +89,8 @@ async fn decide(
     }
 }
 
-/// Browsers say where a form was sent from; what says nothing is no browser, and has shown the form's token.
+/// Returns whether the form was submitted from this origin. A request with neither header is not from a
+/// browser, so the form token is sufficient.
 fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {
@@ -108,7 +109,7 @@ fn is_same_origin(headers: &HeaderMap) -> bool {
 #[template(path = "bank.html")]
 struct Page<'a> {
     texts: Texts,
-    /// The keys of what it says.
+    /// The translation keys of the title and text.
     title: &'a str,
     text: &'a str,
     payment: Option<Payment<'a>>,
@@ -132,7 +133,8 @@ fn render(texts: Texts, page: &PageView, form_token: String) -> Response {
         Status::Canceled => ("bank-cancelled", "bank-cancelled-words", false),
         Status::Processing => ("bank-under-way", "bank-under-way-words", false),
     };
-    // Checked when the intent was made, so there is an origin; without one the browser would refuse the way back.
+    // The return URL was validated when the intent was created, so it has an origin. Without one, the browser
+    // would block the redirect.
     let shop = origin(&page.return_url).unwrap_or_default();
     let payment = Payment {
         amount: currency::display(intent.amount_minor, &intent.currency),
@@ -153,12 +155,13 @@ fn notice(texts: Texts, status: StatusCode, title: &str, text: &str) -> Response
     respond(status, "", &Page { texts, title, text, payment: None })
 }
 
-/// The bank speaks the language of the browser: it does not know what its customer chose at the shop.
+/// Selects the browser's language. Like a real bank, the page does not know the language chosen in the shop.
 fn texts_of(headers: &HeaderMap) -> Texts {
     Texts::of(Language::of_visit(headers, None))
 }
 
-/// Chrome holds a form's *redirect* to `form-action` too, so the shop's origin stands there beside our own.
+/// Renders a page with security headers. Chrome also applies `form-action` to the *redirect* after a form, so
+/// the policy includes the shop's origin.
 fn respond(status: StatusCode, shop_origin: &str, page: &Page<'_>) -> Response {
     let policy = format!(
         "default-src 'none'; style-src 'self'; form-action 'self' {shop_origin}; base-uri 'none'; frame-ancestors 'none'"

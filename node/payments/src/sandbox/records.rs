@@ -1,4 +1,5 @@
-//! What the sandbox keeps, and what it accepts: requests are parsed into these before the book is touched.
+//! The sandbox's records and validated requests. Requests are parsed into these types before any state
+//! changes.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use axum::http::{StatusCode, Uri};
 use super::wire::{Capture, DisputeState, Failure, IntentBody, RefundBody, RefundState, Status};
 use crate::{HOSTED, currency};
 
-/// The test cards. Their story stands in the module's documentation.
+/// The test cards, described in the `sandbox` module's documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Card {
     Ok,
@@ -36,7 +37,7 @@ impl Card {
     }
 }
 
-/// An intent that may be created: its amount, currency, card and address are in order.
+/// A request for an intent whose amount, currency, card and return URL are valid.
 pub(super) struct NewIntent {
     pub(super) fingerprint: Fingerprint,
     pub(super) order: Arc<str>,
@@ -47,7 +48,7 @@ pub(super) struct NewIntent {
     pub(super) return_url: String,
 }
 
-/// Tells a repeated request from another one under the same key.
+/// A hash of a request body, which distinguishes a retry from a different request with the same key.
 pub(super) type Fingerprint = blake3::Hash;
 
 impl NewIntent {
@@ -78,7 +79,7 @@ impl NewIntent {
     }
 }
 
-/// A refund that may be created, if its intent agrees.
+/// A refund request that still has to be checked against its intent.
 pub(super) struct NewRefund {
     pub(super) fingerprint: Fingerprint,
     pub(super) intent: String,
@@ -102,35 +103,35 @@ impl NewRefund {
     }
 }
 
-/// Keys and order ids are at most this long.
+/// The maximum length of idempotency keys and order ids.
 pub(super) const KEY_BYTES_MAX: usize = 255;
 
-/// When a timer is due, in Unix milliseconds, and its place in the order they were set.
+/// A timer's due time in Unix milliseconds, and a sequence number that breaks ties.
 pub(super) type TimerKey = (i64, u64);
 
-/// An intent in the book.
+/// A stored intent.
 pub(super) struct IntentRecord {
     pub(super) fingerprint: Fingerprint,
     pub(super) order: Arc<str>,
-    /// The intent before this one for the same order.
+    /// The previous intent of the same order.
     pub(super) previous_of_order: Option<u64>,
     pub(super) amount_minor: i64,
     pub(super) captured_minor: i64,
-    /// Refunds that failed do not count.
+    /// The refunded total, excluding failed refunds.
     pub(super) refunded_minor: i64,
     pub(super) currency: String,
     pub(super) card: Card,
     pub(super) capture: Capture,
     pub(super) status: Status,
     pub(super) timer: Option<TimerKey>,
-    /// How its buyer's objection stands, if there was one.
+    /// The state of the dispute, if there is one.
     pub(super) dispute: Option<DisputeState>,
-    /// Where the hosted page sends the customer; kept for `card_two_step` alone.
+    /// The redirect target of the approval page. Stored only for `card_two_step`.
     pub(super) return_url: Option<Box<str>>,
 }
 
 impl IntentRecord {
-    /// Nothing more will happen to it by itself.
+    /// Returns whether the intent has a final status.
     pub(super) fn is_settled(&self) -> bool {
         match self.status {
             Status::Succeeded | Status::Failed | Status::Canceled => true,
@@ -138,7 +139,7 @@ impl IntentRecord {
         }
     }
 
-    /// The only way to fail is to be declined.
+    /// Returns the failure of a failed intent, which is always a decline.
     pub(super) fn failure(&self) -> Option<Failure> {
         (self.status == Status::Failed).then(|| Failure {
             code: "card_declined".to_owned(),
@@ -147,7 +148,7 @@ impl IntentRecord {
     }
 }
 
-/// A refund in the book.
+/// A stored refund.
 pub(super) struct RefundRecord {
     pub(super) fingerprint: Fingerprint,
     pub(super) intent: u64,
@@ -160,7 +161,7 @@ pub(super) struct RefundRecord {
     pub(super) timer: Option<TimerKey>,
 }
 
-/// Why the sandbox says no. Nothing has changed then.
+/// The reason the sandbox rejected a request. A rejected request changes nothing.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Rejection {
     #[error(
@@ -234,7 +235,8 @@ impl Rejection {
     }
 }
 
-/// The scheme, host and port of an absolute web address, if they are plain enough to stand in a security header.
+/// Returns the origin (scheme, host and port) of an absolute HTTP URL, if it is safe to put in a security
+/// header.
 pub(super) fn origin(url: &str) -> Option<String> {
     let uri: Uri = url.parse().ok()?;
     let scheme = uri.scheme_str().filter(|scheme| matches!(*scheme, "http" | "https"))?;
@@ -245,7 +247,7 @@ pub(super) fn origin(url: &str) -> Option<String> {
 
 fn fingerprint(body: &impl serde::Serialize) -> Fingerprint {
     let mut hasher = blake3::Hasher::new();
-    // Hashers take everything, and the bodies are plain structs of text and numbers.
+    // Writing to a hasher cannot fail, and the bodies contain only strings and numbers.
     serde_json::to_writer(&mut hasher, body).expect("a struct of text and numbers is JSON");
     hasher.finalize()
 }

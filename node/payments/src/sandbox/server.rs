@@ -1,4 +1,4 @@
-//! The sandbox's server: starts, keeps its tasks, stops.
+//! Startup, background tasks and shutdown of the sandbox server.
 
 use std::{io, net::SocketAddr, sync::Arc};
 
@@ -17,34 +17,34 @@ use super::{
 };
 use crate::{InvalidWebhookSecret, Secret};
 
-/// How a sandbox is set up.
+/// Settings of a sandbox server.
 #[derive(Debug)]
 pub struct SandboxOptions {
-    /// Callers must present this key.
+    /// The API key that callers must present.
     pub api_key: Secret,
-    /// Where events go; `None`: nowhere, and only polling finds out what happened.
+    /// The webhook endpoint. With `None`, callers must poll.
     pub webhooks: Option<Webhooks>,
-    /// The address that browsers reach the server by; `None`: the one it listens on.
+    /// The base URL for browsers. Defaults to the listening address.
     pub public_url: Option<String>,
-    /// How long the test cards take.
+    /// The delays of the test cards.
     pub delays: Delays,
-    /// What it keeps and sends at most.
+    /// The storage and delivery limits.
     pub limits: Limits,
-    /// What goes wrong from the start.
+    /// The faults to inject from the start.
     pub faults: Faults,
 }
 
-/// Where and how events are delivered.
+/// The endpoint that receives the sandbox's webhooks.
 #[derive(Clone, Debug)]
 pub struct Webhooks {
-    /// Receives `POST`s.
+    /// The URL to which events are posted.
     pub url: String,
-    /// `whsec_` and base64.
+    /// The signing secret: `whsec_` followed by base64.
     pub secret: Secret,
 }
 
 impl SandboxOptions {
-    /// The usual test cards, no faults, no webhooks.
+    /// Returns the default options, with no faults and no webhooks.
     pub fn new(api_key: Secret) -> Self {
         Self {
             api_key,
@@ -57,19 +57,19 @@ impl SandboxOptions {
     }
 }
 
-/// Why a sandbox did not start.
+/// The reason a sandbox failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The listener has no address.
+    /// The listener's local address could not be read.
     #[error("the sandbox's listener has no address")]
     Listener(#[source] io::Error),
-    /// The system has no randomness to give.
+    /// The system's random number generator failed.
     #[error("no randomness for the sandbox's ids")]
     Randomness(#[source] getrandom::Error),
-    /// The webhooks' address is none.
+    /// The webhook URL is invalid.
     #[error("{0:?} is no address for webhooks")]
     WebhookUrl(String),
-    /// The webhooks' secret is none.
+    /// The webhook secret is invalid.
     #[error(transparent)]
     WebhookSecret(#[from] InvalidWebhookSecret),
 }
@@ -115,39 +115,39 @@ impl Server {
         Ok(Self { address, stopping: stopping.drop_guard(), tasks })
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The base URL for a [`Client`](super::Client) on this machine.
+    /// Returns the base URL for a [`Client`](super::Client) on this machine.
     pub fn base_url(&self) -> String {
         format!("http://{}", self.address)
     }
 
-    /// Takes no more connections, answers the calls in flight, gives up on deliveries, and returns.
+    /// Stops accepting connections, finishes the calls in flight and drops pending webhook deliveries.
     pub async fn stop(mut self) {
         drop(self.stopping);
         while self.tasks.join_next().await.is_some() {}
     }
 }
 
-/// What the handlers and tasks share.
+/// The state shared by the handlers and background tasks.
 pub(super) struct Shared {
     book: Mutex<Book>,
     pub(super) faults: Mutex<Faults>,
-    /// The `Authorization` header that is accepted.
+    /// The expected `Authorization` header.
     pub(super) authorization: Secret,
     clock: Clock,
-    /// Something is due at another time than before.
+    /// Notified when the next timer's due time changes.
     due_changed: Notify,
-    /// Events wait for delivery.
+    /// Notified when events are waiting for delivery.
     pub(super) deliverable: Notify,
     pub(super) stopping: CancellationToken,
 }
 
 impl Shared {
-    /// Works on the book, at the present time, and wakes the tasks that have something to do thereafter.
+    /// Runs `work` on the state with the current time, then wakes the background tasks that have work to do.
     pub(super) fn with_book<R>(&self, work: impl FnOnce(&mut Book, i64) -> R) -> R {
         let now_ms = self.clock.now_ms();
         let mut book = self.book.lock();
@@ -166,7 +166,8 @@ impl Shared {
     }
 }
 
-/// Wall-clock time that never runs backwards: read once, counted on by Tokio's clock, which tests can pause.
+/// A monotonic wall clock. It reads the system time once and then advances with Tokio's clock, which tests
+/// can pause.
 struct Clock {
     started_ms: i64,
     started: Instant,
@@ -182,7 +183,7 @@ impl Clock {
         self.started_ms.saturating_add(elapsed_ms)
     }
 
-    /// The instant at which [`now_ms`](Self::now_ms) has reached `at_ms`.
+    /// Returns the instant at which [`now_ms`](Self::now_ms) reaches `at_ms`.
     fn instant(&self, at_ms: i64) -> Instant {
         self.started + std::time::Duration::from_millis(at_ms.abs_diff(self.started_ms))
     }
@@ -191,7 +192,7 @@ impl Clock {
 async fn serve(listener: TcpListener, shared: Arc<Shared>) {
     let stopping = shared.stopping.clone();
     let listener = listener.tap_io(|connection| {
-        // Worse latency is no reason to refuse a connection.
+        // A failure only affects latency, so keep the connection.
         let _ = connection.set_nodelay(true);
     });
     let server = axum::serve(listener, handlers::router(shared));
@@ -200,7 +201,7 @@ async fn serve(listener: TcpListener, shared: Arc<Shared>) {
     }
 }
 
-/// The one task for everything that happens later: sleeps until the next thing is due.
+/// Runs all timers, sleeping until the next one is due.
 async fn keep_time(shared: Arc<Shared>) {
     loop {
         let due = shared.book.lock().next_due_ms().map(|due_ms| shared.clock.instant(due_ms));

@@ -1,24 +1,25 @@
-//! What the sandbox can be told, and what it counts.
+//! The sandbox's settings and counters.
 
 use std::time::Duration;
 
 use serde::Serialize;
 
-/// The API key of a sandbox and of its clients that were told none. No secret: a sandbox moves no money.
+/// The default API key of the sandbox and its clients. It is not secret, because the sandbox moves no money.
 pub const USUAL_API_KEY: &str = "sk_sandbox";
-/// The webhook secret of both, likewise.
+/// The default webhook secret of the sandbox and its clients. It is not secret either.
 pub const USUAL_WEBHOOK_SECRET: &str = "whsec_bWFycXVlZS1zYW5kYm94LXdlYmhvb2tzLXNlY3JldA==";
 
-/// How long the test cards take.
+/// The delays of the test cards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Delays {
-    /// `card_slow` succeeds after this.
+    /// The time until `card_slow` succeeds.
     pub slow: Duration,
-    /// `card_late` succeeds after this.
+    /// The time until `card_late` succeeds.
     pub late: Duration,
-    /// The webhook of `card_twice` comes again after this.
+    /// The time until the webhook of `card_twice` is delivered again.
     pub twice: Duration,
-    /// A refund ends after this; zero: in its answer. `card_refund_fails` needs at least a moment in any case.
+    /// The time until a refund completes; zero completes it in the response. `card_refund_fails` always takes
+    /// at least 100 ms.
     pub refund: Duration,
 }
 
@@ -33,22 +34,22 @@ impl Default for Delays {
     }
 }
 
-/// What the sandbox keeps and sends at most.
+/// The sandbox's storage and delivery limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The latest intents, and as many refunds, are kept; around 400 bytes each.
+    /// The number of intents retained, and also of refunds. Each takes about 400 bytes.
     pub intents: usize,
-    /// The latest events that `GET /v1/events` shows.
+    /// The number of events retained for `GET /v1/events`.
     pub events: usize,
-    /// Events that wait for delivery; the oldest is dropped when there are more.
+    /// The maximum number of undelivered events. The oldest is dropped on overflow.
     pub undelivered_events: usize,
-    /// Events in one delivery.
+    /// The maximum number of events in one delivery.
     pub batch_events: usize,
-    /// Deliveries under way, including those that wait to be repeated.
+    /// The maximum number of concurrent deliveries, including those waiting for a retry.
     pub deliveries_in_flight: usize,
-    /// How often a delivery is tried.
+    /// The maximum number of attempts per delivery.
     pub attempts: u32,
-    /// The pause before the second attempt; it doubles with each further one, up to a minute.
+    /// The delay before the first retry. It doubles with each retry, up to a minute.
     pub backoff: Duration,
 }
 
@@ -66,17 +67,18 @@ impl Default for Limits {
     }
 }
 
-/// Everything that stays the same while the server runs.
+/// The values that are fixed while the server runs.
 pub(super) struct Setup {
-    /// Part of every id, so that ids of an earlier run, which a ledger may still hold, are not found in this one.
+    /// A random part of every id, so that ids from an earlier run, which a ledger may still hold, do not
+    /// match.
     pub(super) run: String,
-    /// Where the hosted pages are: `http://127.0.0.1:8081/pay`.
+    /// The base URL of the hosted pages, such as `http://127.0.0.1:8081/pay`.
     pub(super) pages: String,
-    /// Makes the pages' addresses unguessable.
+    /// The key that makes page URLs unguessable.
     pub(super) page_key: [u8; 32],
     pub(super) delays: Delays,
     pub(super) limits: Limits,
-    /// Without webhooks, events are only listed.
+    /// Whether events are delivered as webhooks in addition to being listed.
     pub(super) webhooks: bool,
 }
 

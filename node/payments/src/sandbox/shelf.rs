@@ -1,13 +1,13 @@
-//! The latest records by number and by idempotency key, up to a bound.
+//! A bounded store of records, indexed by number and by idempotency key.
 
 use std::{
     collections::{HashMap, VecDeque},
     sync::Arc,
 };
 
-/// Records numbered in the order of their arrival. The oldest leaves when the shelf is full, and its key with it.
+/// Records numbered in arrival order. When the store is full, the oldest is evicted with its key.
 pub(super) struct Shelf<T> {
-    /// The number of the oldest record that is still here.
+    /// The number of the oldest retained record.
     first: u64,
     records: VecDeque<(Arc<str>, T)>,
     by_key: HashMap<Arc<str>, u64>,
@@ -19,7 +19,7 @@ impl<T> Shelf<T> {
         Self { first: 0, records: VecDeque::new(), by_key: HashMap::new(), capacity: capacity.max(1) }
     }
 
-    /// The number that the next record gets.
+    /// Returns the number of the next record.
     pub(super) fn next(&self) -> u64 {
         self.first + self.records.len() as u64
     }
@@ -38,12 +38,12 @@ impl<T> Shelf<T> {
         self.records.get_mut(place).map(|(_, record)| record)
     }
 
-    /// The number of the record that has to leave before the next can come.
+    /// Returns the number of the record to evict, if the store is full.
     pub(super) fn crowded_out(&self) -> Option<u64> {
         (self.records.len() == self.capacity).then_some(self.first)
     }
 
-    /// Takes the oldest record off.
+    /// Removes the oldest record and its key.
     pub(super) fn remove_oldest(&mut self) -> Option<T> {
         let (key, record) = self.records.pop_front()?;
         self.by_key.remove(&key);
@@ -51,7 +51,7 @@ impl<T> Shelf<T> {
         Some(record)
     }
 
-    /// Adds a record. The caller has looked the key up and made room.
+    /// Adds a record. The caller must have made room and checked that the key is unused.
     pub(super) fn push(&mut self, key: Arc<str>, record: T) -> u64 {
         assert!(self.crowded_out().is_none(), "no room was made");
         debug_assert!(!self.by_key.contains_key(&key), "the key is taken");

@@ -1,4 +1,4 @@
-//! Server and client together, over real sockets.
+//! Tests of the sandbox server and client over real sockets.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -24,12 +24,12 @@ use crate::{
 
 const API_KEY: &str = "sk_sandbox";
 const WEBHOOK_SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-/// Far longer than anything here takes; a test that waits this long has failed.
+/// The timeout after which a test fails, far longer than any step takes.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 type Delivered = (HeaderMap, Bytes, Timestamp);
 
-/// A sandbox, its client, and a receiver of its webhooks that answers as the test says.
+/// A sandbox, its client, and a webhook endpoint with scripted responses.
 struct Rig {
     server: Server,
     client: Client,
@@ -87,7 +87,7 @@ impl Rig {
         self.client.webhook(&headers, &body, now).unwrap()
     }
 
-    /// However many deliveries they come in.
+    /// Collects at least `count` events, across any number of deliveries.
     async fn events_until(&self, count: usize) -> Vec<GatewayEvent> {
         let mut events = Vec::new();
         while events.len() < count {
@@ -118,7 +118,7 @@ impl Drop for Rig {
 
 type Script = std::sync::Arc<tokio::sync::Mutex<mpsc::UnboundedReceiver<StatusCode>>>;
 
-/// Hands a delivery to the test and answers by the script, or 204 when that is empty.
+/// Passes a delivery to the test and responds with the next scripted status, or 204 if there is none.
 async fn receive(
     State((deliver, script)): State<(mpsc::UnboundedSender<Delivered>, Script)>,
     headers: HeaderMap,
@@ -217,7 +217,8 @@ async fn a_delivery_is_repeated_until_it_is_taken_and_what_waits_follows() {
     }
     rig.client.charge(charge("o0", "card_ok")).await.unwrap();
     let (first, body, _) = rig.delivery().await;
-    // These wait, since the only delivery is being repeated; a repeat carries what it carried before.
+    // These events queue while the only delivery slot is retrying. A retry has the same body as the first
+    // attempt.
     for number in 1..=5 {
         rig.client.charge(charge(&format!("o{number}"), "card_ok")).await.unwrap();
     }
@@ -312,7 +313,7 @@ async fn bad_bodies_are_refused_by_name() {
     assert_eq!(rig.post("/v1/intents", good).await.status, StatusCode::OK, "none of them used the key up");
 }
 
-/// The page of a `card_two_step` payment, as a browser meets it.
+/// A browser's visit to the approval page of a `card_two_step` payment.
 struct Visit<'a> {
     rig: &'a Rig,
     intent: Intent,
@@ -404,7 +405,7 @@ async fn stopping_ends_everything_even_what_hangs() {
     })
     .unwrap();
     let (hung, stopped) = tokio::join!(patient.charge(charge("o", "card_ok")), async {
-        // The call was carried out, and hangs, when its event comes.
+        // Once its event arrives, the call has been executed and is hanging.
         rig.delivery().await;
         tokio::time::timeout(PATIENCE, server.stop()).await
     });

@@ -16,7 +16,7 @@ pub(super) struct IntentBody {
     pub(super) capture: Capture,
 }
 
-/// When the money of an approved intent is taken.
+/// Whether an approved intent is captured automatically or by a separate call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Capture {
@@ -25,7 +25,7 @@ pub(super) enum Capture {
     Manual,
 }
 
-/// The body of `POST /v1/intents/{id}/capture`: everything, unless it says less.
+/// The body of `POST /v1/intents/{id}/capture`. The amount defaults to the full amount.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct CaptureBody {
@@ -115,7 +115,7 @@ pub(super) struct DisputeBody {
     pub(super) status: DisputeState,
 }
 
-/// Also the inside of an error's body.
+/// An error code and message, used in failed objects and in error responses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Failure {
     pub(super) code: String,
@@ -127,7 +127,7 @@ pub(super) struct ErrorBody {
     pub(super) error: Failure,
 }
 
-/// A list; `data` is in the order that its endpoint documents.
+/// A list response. Each endpoint documents the order of `data`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct List<T> {
     pub(super) data: Vec<T>,
@@ -152,7 +152,7 @@ pub(super) enum Subject {
     Dispute(DisputeView),
 }
 
-/// The body of a webhook, written and read. Events are written by reference.
+/// The body of a webhook. It is generic so that events can be serialized by reference.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Delivery<E> {
     #[serde(rename = "type")]

@@ -1,13 +1,13 @@
-//! Stripe's minor units.
+//! Conversion between ISO 4217 minor units and Stripe's amounts.
 //!
-//! Stripe counts as ISO 4217 does, including the currencies without decimals (BIF, CLP, DJF, GNF, JPY, KMF, KRW, PYG, RWF,
-//! VND, VUV, XAF, XOF, XPF), with these exceptions (<https://docs.stripe.com/currencies>):
+//! Stripe follows ISO 4217, including for zero-decimal currencies (BIF, CLP, DJF, GNF, JPY, KMF, KRW, PYG,
+//! RWF, VND, VUV, XAF, XOF, XPF), with these exceptions (<https://docs.stripe.com/currencies>):
 //!
-//! - MGA has no decimals at Stripe, and two in ISO 4217;
-//! - ISK has none in ISO 4217 and is written with two at Stripe, which must be zeros;
-//! - BHD, JOD, KWD, OMR and TND have three, of which the last must be zero;
-//! - UGX: Stripe's list and its remarks have contradicted each other about the decimals. An amount that is wrong a
-//!   hundredfold is worse than none, so it is refused.
+//! - MGA has no decimals at Stripe and two in ISO 4217.
+//! - ISK has no decimals in ISO 4217 and two at Stripe, which must be zeros.
+//! - BHD, JOD, KWD, OMR and TND have three decimals, of which the last must be zero.
+//! - UGX is rejected. Stripe's documentation has been inconsistent about its decimals, and a charge that is
+//!   wrong by a factor of 100 is worse than none.
 
 use crate::currency::display;
 use crate::{GatewayError, Money};
@@ -30,7 +30,8 @@ fn rule(currency: &str) -> Rule {
     }
 }
 
-/// The smallest charge, in minor units; an account that is paid in another currency may have a larger one.
+/// The minimum charge per currency, in minor units. An account that settles in another currency may have a
+/// higher minimum.
 const LEAST: &[(&str, i64)] = &[
     ("AED", 200),
     ("AUD", 50),
@@ -57,7 +58,7 @@ const LEAST: &[(&str, i64)] = &[
     ("USD", 50),
 ];
 
-/// The largest number that Stripe takes.
+/// Returns the maximum amount that Stripe accepts, in Stripe's units.
 fn most(currency: &str) -> i64 {
     match currency {
         "IDR" => 999_999_999_999,
@@ -67,10 +68,11 @@ fn most(currency: &str) -> i64 {
     }
 }
 
-/// Whether a ticket can be sold at a price: nothing is charged for what is free.
+/// Checks that Stripe can charge a ticket price. Zero is allowed, because free tickets are not charged.
 ///
 /// # Errors
-/// In words, when Stripe would refuse the charge (<https://docs.stripe.com/currencies#minimum-and-maximum-charge-amounts>).
+/// A message for the user if Stripe would reject the amount
+/// (<https://docs.stripe.com/currencies#minimum-and-maximum-charge-amounts>).
 pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
     if minor == 0 {
         return Ok(());
@@ -87,7 +89,7 @@ pub fn check_price(minor: i64, currency: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The number that stands for this amount in a request.
+/// Converts an amount to Stripe's units. Fails if the conversion is not exact.
 pub(super) fn to_stripe(amount: &Money) -> Result<i64, GatewayError> {
     let Money { minor, currency } = amount;
     let exact = match rule(currency) {
@@ -105,7 +107,7 @@ pub(super) fn to_stripe(amount: &Money) -> Result<i64, GatewayError> {
     })
 }
 
-/// The amount that a number in an answer stands for.
+/// Converts an amount from Stripe's units.
 pub(super) fn from_stripe(number: i64, currency: &str) -> Money {
     let currency = currency.to_ascii_uppercase();
     let minor = match rule(&currency) {

@@ -1,8 +1,9 @@
-//! Stripe's own page for paying, for browsers that do not show its form: Checkout.
+//! Stripe Checkout, the hosted payment page for browsers that cannot show the embedded form.
 //!
-//! A session of Checkout makes its payment intent only when somebody pays, and lives for a day unless it is expired, which happens when the
-//! order's hold ends. Until then a declined card is no end: its customer can try another one there. So to us the session is the intent
-//! (`cs_…`) until it is paid, and the intent that it made (`pi_…`, with `metadata[page]`) from then on.
+//! A Checkout session creates its payment intent only when the customer pays. It lasts a day unless it is
+//! expired, which Marquee does when the order's hold ends. Until then a declined card is not final, because
+//! the customer can try another. The adapter therefore uses the session (`cs_…`) as the intent until it is
+//! paid, and the session's payment intent (`pi_…`, with `metadata[page]`) afterwards.
 
 use serde::Deserialize;
 
@@ -15,7 +16,7 @@ use crate::{
     stripe::amount::from_stripe,
 };
 
-/// What `metadata[page]` of an intent says that was made by a session.
+/// The value of `metadata[page]` on an intent created by a Checkout session.
 pub(super) const PAGE: &str = "checkout";
 
 /// A Checkout Session.
@@ -31,13 +32,13 @@ struct SessionObject {
     metadata: Metadata,
 }
 
-/// Whether an intent is a session.
+/// Returns whether the id belongs to a Checkout session.
 pub(super) fn is_checkout(intent: &IntentId) -> bool {
     intent.as_str().starts_with("cs_")
 }
 
 impl Stripe {
-    /// Opens a session, or shows the one that was opened with the same key.
+    /// Creates a session, or returns the one already created with the same key.
     pub(super) async fn open_checkout(
         &self,
         request: &ChargeRequest,
@@ -68,7 +69,8 @@ impl Stripe {
         self.followed_session(fine(&answer)?.json()?).await
     }
 
-    /// Ends a session, so that nobody pays there any more. One that was paid first stays as it is, and is shown.
+    /// Expires a session so that it can no longer be paid. A session that was already paid is returned
+    /// unchanged.
     pub(super) async fn expire_checkout(&self, session: &IntentId) -> Result<Intent, GatewayError> {
         let path = format!("/v1/checkout/sessions/{}/expire", path_segment(session.as_str())?);
         let answer = self.post(&path, None, &[]).await?;
@@ -82,11 +84,12 @@ impl Stripe {
         Err(refused)
     }
 
-    /// The payment of a session that is complete; or how it stands while the money is not ours.
+    /// Fetches the payment of a completed session. The inner result is the intent if it succeeded or was
+    /// canceled, and otherwise the status to report for the session.
     async fn paid(&self, payment: &str) -> Result<Result<Intent, IntentStatus>, GatewayError> {
         let answer = self.get(&format!("/v1/payment_intents/{}", path_segment(payment)?)).await?;
         let object: IntentObject = fine(&answer)?.json()?;
-        // Nobody can go on at a page that is complete.
+        // The session is complete, so the customer cannot try another payment method.
         let is_over = object.status == "requires_payment_method";
         let intent = Intent::try_from(object)?;
         Ok(match intent.status {

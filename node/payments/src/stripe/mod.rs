@@ -1,41 +1,44 @@
-//! Stripe: its Payment Intents and Refunds, over HTTPS with form bodies.
+//! The adapter for Stripe's Payment Intents and Refunds APIs, over HTTPS with form-encoded bodies.
 //!
-//! **This adapter has not been run against the live service.** It is tested against request and response bodies written
-//! after Stripe's public reference, replayed by a local server. Before money depends on it, run it with a test key.
+//! **This adapter has not been run against the live service.** It is tested against a local server that
+//! replays requests and responses modeled on Stripe's public API reference. Run it with a test key before
+//! using it for real payments.
 //!
-//! How the trait's words map onto Stripe's:
+//! The trait maps to Stripe as follows:
 //!
-//! | ours | Stripe's |
+//! | Marquee | Stripe |
 //! |---|---|
-//! | form | Stripe.js with the Payment Element, which gives a confirmation token; needs a publishable key |
+//! | form | Stripe.js with the Payment Element, which returns a confirmation token; needs a publishable key |
 //! | charge | `POST /v1/payment_intents` with `confirm=true`, automatic payment methods and the order in `metadata[order]` |
 //! | charge by [`HOSTED`] | `POST /v1/checkout/sessions`: see `checkout` |
 //! | `Processing` | `processing`, `requires_confirmation`, `requires_capture`, and `requires_payment_method` before any attempt |
 //! | `RequiresAction` | `requires_action` with `redirect_to_url` |
-//! | `Failed` | `requires_payment_method` after an attempt (`last_payment_error`), a 402 with its intent, and a `requires_action` that only Stripe's own scripts could carry out |
+//! | `Failed` | `requires_payment_method` after an attempt (`last_payment_error`), a 402 with its intent, and a `requires_action` that needs Stripe.js |
 //! | `Succeeded`, `Canceled` | `succeeded`, `canceled` |
-//! | find | `GET /v1/payment_intents/search`, which lags by up to a minute, in an outage by more |
+//! | find | `GET /v1/payment_intents/search`, which lags by up to a minute, or longer in an outage |
 //! | refund | `POST /v1/refunds` with `metadata[order]`, `[key]` and `[reason]`; `requires_action` is `Pending`, `canceled` is `Failed` |
 //! | find a refund | `GET /v1/refunds` of the intent, by `metadata[key]` |
 //!
-//! Cards, wallets and banks that answer at once are offered, as the account's settings have them. What is paid days later, with a voucher
-//! or from an account, is left out (`TOO_SLOW`): nobody keeps seats for so long. When a bank asks its customer, it does so on a page of
-//! its own.
+//! Cards, wallets and instant bank payments are offered as enabled in the Stripe account. Methods that settle
+//! days later, such as vouchers and direct debits, are excluded (`TOO_SLOW`), because seats cannot be held
+//! that long. A bank that authenticates its customer does so on its own page.
 //!
-//! For us `Failed` is final, and another attempt is another charge under another key. At Stripe, whoever holds an intent's client secret
-//! could pay it once more. Only its own customer sees that secret, in the address by which their bank leads back; money that comes so is
-//! the ledger's to book or to pay back.
+//! In Marquee `Failed` is final, and a new attempt is a new charge with a new key. At Stripe, anyone with the
+//! intent's client secret could still pay it. Only the customer sees that secret, in the URL that their bank
+//! redirects to. If money arrives that way, the ledger books or refunds it.
 //!
-//! **Keys.** Stripe keeps an idempotency key for at least 24 hours, and with it the first answer *whatever it was*, a 500
-//! included. So a repeat shows the intent as it first was (ask [`intent`](PaymentGateway::intent) for the present), a repeat
-//! after a 500 stays [`Fate::Unknown`](super::Fate::Unknown) until the webhook or `find` tells. Once a key is forgotten, a
-//! repeat is another charge or refund: whoever comes back to one later looks for it first.
+//! **Idempotency keys.** Stripe keeps a key for at least 24 hours together with the first response, *even a
+//! 500*. A retry therefore returns the intent's original state; call [`intent`](PaymentGateway::intent) for
+//! the current one. A retry after a 500 remains [`Fate::Unknown`](super::Fate::Unknown) until a webhook or
+//! `find` reveals the outcome. After the key expires, a retry creates a second charge or refund, so a late
+//! retry must search first.
 //!
-//! **Amounts.** See `amount`: Stripe's minor units are ISO 4217's with exceptions.
+//! **Amounts.** Stripe uses ISO 4217 minor units with some exceptions; see `amount`.
 //!
-//! **Webhooks.** Subscribe the endpoint to `payment_intent.succeeded`, `.processing`, `.payment_failed`, `.canceled`,
-//! `.requires_action`, `refund.created`, `refund.updated`, `refund.failed` and `charge.dispute.*`. Others are verified and ignored, and so are
-//! intents of the same account that carry no order of ours.
+//! **Webhooks.** Subscribe the endpoint to `payment_intent.succeeded`, `.processing`, `.payment_failed`,
+//! `.canceled`, `.requires_action`, `refund.created`, `refund.updated`, `refund.failed` and
+//! `charge.dispute.*`. Other events are verified and ignored, as are the account's intents that have no
+//! Marquee order.
 
 mod amount;
 mod checkout;
@@ -66,12 +69,13 @@ use super::{
     http::{HttpAnswer, HttpClient, base_url, bearer},
 };
 
-/// The API version that the adapter is written for, the first that can leave means of payment out everywhere:
+/// The API version that the adapter targets. It is the first in which payment methods can be excluded in
+/// every flow:
 /// <https://docs.stripe.com/changelog/clover/2025-09-30/exclude-payment-methods-checkout-sessions>.
 const API_VERSION: HeaderValue = HeaderValue::from_static("2025-09-30.clover");
-/// The script of the same version.
+/// The Stripe.js release that matches the API version.
 const SCRIPT: &str = "https://js.stripe.com/clover/stripe.js";
-/// Means of payment whose money comes after minutes or days, or that ask for a code to be scanned.
+/// Excluded payment methods: they settle after minutes or days, or require scanning a code.
 const TOO_SLOW: &[&str] = &[
     "acss_debit",
     "au_becs_debit",
@@ -91,39 +95,41 @@ const TOO_SLOW: &[&str] = &[
     "us_bank_account",
     "wechat_pay",
 ];
-/// What a confirmation token begins with.
+/// The prefix of a confirmation token.
 const CONFIRMATION_TOKEN: &str = "ctoken_";
-/// `find` sees a charge within a minute, in an outage later: <https://docs.stripe.com/search#data-freshness>.
+/// The assumed search lag. It is normally under a minute, but longer in an outage:
+/// <https://docs.stripe.com/search#data-freshness>.
 const SEARCH_LAG: Duration = Duration::from_secs(60 * 60);
-/// The most that Stripe lists at a time.
+/// Stripe's maximum page size.
 const LISTED_MAX: &str = "100";
-/// What Stripe allows in one value of its metadata.
+/// Stripe's maximum length of a metadata value.
 const METADATA_CHARS_MAX: usize = 500;
 
-/// How the adapter reaches Stripe.
+/// Settings of the Stripe adapter.
 #[derive(Clone, Debug)]
 pub struct StripeOptions {
-    /// `sk_…` or, better, a restricted `rk_…` that may only write payment intents and refunds.
+    /// A secret key (`sk_…`) or, preferably, a restricted key (`rk_…`) that may only write payment intents
+    /// and refunds.
     pub api_key: Secret,
     /// The endpoint's signing secret, `whsec_…`.
     pub webhook_secret: Secret,
-    /// `pk_…`, for the form within pages; without it everybody pays on a page of Stripe's.
+    /// The publishable key (`pk_…`) for the embedded form. Without it, all customers pay on Stripe Checkout.
     pub publishable_key: Option<String>,
-    /// `https://api.stripe.com`, or a stand-in.
+    /// `https://api.stripe.com`, or the URL of a mock.
     pub base_url: String,
-    /// Every call ends by then. Banks are slow: charges of ten seconds are not rare.
+    /// The timeout of each call. Banks are slow, and charges often take ten seconds.
     pub deadline: Duration,
 }
 
 impl StripeOptions {
-    /// The live service, with 30 seconds for a call.
+    /// Returns options for the live service, with a 30-second timeout.
     pub fn new(api_key: Secret, webhook_secret: Secret) -> Self {
         let base_url = "https://api.stripe.com".to_owned();
         Self { api_key, webhook_secret, publishable_key: None, base_url, deadline: Duration::from_secs(30) }
     }
 }
 
-/// The gateway.
+/// The Stripe gateway adapter.
 pub struct Stripe {
     http: HttpClient,
     base_url: String,
@@ -133,7 +139,7 @@ pub struct Stripe {
 }
 
 impl Stripe {
-    /// Makes the adapter. Connections are opened by the first calls.
+    /// Creates the adapter. Connections are opened on first use.
     pub fn new(options: &StripeOptions) -> Result<Self, InvalidOptions> {
         Ok(Self {
             http: HttpClient::new(options.deadline),
@@ -184,8 +190,8 @@ impl Stripe {
         self.http.ask(request).await
     }
 
-    /// An intent as it stands. One that waits for a step which cannot be taken here is called off first: it could take the money
-    /// after the seats are sold to others.
+    /// Converts an intent. One that requires an unsupported action is canceled first, because it could
+    /// otherwise take the money after the seats were sold to someone else.
     async fn followed(&self, object: IntentObject) -> Result<Intent, GatewayError> {
         if !object.waits_in_vain() {
             return object.try_into();
@@ -223,7 +229,8 @@ impl PaymentGateway for Stripe {
                 ("metadata[order]", &request.order),
             ];
             if request.method.starts_with(CONFIRMATION_TOKEN) {
-                // The token itself would leave it to Stripe's script to ask the customer, who is on a page without it by then.
+                // By default a confirmation token leaves authentication to Stripe.js, but by then the
+                // customer is on a page without it.
                 form.extend([("confirmation_token", request.method.as_str()), ("use_stripe_sdk", "false")]);
             } else {
                 form.push(("payment_method", &request.method));
@@ -233,7 +240,7 @@ impl PaymentGateway for Stripe {
             if answer.status != StatusCode::PAYMENT_REQUIRED {
                 return self.followed(fine(&answer)?.json()?).await;
             }
-            // A decline comes as an error that carries the intent it left behind.
+            // A decline is an error response that includes the failed intent.
             let error = answer.json::<ErrorBody>()?.error;
             let Some(object) = &error.payment_intent else {
                 return Err(error.into_gateway_error(answer.status));
@@ -263,7 +270,7 @@ impl PaymentGateway for Stripe {
                 .finish();
             let answer = self.get(&format!("/v1/payment_intents/search?{query}")).await?;
             let mut found = fine(&answer)?.json::<SearchResult>()?.data;
-            // The latest, but one that took money before all.
+            // Prefer a succeeded intent, then the newest.
             found.sort_by_key(|object| (object.status == "succeeded", object.created));
             match found.pop() {
                 Some(object) => self.followed(object).await.map(Some),
@@ -332,7 +339,7 @@ impl PaymentGateway for Stripe {
             if answer.status.is_success() {
                 return answer.json::<IntentObject>()?.try_into();
             }
-            // What has settled, or cannot be stopped any more, comes with the error.
+            // If the intent has settled or can no longer be canceled, the error includes it.
             let error = answer.json::<ErrorBody>()?.error;
             match &error.payment_intent {
                 Some(object) if error.code() == "payment_intent_unexpected_state" => {
@@ -371,7 +378,7 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    /// Registering again changes nothing; looking again at a wallet that is not offered may.
+    /// Registers the domain, which is idempotent, then revalidates it, which may activate a wallet.
     fn register_domain(&self, domain: String) -> Answer<'_, DomainStatus> {
         Box::pin(async move {
             let form = [("domain_name", domain.as_str())];
@@ -382,7 +389,7 @@ impl PaymentGateway for Stripe {
         })
     }
 
-    /// Stripe's documentation names what a policy must allow: <https://docs.stripe.com/security/guide#content-security-policy>.
+    /// The sources follow Stripe's guide: <https://docs.stripe.com/security/guide#content-security-policy>.
     fn form(&self, amount: &Money) -> Option<PaymentForm> {
         let key = self.publishable_key.clone()?;
         let units = amount::to_stripe(amount).ok()?;
@@ -412,12 +419,12 @@ impl PaymentGateway for Stripe {
     }
 }
 
-/// The fields that leave out what is too slow.
+/// Returns the form fields that exclude slow payment methods.
 fn left_out<'a>() -> impl Iterator<Item = (&'a str, &'a str)> {
     TOO_SLOW.iter().map(|kind| ("excluded_payment_method_types[]", *kind))
 }
 
-/// A success, or the error that the body tells.
+/// Returns the response if it succeeded, or else the error in its body.
 fn fine(answer: &HttpAnswer) -> Result<&HttpAnswer, GatewayError> {
     if answer.status.is_success() {
         return Ok(answer);

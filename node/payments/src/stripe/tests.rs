@@ -1,4 +1,4 @@
-//! The adapter against a local server that replays bodies in the shape of Stripe's reference.
+//! Tests of the adapter against a local server that replays responses modeled on Stripe's API reference.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -29,10 +29,10 @@ macro_rules! shape {
 const SECRET: &str = "whsec_test";
 const PAID: &str = "pi_3SpaidKwdIwHu7ix28a3tqPa";
 
-/// One request as the reference describes it, and the answer.
+/// An expected request and its response.
 struct Exchange {
     method: &'static str,
-    /// A path, or the beginning of one with its query.
+    /// The exact path, or a prefix of the path and query.
     path: &'static str,
     /// Fields that the form must have.
     form: &'static [(&'static str, &'static str)],
@@ -199,7 +199,7 @@ const EXCHANGES: &[Exchange] = &[
     exchange("GET", "/v1/refunds/re_3SfailKwdIwHu7ix0", &[], 200, shape!("refund_failed")),
 ];
 
-/// By idempotency key: the path and body that it came with, and the answer.
+/// The request path, request body and response for each idempotency key.
 type Answered = Arc<Mutex<HashMap<String, (String, String, u16, &'static str)>>>;
 
 struct Replay {
@@ -361,7 +361,7 @@ async fn a_page_of_stripes_is_the_intent_until_it_is_paid() {
         let known = known.unwrap();
         assert_eq!((known.id.as_str(), known.status), (PAID, IntentStatus::Succeeded));
     }
-    // A card that was declined there can be followed by another.
+    // A decline on Checkout is not final, because the customer can try another card.
     let (tried, now) = (shape!("event_intent_tried_on_page"), Timestamp::now());
     assert_eq!(replay.stripe.webhook(&sign(tried, now), tried.as_bytes(), now).unwrap(), []);
 }

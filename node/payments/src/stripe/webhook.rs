@@ -1,4 +1,4 @@
-//! Stripe's webhooks: who sent them, and what they say.
+//! Verification and parsing of Stripe's webhooks.
 
 use axum::http::HeaderMap;
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -52,7 +52,8 @@ struct Data<T> {
     object: T,
 }
 
-/// Reads an event; `None` when it is of a kind we do not follow, or about something that is not ours.
+/// Parses an event. Returns `None` if its type is not handled or it concerns an object that Marquee did not
+/// create.
 pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
     let Event { id, kind, .. } = serde_json::from_slice::<Event<IgnoredAny>>(body)?;
     let id = EventId::new(id);
@@ -63,7 +64,8 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
         | "payment_intent.canceled"
         | "payment_intent.requires_action" => {
             let object = serde_json::from_slice::<Event<IntentObject>>(body)?.data.object;
-            // What is tried on Stripe's page says nothing until it worked: the session tells how it stands.
+            // A failed attempt on Checkout is not final. Until the intent succeeds or is canceled, the
+            // session determines the status.
             if object.is_of_checkout() && !matches!(object.status.as_str(), "succeeded" | "canceled") {
                 return Ok(None);
             }

@@ -1,4 +1,4 @@
-//! The parts of Stripe's objects that we read, and what they mean to us.
+//! The fields of Stripe's objects that the adapter reads, and their conversion to Marquee's types.
 
 use axum::http::StatusCode;
 use serde::Deserialize;
@@ -37,7 +37,7 @@ pub(super) struct RefundObject {
     pub(super) metadata: Metadata,
 }
 
-/// What we wrote into an object's metadata.
+/// The metadata that the adapter sets on an object.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(super) struct Metadata {
     pub(super) order: Option<String>,
@@ -45,7 +45,7 @@ pub(super) struct Metadata {
     pub(super) page: Option<String>,
 }
 
-/// Where the customer goes on: each means of payment has its own word for it.
+/// The page that the customer must visit next. The field name depends on the payment method.
 #[derive(Clone, Debug, Deserialize)]
 struct NextAction {
     redirect_to_url: Option<RedirectToUrl>,
@@ -87,7 +87,7 @@ pub(super) struct DisputeObject {
     status: String,
 }
 
-/// A page of events, the latest first.
+/// A page of events, newest first.
 #[derive(Debug, Deserialize)]
 pub(super) struct EventList {
     pub(super) data: Vec<Value>,
@@ -115,20 +115,20 @@ struct WalletDetails {
     error_message: Option<String>,
 }
 
-/// The answer to a search.
+/// The response to a search.
 #[derive(Debug, Deserialize)]
 pub(super) struct SearchResult {
     pub(super) data: Vec<IntentObject>,
 }
 
-/// A page of refunds, the latest first.
+/// A page of refunds, newest first.
 #[derive(Debug, Deserialize)]
 pub(super) struct RefundList {
     pub(super) data: Vec<RefundObject>,
     pub(super) has_more: bool,
 }
 
-/// The body of every refusal.
+/// The body of an error response.
 #[derive(Debug, Deserialize)]
 pub(super) struct ErrorBody {
     pub(super) error: ErrorObject,
@@ -145,23 +145,23 @@ pub(super) struct ErrorObject {
 }
 
 impl ErrorObject {
-    /// Stripe's code, or the type of error where it gives none.
+    /// Returns Stripe's error code, or the error type if there is no code.
     pub(super) fn code(&self) -> String {
         self.code.clone().unwrap_or_else(|| self.kind.clone())
     }
 
-    /// Stripe's words; for card errors they may be shown to the customer.
+    /// Returns Stripe's error message. For card errors it may be shown to the customer.
     pub(super) fn message(&self) -> String {
         self.message.clone().unwrap_or_else(|| "Stripe gave no reason.".to_owned())
     }
 
-    /// What a refusal (4xx) means.
+    /// Converts a 4xx error response.
     pub(super) fn into_gateway_error(self, status: StatusCode) -> GatewayError {
         match status {
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
                 GatewayError::Unauthorized { message: self.message() }
             }
-            // Another call with the same key is under way: its answer is ours too.
+            // Another call with the same key is in progress, and its outcome applies to this one too.
             StatusCode::CONFLICT => GatewayError::unknown(self.message()),
             _ if self.kind == "idempotency_error" => {
                 GatewayError::refused("idempotency_key_reused", self.message())
@@ -172,12 +172,14 @@ impl ErrorObject {
 }
 
 impl IntentObject {
-    /// Made on a page of Stripe's, where its customer can go on until the page's session ends.
+    /// Returns whether the intent was created by Checkout, where the customer can retry until the session
+    /// ends.
     pub(super) fn is_of_checkout(&self) -> bool {
         self.metadata.page.as_deref() == Some(checkout::PAGE)
     }
 
-    /// Waits for a step that our customer cannot take here. Other ways, a code to scan for example, stay open for days.
+    /// Returns whether the intent requires an action that Marquee cannot present, such as scanning a code.
+    /// Such an intent would stay open for days.
     pub(super) fn waits_in_vain(&self) -> bool {
         let next = self.next_action.as_ref();
         let is_stuck = self.status == "requires_action" && next.is_none_or(|next| next.url().is_none());
@@ -194,7 +196,7 @@ impl IntentObject {
             ("requires_payment_method", Some(error), _) => {
                 IntentStatus::Failed { code: error.code(), message: error.message() }
             }
-            // Without an address there is no way for our customer to act: whoever asked calls it off.
+            // Without a URL the customer cannot act, so the caller cancels the intent.
             ("requires_action", _, next) => next
                 .as_ref()
                 .and_then(NextAction::url)
@@ -212,7 +214,7 @@ impl IntentObject {
 impl TryFrom<IntentObject> for Intent {
     type Error = GatewayError;
 
-    /// Fails for an intent that is not ours, and for a status that Stripe did not have when this was written.
+    /// Fails for an intent that Marquee did not create, or for an unknown status.
     fn try_from(object: IntentObject) -> Result<Self, GatewayError> {
         let status = object.status()?;
         let order = object.metadata.order.ok_or_else(|| {
@@ -230,7 +232,7 @@ impl TryFrom<IntentObject> for Intent {
 impl TryFrom<RefundObject> for Refund {
     type Error = GatewayError;
 
-    /// Fails for a refund of a charge without an intent, which cannot be ours, and for a status unknown to us.
+    /// Fails for a refund without a payment intent, which cannot be Marquee's, or for an unknown status.
     fn try_from(object: RefundObject) -> Result<Self, GatewayError> {
         let intent = object.payment_intent.ok_or_else(|| {
             GatewayError::refused("not_ours", format!("{} belongs to no payment intent", object.id))
@@ -257,7 +259,7 @@ impl TryFrom<RefundObject> for Refund {
 impl TryFrom<DisputeObject> for Dispute {
     type Error = GatewayError;
 
-    /// Fails for a dispute of a charge without an intent, which cannot be ours, and for a status unknown to us.
+    /// Fails for a dispute without a payment intent, which cannot be Marquee's, or for an unknown status.
     fn try_from(object: DisputeObject) -> Result<Self, GatewayError> {
         let intent = object.payment_intent.ok_or_else(|| {
             GatewayError::refused("not_ours", format!("{} is about no payment intent", object.id))

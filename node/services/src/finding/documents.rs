@@ -1,4 +1,4 @@
-//! What of an event, a venue or a performer is searched.
+//! Builds the search documents for events, venues and performers.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,15 @@ use marquee_search::places::Point;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, Performance, Venue};
 
-/// How many places of a performance are sold.
+/// A lookup of the number of seats sold for a performance.
 pub type Sold<'a> = &'a dyn Fn(PerformanceId) -> u64;
 
-/// An event wherever it will be shown; once without a place if it is nowhere.
+/// Returns an event's documents: one per venue with upcoming performances, or one without a location if there
+/// are none.
 pub fn of_event(catalog: &CatalogIndex, id: EventId, sold: Sold<'_>, now_ms: u64) -> Vec<Document> {
     let Some(event) = catalog.event(id) else { return Vec::new() };
     let mut by_venue: BTreeMap<VenueId, Vec<&Performance>> = BTreeMap::new();
-    // Old seasons cost nothing: what is over is not looked for by its dates.
+    // Only upcoming performances are indexed, so past seasons cost nothing.
     for performance in catalog.ahead_of(id, now_ms) {
         if performance.status == PerformanceStatus::Scheduled {
             by_venue.entry(performance.venue).or_default().push(performance);
@@ -70,7 +71,8 @@ fn engagement(
     }
 }
 
-/// What the halls and the performances have for who needs it. All that is asked for at once may be of several dates.
+/// Returns the union of the halls' and performances' accessibility features. A search for several features
+/// may therefore match on different performances.
 fn accessibility(catalog: &CatalogIndex, shown: &[&Performance]) -> Accessibility {
     let has_wheelchairs = shown.iter().any(|shown| {
         let map = catalog.hall(shown.hall).and_then(|hall| hall.map(shown.seat_map_version));
@@ -81,7 +83,7 @@ fn accessibility(catalog: &CatalogIndex, shown: &[&Performance]) -> Accessibilit
     aids.fold(places, |all, aid| all.with(searched(*aid)))
 }
 
-/// What is searched of what a performance has.
+/// Converts an accessibility aid to its search flag.
 pub const fn searched(aid: Aid) -> Accessibility {
     match aid {
         Aid::Captions => Accessibility::CAPTIONS,
@@ -92,7 +94,7 @@ pub const fn searched(aid: Aid) -> Accessibility {
     }
 }
 
-/// A venue; the more is shown there, the more it is asked for.
+/// Returns a venue's document. Its popularity is its number of upcoming performances.
 pub fn of_venue(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Document> {
     let venue = catalog.venue(id)?;
     let key = Key::single(Class::Venue, id.0);
@@ -103,13 +105,13 @@ pub fn of_venue(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Docu
     })
 }
 
-/// Somebody who performs, known by name.
+/// Returns a performer's document. Performers are identified by name.
 #[must_use]
 pub fn of_person(name: &str, popularity: u64) -> Document {
     Document { popularity, ..Document::new(person_key(name), Kind::Person, name) }
 }
 
-/// The key of somebody who performs: the same whatever the name's case and accents.
+/// Returns a performer's document key, which ignores the name's case and accents.
 #[must_use]
 pub fn person_key(name: &str) -> Key {
     let mut id = [0; 16];
@@ -132,13 +134,13 @@ fn place_of(venue: &Venue) -> Place {
     }
 }
 
-/// Where a venue is: as it says, else the middle of its postal code or city.
+/// Returns a venue's coordinates, falling back to the center of its postal code or city.
 #[must_use]
 pub fn point_of(venue: &Venue) -> Option<Point> {
     venue.facts.on_the_map()
 }
 
-/// From the cheapest to the dearest ticket, of those in the currency that most have.
+/// Returns the ticket price range of the performances that use the first performance's currency.
 fn prices(shown: &[&Performance]) -> Option<Prices> {
     let code = shown.first()?.sale.currency;
     let same = shown.iter().filter(|shown| shown.sale.currency == code);
@@ -151,7 +153,7 @@ fn prices(shown: &[&Performance]) -> Option<Prices> {
     })
 }
 
-/// An instant of the catalog, if it is one that calendars have.
+/// Converts Unix milliseconds to a timestamp. Returns `None` if out of range.
 #[must_use]
 pub fn instant(ms: u64) -> Option<Timestamp> {
     Timestamp::from_millisecond(i64::try_from(ms).ok()?).ok()

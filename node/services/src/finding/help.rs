@@ -1,19 +1,19 @@
-//! The help articles: what they are about, and where they stand.
+//! The search entries of the help articles.
 
 use marquee_search::document::{Class, Document, Key, Kind};
 
-/// An article of the help centre.
+/// The search entry of a help center article.
 #[derive(Debug, Clone, Copy)]
 pub struct Article {
-    /// Its heading.
+    /// The article's heading.
     pub title: &'static str,
-    /// What it says, in the words in which people ask.
+    /// A searchable summary, in the words that customers use.
     pub about: &'static str,
-    /// The address of it.
+    /// The article's URL path.
     pub address: &'static str,
 }
 
-/// All of them. Their numbers are their places.
+/// All help articles. An article's index is its document id.
 pub const ARTICLES: &[Article] = &[
     Article {
         title: "Choosing seats",
@@ -68,7 +68,7 @@ pub const ARTICLES: &[Article] = &[
     },
 ];
 
-/// They as documents.
+/// Returns the articles' search documents.
 pub fn documents() -> impl Iterator<Item = Document> {
     (0u128..).zip(ARTICLES).map(|(number, article)| Document {
         description: article.about.to_owned(),

@@ -1,4 +1,5 @@
-//! Follows the catalog: puts what changed into the index, and compares the whole when there is reason to.
+//! Keeps the search index in sync with the catalog: indexes changes, and compares everything periodically and
+//! after failures.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -19,19 +20,19 @@ use super::documents::{of_event, of_person, of_venue, person_key};
 use super::nearby::{Degree, degree_of};
 use super::{Finder, Progress, help};
 
-/// How long changes are gathered before they are put: what is new is found within a second.
+/// How long changes are batched before indexing. A change is searchable within a second.
 const GATHER: Duration = Duration::from_millis(150);
-/// How often what is asked for is looked at anew, and what is over is taken out.
+/// The interval between full comparisons, which refresh popularity and remove past performances.
 const SWEEP: Duration = Duration::from_secs(600);
-/// How long to wait after a failure before the index is compared again.
+/// The delay between a failure and the next full comparison.
 const HEAL_AFTER: Duration = Duration::from_secs(5);
-/// How many events are read at a time, so that the catalog is not held for long.
+/// The number of events read at a time, so that the catalog lock is held briefly.
 const CHUNK: usize = 256;
 
-/// Tells the time, in milliseconds since 1970.
+/// A source of the current time, in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// Follows the catalog until it is stopped.
+/// Indexes catalog changes until `stopping` is canceled.
 pub async fn follow(finder: Arc<Finder>, clock: Clock, stopping: CancellationToken) {
     follow_supervised(&Workers::default(), finder, clock, stopping).await;
 }
@@ -101,26 +102,26 @@ async fn keep_indexed(
     }
 }
 
-/// What the worker is to do.
+/// The worker's next job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Wanted {
-    /// To put what changed.
+    /// Index the changed events and venues.
     Changes,
-    /// To compare the index with the catalog.
+    /// Compare the index with the catalog and fix differences.
     Compare,
-    /// To open the writer anew, and compare.
+    /// Reopen the writer, then compare.
     Heal,
-    /// To make a whole index.
+    /// Rebuild the index from scratch.
     Whole,
 }
 
-/// Who writes.
+/// The single writer of the search index.
 struct Worker {
     finder: Arc<Finder>,
     clock: Clock,
     writer: Option<Writer>,
     people: People,
-    /// Where what was put since the last commit is.
+    /// The one-degree grid squares that have had events indexed since the last commit.
     put: BTreeSet<Degree>,
 }
 
@@ -161,7 +162,7 @@ impl Worker {
         Ok(())
     }
 
-    /// What was remembered of where something was put is not asked for any more, and then those who wait hear of it.
+    /// Invalidates the cached results for the changed grid squares, then notifies subscribers of the commit.
     fn tell_of_commit(&mut self) {
         let commit = self.finder.generation() + 1;
         self.finder.nearby.note(std::mem::take(&mut self.put), commit);
@@ -205,11 +206,11 @@ impl Worker {
         self.commit()
     }
 
-    /// Puts what the index lacks and removes what it should not have.
+    /// Indexes missing and outdated documents, and removes obsolete ones.
     fn compare(&mut self) -> Result<(), IndexError> {
         let mut held = self.finder.index.fingerprints()?;
         let mut changed = 0_u64;
-        // What changes from here on is marked again.
+        // Changes from here on are marked dirty again.
         _ = self.finder.copy.drain();
         self.people = People::default();
         self.writer()?;
@@ -248,7 +249,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Makes every document there should be, one after the other.
+    /// Builds every document that the index should contain and passes it to `take`.
     fn each(
         &mut self,
         is_rebuild: bool,
@@ -288,7 +289,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Reads some events and venues at one moment.
+    /// Builds the documents of some events and venues from one consistent view of the catalog.
     fn read(&self, events: &[EventId], venues: &[VenueId]) -> Read {
         let now_ms = (self.clock)();
         let spread = &self.finder.spread;
@@ -305,7 +306,7 @@ impl Worker {
     }
 }
 
-/// In which degree an event is shown. Other documents are in no feed.
+/// Returns the grid square of an event's document. Other documents never appear in feeds.
 fn degree_of_document(document: &Document) -> Option<Degree> {
     let is_event = document.key.class == Class::Event;
     let point = document.place.as_ref().filter(|_place| is_event)?.point?;
@@ -322,10 +323,10 @@ struct Found {
     documents: Vec<Document>,
 }
 
-/// Who performs in which events: the more they are asked for, the more the person is.
+/// The performers and their events. A performer's popularity is the sum of their events' popularity.
 #[derive(Default)]
 struct People {
-    /// By folded name.
+    /// Performers by normalized name.
     known: HashMap<String, Person>,
     names: HashMap<EventId, Vec<String>>,
 }
@@ -336,7 +337,7 @@ struct Person {
 }
 
 impl People {
-    /// Notes who performs in an event; tells the names, as written, of those of whom something changed.
+    /// Records an event's performers. Returns the display names of the affected performers.
     fn set(&mut self, event: EventId, documents: &[Document]) -> BTreeSet<String> {
         let popularity = 1 + documents.iter().map(|document| document.popularity).sum::<u64>();
         let names = documents.first().map(|document| document.people.clone()).unwrap_or_default();
@@ -365,7 +366,7 @@ impl People {
         changed
     }
 
-    /// A person's document; none, and the person is forgotten, if they perform nowhere.
+    /// Returns a performer's document. If they have no events left, removes them and returns `None`.
     fn document(&mut self, name: &str) -> Option<Document> {
         let folded = fold(name);
         let person = self.known.get(&folded)?;

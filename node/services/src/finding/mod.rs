@@ -1,23 +1,25 @@
-//! Search, suggestions and the feed: the node's own index over its copy of the catalog.
+//! Search, suggestions and recommendations, served from the node's own index of its catalog copy.
 //!
-//! An index ([`marquee_search`]) lives in the data folder, and follows the copy in memory: whatever changes there is marked,
-//! and the [`indexer`] puts what was marked into the index a moment later, many changes in one commit. The index is never
-//! asked for what changes by the second: what is free comes from the ledger's summaries, when results are shown.
+//! The index ([`marquee_search`]) is stored in the data directory and follows the in-memory catalog copy.
+//! Changes to the copy are marked dirty, and the [`indexer`] indexes them shortly afterwards, many per
+//! commit. Fast-changing data is not indexed: seat availability comes from the ledger's summaries when
+//! results are displayed.
 //!
-//! **Healing.** When the node starts, and after every failure, what the index holds is compared with what it should hold,
-//! document by document by their fingerprints, and only the difference is put. An index that is missing or damaged holds
-//! nothing, so all of it is the difference. `marquee search rebuild` makes a whole one beside the one that serves.
+//! **Repair.** At startup and after every failure, each document's fingerprint is compared with the expected
+//! one, and only the differences are indexed. A missing or corrupt index counts as empty and is filled
+//! completely. `marquee search rebuild` builds a new index while the old one keeps serving.
 //!
-//! | module | what it does |
+//! | module | responsibility |
 //! |---|---|
-//! | [`documents`] | what of an event, a venue or a performer is searched |
-//! | [`indexer`] | follows the catalog |
-//! | [`nearby`] | remembers what is near a place |
-//! | [`shelves`] | what is on around a place, by occasion |
-//! | [`taste`] | what somebody likes, and a varied feed of it |
-//! | [`help`] | the help articles |
+//! | [`documents`] | builds the documents for events, venues and performers |
+//! | [`indexer`] | keeps the index in sync with the catalog |
+//! | [`nearby`] | caches feed candidates by location |
+//! | [`shelves`] | builds themed lists of nearby events |
+//! | [`taste`] | builds personalized recommendations |
+//! | [`help`] | lists the help articles |
 //!
-//! **Architecture invariant**: nothing is lost with the index. It holds public data only.
+//! **Architecture invariant**: the index can always be rebuilt, so losing it loses no data. It contains only
+//! public data.
 
 pub mod documents;
 pub mod help;
@@ -44,73 +46,74 @@ use tokio::sync::{Notify, Semaphore, watch};
 use self::nearby::{Nearby, Spot};
 use self::shelves::Shelves;
 
-/// How much memory the index's writer fills before it writes.
+/// The memory that the index writer fills before flushing.
 const WRITER_HEAP_BYTES: usize = 24 << 20;
-/// For how long it is known which time zone a place has: venues come and go.
+/// How long a location's time zone is cached. It can change as venues are added and removed.
 const ZONE_FOR: Duration = Duration::from_secs(600);
-/// For how long shelves are kept: seats are sold, and shows begin.
+/// How long shelves are cached. They become stale as seats sell and shows start.
 const SHELVES_FOR: Duration = Duration::from_secs(10);
-/// Up to so many events, shelves follow every change at once. A larger catalog changes all the time.
+/// Up to this many events, every catalog change invalidates the cached shelves. A larger catalog changes too
+/// often for that.
 const SMALL_CATALOG: usize = 200;
 
-/// The node's index, and where it stands.
+/// The node's search index, with its caches and indexing progress.
 pub struct Finder {
     index: Index,
     copy: Arc<CatalogCopy>,
     spread: Arc<Spread>,
     commits: watch::Sender<u64>,
     progress: Mutex<Option<Progress>>,
-    /// Asks the indexer for a whole index.
+    /// Signals the indexer to rebuild the index.
     rebuild: Notify,
-    /// How many searches run at a time: they take a processor each.
+    /// Limits concurrent searches, each of which occupies a CPU core.
     searches: Semaphore,
-    /// By half degrees.
+    /// Time zones, cached per half degree of latitude and longitude.
     zones: Cache<(i32, i32), TimeZone>,
     nearby: Nearby,
-    /// By the catalog's generation and tenths of degrees.
+    /// Shelves, cached per catalog generation and tenth of a degree.
     shelves: Cache<(u64, Option<[i32; 2]>), Arc<Shelves>>,
 }
 
-/// Why there are no candidates.
+/// The reason a query for feed candidates failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Unfound {
-    /// The node stops. Another one knows.
+    /// The node is shutting down. Another node can serve the request.
     #[error("the node stops")]
     Stopping,
-    /// The index failed, and is compared.
+    /// The index query failed.
     #[error(transparent)]
     Index(TantivyError),
 }
 
-/// How far a comparison or a rebuild is.
+/// The progress of a full comparison or a rebuild.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
-    /// Whether a whole index is made; else the one that serves is compared.
+    /// Whether this is a rebuild, as opposed to a comparison of the serving index.
     pub is_rebuild: bool,
-    /// How many events and venues were looked at.
+    /// The number of events and venues processed.
     pub done: u64,
-    /// Of how many.
+    /// The total number of events and venues.
     pub total: u64,
 }
 
-/// Where the index stands.
+/// The status of the search index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Standing {
-    /// How many documents it holds.
+    /// The number of documents.
     pub documents: u64,
-    /// How many bytes its files take; none while they cannot be read.
+    /// The size of the index files in bytes; `None` if they cannot be read.
     pub bytes: Option<u64>,
-    /// How often it was committed since the node started.
+    /// The number of commits since the node started.
     pub commits: u64,
-    /// What is under way.
+    /// The running comparison or rebuild, if any.
     pub progress: Option<Progress>,
 }
 
 impl Finder {
-    /// Opens the index in a folder, or an empty one.
+    /// Opens the index in `folder`, or creates an empty one.
     ///
     /// # Errors
-    /// When the folder cannot be used at all.
+    /// If the directory is unusable.
     pub fn open(folder: &Path, copy: Arc<CatalogCopy>, spread: Arc<Spread>) -> Result<Arc<Self>, IndexError> {
         let options = Options { writer_heap_bytes: WRITER_HEAP_BYTES };
         let (index, opened) = Index::open(folder, options)?;
@@ -132,7 +135,7 @@ impl Finder {
         }))
     }
 
-    /// What is on around a place.
+    /// Returns the themed event lists for a location.
     pub async fn shelves(self: &Arc<Self>, near: Option<Point>, now_ms: u64) -> Arc<Shelves> {
         let cell = near.map(|near| [near.lat_deg(), near.lon_deg()].map(|degrees| (degrees * 10.0) as i32));
         let key = {
@@ -152,25 +155,26 @@ impl Finder {
         filled.await.unwrap_or_default()
     }
 
-    /// The index.
+    /// Returns the underlying index.
     #[must_use]
     pub const fn index(&self) -> &Index {
         &self.index
     }
 
-    /// Grows with every commit: the same query has the same answer as long as it does not.
+    /// Returns a counter that increases with every commit. Query results do not change while it stays the
+    /// same.
     #[must_use]
     pub fn generation(&self) -> u64 {
         *self.commits.borrow()
     }
 
-    /// Hears of every commit.
+    /// Subscribes to index commits.
     #[must_use]
     pub fn commits(&self) -> watch::Receiver<u64> {
         self.commits.subscribe()
     }
 
-    /// Where the index stands.
+    /// Returns the index's status.
     #[must_use]
     pub fn standing(&self) -> Standing {
         Standing {
@@ -181,7 +185,7 @@ impl Finder {
         }
     }
 
-    /// Has a whole index made beside the one that serves.
+    /// Starts building a new index while the current one keeps serving.
     pub fn rebuild(&self) {
         let mut progress = self.progress.lock();
         if !progress.is_some_and(|progress| progress.is_rebuild) {
@@ -190,7 +194,8 @@ impl Finder {
         }
     }
 
-    /// The time zone of the venues around a point: "tonight" is meant by it. UTC where nothing is known.
+    /// Returns the time zone of the venue nearest to `point`, which defines terms such as "tonight". Defaults
+    /// to UTC.
     #[must_use]
     pub fn zone_near(&self, point: Option<Point>) -> TimeZone {
         let Some(point) = point else { return TimeZone::UTC };
@@ -206,8 +211,8 @@ impl Finder {
         self.zones.get_with(cell, nearest)
     }
 
-    /// What somebody may like. Of whom nothing is known but the place, what others there were told is remembered: then the
-    /// distances are not from their very place.
+    /// Returns the candidates for a recommendation feed. If only the location is known, the result is cached
+    /// per grid cell, and distances are measured from the cell's center.
     ///
     /// # Errors
     /// [`Unfound`].
@@ -232,7 +237,7 @@ impl Finder {
         }
     }
 
-    /// Runs a search on a thread that may take its time. None if the node stops.
+    /// Runs a search on a blocking thread. Returns `None` if the node is shutting down.
     pub async fn run<T: Send + 'static>(
         self: &Arc<Self>,
         search: impl FnOnce(&Index) -> T + Send + 'static,

@@ -1,9 +1,9 @@
-//! What is near a place, remembered: what feeds are picked from for whom nothing more is known.
+//! A cache of feed candidates by location, for visitors with no known interests.
 //!
-//! To weigh everything within an hour's drive of a big city takes milliseconds, and most visitors of a city ask for the
-//! same. So places are taken together by the cells of a grid that is fine beside the radius, and what the index found for
-//! a cell is remembered until something in reach of it was put into the index. Order is by the cell's middle; what is
-//! shown has its distance from the very place, and what is too far from that is left out.
+//! Scoring everything within an hour's drive of a big city takes milliseconds, and most visitors from that
+//! city make the same query. Locations are therefore grouped into grid cells that are small compared with the
+//! radius. A cell's result is cached until an event within its range is indexed. Ranking uses the cell's
+//! center, but displayed distances and the radius filter use the visitor's exact location.
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -15,49 +15,49 @@ use marquee_search::places::Point;
 use moka::future::Cache;
 use parking_lot::RwLock;
 
-/// How many times a cell's side goes into the radius.
+/// The ratio of the search radius to a cell's side.
 const CELLS_IN_RADIUS: f64 = 10.0;
-/// The radius that is meant where none is, in kilometres.
+/// The radius that determines the cell size when the search is unlimited, in kilometers.
 const RADIUS_USUAL_KM: f64 = 100.0;
-/// Kilometres in a degree of latitude.
+/// Kilometers per degree of latitude.
 const DEGREE_KM: f64 = 111.2;
-/// From this radius on, and this near to a pole, everything is in reach.
+/// Beyond this radius or this latitude, any change anywhere invalidates a cached result.
 const REACH_MAX_KM: f64 = 500.0;
 const POLAR_DEG: f64 = 80.0;
-/// How many candidates are remembered in all: some ten megabytes.
+/// The total number of cached candidates, about ten megabytes.
 const CANDIDATES_MAX: u64 = 200_000;
-/// Dates go by, though nothing changes.
+/// The cache lifetime. Results go stale as performances pass, even without catalog changes.
 const REMEMBERED_FOR: Duration = Duration::from_secs(60);
 
-/// What is remembered of places.
+/// The cache of feed candidates by grid cell.
 pub struct Nearby {
     known: Cache<Question, Arc<Vec<Candidate>>>,
-    /// At which commit something was put last, by degrees.
+    /// For each one-degree square, the last commit that indexed an event there.
     put: RwLock<HashMap<Degree, u64>>,
 }
 
-/// A square degree, by its south-western corner.
+/// A one-degree square, identified by the latitude and longitude of its southwest corner.
 pub type Degree = (i16, i16);
 
-/// In which degree a point is.
+/// Returns the one-degree square that contains `point`.
 #[must_use]
 pub fn degree_of(point: Point) -> Degree {
-    // Within ±180.
+    // Both values are within ±180, so the casts cannot truncate.
     (point.lat_deg().floor() as i16, point.lon_deg().floor() as i16)
 }
 
-/// The middle of a cell, and how far from it is looked so that the whole radius is seen from everywhere in the cell.
+/// A grid cell's center, with a radius enlarged to cover the requested radius from anywhere in the cell.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Spot {
-    /// From where.
+    /// The cell's center.
     pub middle: Point,
-    /// How far; 0 for everywhere.
+    /// The enlarged radius in kilometers; 0 means unlimited.
     pub radius_km: f64,
     cell: (i32, i32, u32),
 }
 
 impl Spot {
-    /// The spot for a place and a radius; 0 is everywhere.
+    /// Returns the cell for a location and radius. A radius of 0 means unlimited.
     #[must_use]
     pub fn around(point: Point, radius_km: f64) -> Option<Self> {
         let whole_km = if radius_km > 0.0 { radius_km } else { RADIUS_USUAL_KM };
@@ -76,7 +76,7 @@ impl Spot {
     }
 }
 
-/// Which candidates: for a cell, how many, and as of which commit.
+/// The cache key: the cell, the result limit and the last relevant commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Question {
     cell: Option<(i32, i32, u32)>,
@@ -98,16 +98,16 @@ impl Default for Nearby {
 }
 
 impl Nearby {
-    /// Notes that something was put into the index in these degrees, and can be found from this commit on.
+    /// Records that `commit` indexed events in these squares.
     pub fn note(&self, degrees: impl IntoIterator<Item = Degree>, commit: u64) {
         self.put.write().extend(degrees.into_iter().map(|degree| (degree, commit)));
     }
 
-    /// What is remembered for a spot, or what `find` finds; who asks the same meanwhile waits for it. `commits` is how often
-    /// the index was committed before.
+    /// Returns the cached candidates for a cell, or runs `find` once for all concurrent callers. `commits` is
+    /// the index's current commit count.
     ///
     /// # Errors
-    /// What `find` says, to everybody who waited for it.
+    /// The error from `find`, shared by all waiting callers.
     pub async fn get_or_find<E: Send + Sync + 'static>(
         &self,
         spot: Option<Spot>,
@@ -120,7 +120,8 @@ impl Nearby {
         self.known.try_get_with(question, async { find.await.map(Arc::new) }).await
     }
 
-    /// At which commit something in reach was put last; none when that is the whole world.
+    /// Returns the last commit that indexed an event within range of `spot`, or `None` if the range counts as
+    /// global.
     fn last_put(&self, spot: Spot) -> Option<u64> {
         let lat_reach = spot.radius_km / DEGREE_KM;
         let (lat, lon) = (spot.middle.lat_deg(), spot.middle.lon_deg());
@@ -132,7 +133,7 @@ impl Nearby {
         let mut last = 0;
         for south in (lat - lat_reach).floor() as i16..=(lat + lat_reach).floor() as i16 {
             for west in (lon - lon_reach).floor() as i16..=(lon + lon_reach).floor() as i16 {
-                // The world is round.
+                // Wrap around at the antimeridian.
                 let west = (west + 180).rem_euclid(360) - 180;
                 last = last.max(put.get(&(south, west)).copied().unwrap_or(0));
             }
@@ -187,14 +188,14 @@ mod tests {
         let (new_york, fiji) = (spot(40.71, -74.0, 100.0), spot(-17.7, 179.9, 100.0));
         assert!(ask(new_york, 1).await && ask(fiji, 1).await);
         assert!(!ask(new_york, 1).await);
-        // Far away, in New Jersey, and on the other side of the date line.
+        // Changes far away, in New Jersey, and across the antimeridian.
         nearby.note([degree_of(Point::new(34.05, -118.24).unwrap())], 2);
         assert!(!ask(new_york, 2).await && !ask(fiji, 2).await);
         nearby.note([degree_of(Point::new(40.2, -74.8).unwrap())], 3);
         assert!(ask(new_york, 3).await && !ask(fiji, 3).await);
         nearby.note([degree_of(Point::new(-17.7, -179.9).unwrap())], 4);
         assert!(!ask(new_york, 4).await && ask(fiji, 4).await);
-        // What is asked for the whole world knows of every commit.
+        // Every commit invalidates an unlimited search.
         let world = spot(40.71, -74.0, 0.0);
         assert!(ask(world, 4).await && !ask(world, 4).await && ask(world, 5).await);
     }

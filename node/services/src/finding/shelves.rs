@@ -1,6 +1,7 @@
-//! What is on around a place, sorted by occasion: tonight, the weekend, just announced, last seats.
+//! Themed lists ("shelves") of events near a location: tonight, this weekend, just announced, last seats.
 //!
-//! Beside one pass over the venues, the work is bounded by [`VENUES_MAX`] × [`DATES_EACH_MAX`], however large the catalog is.
+//! Apart from one pass over the venues, the work is bounded by [`VENUES_MAX`] × [`DATES_EACH_MAX`],
+//! regardless of the catalog's size.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,46 +17,46 @@ use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::query::ListedEvent;
 
-/// How many events a shelf has.
+/// The maximum number of events on a shelf.
 pub const SHELF_EVENTS: usize = 6;
-/// How many of the nearest venues are looked at.
+/// The number of nearest venues considered.
 pub const VENUES_MAX: usize = 100;
-/// How many of the next dates of each.
+/// The number of upcoming performances considered per venue.
 pub const DATES_EACH_MAX: usize = 500;
-/// Venues beyond this are looked at only where there is none within it.
+/// Venues beyond this distance are considered only if there is none within it.
 const NEAR_KM: f64 = 100.0;
 const HOUR_MS: u64 = 3_600_000;
-/// For how long an event counts as just announced.
+/// How long an event counts as just announced.
 const ANNOUNCED_MS: u64 = 14 * 24 * HOUR_MS;
-/// A show at one in the morning belongs to the night before: days begin at this hour.
+/// The hour at which a day begins, so that a show at 1 a.m. belongs to the previous night.
 const DAY_BEGINS: u8 = 4;
 const EVENING_BEGINS: u8 = 17;
 
-/// Events by occasion, each with its first date that fits and can be bought.
+/// Events grouped by theme, each with its first matching performance that is not sold out.
 #[derive(Debug, Default)]
 pub struct Shelves {
-    /// What organizers feature, in an order that turns by the hour.
+    /// Events promoted by their organizers, rotated hourly.
     pub promoted: Vec<ListedEvent>,
-    /// From five in the afternoon on, by the venue's clock.
+    /// Events from 17:00 today, in the venue's time zone.
     pub tonight: Vec<ListedEvent>,
-    /// At any time of the next day.
+    /// Events at any time tomorrow.
     pub tomorrow: Vec<ListedEvent>,
-    /// From Friday evening to Sunday night, without tonight.
+    /// Events from Friday evening to Sunday night, excluding tonight.
     pub weekend: Vec<ListedEvent>,
-    /// The latest first.
+    /// Recently announced events, newest first.
     pub announced: Vec<ListedEvent>,
-    /// See [`has_few`].
+    /// Events that are nearly sold out; see [`has_few`].
     pub last_seats: Vec<ListedEvent>,
 }
 
-/// Whether some places are left, but no more than a tenth.
+/// Returns whether some seats are available, but at most a tenth of the capacity.
 #[must_use]
 pub const fn has_few(free: Free) -> bool {
     free.free > 0 && free.free <= free.capacity / 10
 }
 
 impl Shelves {
-    /// Around a place; without one, of the venues that play next.
+    /// Builds the shelves for a location. Without one, uses the venues with the soonest performances.
     #[must_use]
     pub fn around(
         catalog: &CatalogIndex,
@@ -112,7 +113,7 @@ impl Shelves {
     }
 }
 
-/// The nearest venues in which something is to come.
+/// Returns the nearest venues that have upcoming performances.
 fn venues(catalog: &CatalogIndex, near: Option<Point>, now_ms: u64) -> Vec<VenueId> {
     let playing = catalog.venues_all().filter_map(|venue| {
         let next_ms = catalog.ahead_at(venue.id, now_ms).next()?.schedule.starts_at_ms;
@@ -162,7 +163,7 @@ mod tests {
             let local: DateTime = format!("2027-03-{day_and_time}").parse().unwrap();
             zone.to_timestamp(local).unwrap().as_millisecond() as u64
         };
-        // The 12th is a Friday; clocks change on the 14th.
+        // The 12th is a Friday, and daylight saving time starts on the 14th.
         for (now, start, expected) in [
             ("10T09:00", "10T14:00", ""),
             ("10T09:00", "10T17:00", "tonight"),

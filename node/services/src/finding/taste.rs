@@ -1,4 +1,4 @@
-//! What somebody likes, and a varied feed of it.
+//! Personalized recommendations: a user's interests and a varied feed based on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,71 +14,71 @@ use marquee_state::accounts::Followed;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance};
 
-/// How many candidates are weighed for each place in the feed.
+/// The number of candidates considered per feed item.
 const CANDIDATES_EACH: usize = 8;
-/// How much less something is worth for each one before it that is of the same kind, by the same people, or in the same
-/// venue.
+/// The factors by which a candidate's score drops for each earlier feed item with the same kind, performers
+/// or venue.
 const SAME_KIND: f32 = 0.92;
 const SAME_PEOPLE: f32 = 0.5;
 const SAME_VENUE: f32 = 0.75;
-/// How many events of one followed venue or performer are brought in from afar.
+/// The maximum number of events added per followed venue or performer, regardless of distance.
 const FOLLOWED_EACH: usize = 3;
-/// How many of a venue's dates or a performer's events, and of an event's dates, are looked at for that.
+/// The maximum number of performances or events scanned per followed event, venue or performer.
 const LOOKED_AT_MAX: usize = 50;
-/// How much a rating moves the worth: one star more or less than the middle.
+/// The relative change in score per star above or below a rating of 3.
 const STAR: f32 = 0.15;
 
-/// What somebody likes: what they follow, and what they have booked.
+/// A user's interests, derived from their follows and bookings.
 #[derive(Debug, Clone, Default)]
 pub struct Taste {
     events: BTreeSet<EventId>,
     venues: BTreeSet<VenueId>,
-    /// Folded, with the name as it is written.
+    /// Followed performers: the display name by normalized name.
     people: BTreeMap<String, String>,
     kinds: BTreeSet<Kind>,
     genres: BTreeSet<String>,
-    /// What was booked: it is not advertised again.
+    /// Booked performances, which are not recommended again.
     booked: BTreeSet<PerformanceId>,
     booked_titles: Vec<(EventId, String)>,
 }
 
-/// From where a feed looks, and how far.
+/// The location and search radius of a feed.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Whereabouts {
-    /// Where somebody is.
+    /// The user's location, if known.
     pub point: Option<Point>,
-    /// In kilometres; 0 is everywhere.
+    /// The radius in kilometers; 0 means unlimited.
     pub radius_km: f64,
 }
 
-/// Why something is in a feed.
+/// The reason an event is recommended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Because {
-    /// The event itself, a performer or a venue is followed: this name.
+    /// The user follows the event, performer or venue with this name.
     Followed(String),
-    /// It is like what was booked: this title.
+    /// It is similar to the booked event with this title.
     LikeBooked(String),
-    /// It is near.
+    /// It is nearby.
     Near,
-    /// It is asked for.
+    /// It is popular.
     Popular,
 }
 
-/// Something in a feed.
+/// An item in a recommendation feed.
 #[derive(Debug, Clone)]
 pub struct Picked {
-    /// The event.
+    /// The recommended event.
     pub event: Arc<Event>,
-    /// Its next performance where it fits best.
+    /// Its next available performance at the best-matching venue.
     pub performance: Arc<Performance>,
-    /// How far it is.
+    /// The distance from the user in kilometers, if known.
     pub distance_km: Option<f64>,
-    /// Why it is there.
+    /// The reason for the recommendation.
     pub because: Because,
 }
 
 impl Taste {
-    /// By what somebody follows and has booked.
+    /// Derives a user's interests from their follows and bookings.
     #[must_use]
     pub fn new(catalog: &CatalogIndex, follows: &[Followed], booked: &[(EventId, PerformanceId)]) -> Self {
         let mut taste = Self::default();
@@ -103,7 +103,7 @@ impl Taste {
         taste
     }
 
-    /// What the index is asked for.
+    /// Returns the search index query for these interests.
     #[must_use]
     pub fn interests(&self, from: Whereabouts, since: Timestamp, limit: usize) -> Interests {
         Interests {
@@ -118,7 +118,8 @@ impl Taste {
         }
     }
 
-    /// The candidates, and what is followed but not among them: at the nearest of its next venues, however far that is.
+    /// Returns `candidates` plus the followed events that they lack, each at its nearest upcoming venue,
+    /// however far away.
     #[must_use]
     pub fn with_followed(
         &self,
@@ -164,7 +165,8 @@ impl Taste {
         candidates.iter().copied().chain(followed).collect()
     }
 
-    /// Picks a varied feed, what is followed first: the best of what is left, each time, where what is like what was picked is worth less.
+    /// Selects a varied feed, starting with followed events. Each step takes the best remaining candidate and
+    /// lowers the scores of similar ones.
     #[must_use]
     pub fn pick(
         &self,
@@ -179,7 +181,7 @@ impl Taste {
         let mut left: Vec<(f32, Picked)> = weighed.collect();
         let mut picked: Vec<Picked> = Vec::new();
         while picked.len() < limit {
-            // Half of the feed is left for finding something else.
+            // Reserve the second half of the feed for events that the user does not follow.
             let is_due = |nth: &usize| {
                 matches!(left[*nth].1.because, Because::Followed(_)) == (picked.len() < limit.div_ceil(2))
             };

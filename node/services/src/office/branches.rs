@@ -1,8 +1,9 @@
-//! Keeps branches in step with their venues: see the [protocol](marquee_ledger::office::allotment).
+//! Synchronizes branches with their venues; see the [protocol](marquee_ledger::office::allotment).
 //!
-//! It is always the branch that calls. Each round reads both ledgers and takes the steps that follow from them, so it can be cut short
-//! anywhere, and two homes may be at it at once. A branch relinquishes only in a round in which it has reached its venue: while the line
-//! is cut, nobody else could sell the seats.
+//! The branch initiates every exchange. Each round reads both ledgers and derives its steps from them, so a
+//! round can be interrupted at any point and two leaders can run it concurrently. A branch returns an
+//! allotment only in a round in which it has reached its venue, because nobody else could sell those seats
+//! while it is offline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,14 +23,14 @@ use crate::selling::{NotDone, misplaced};
 
 /// The pause between two rounds.
 const ROUND: Duration = Duration::from_millis(500);
-/// How long a venue may take to answer before it is asked anew: a line that has come back is used at once.
+/// The timeout for a request to the venue. It is short so that a restored connection is used promptly.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// How many entries one report has.
+/// The maximum number of entries per report.
 const ENTRIES_MAX: u32 = 200;
-/// The catalog is looked through for a standing rule in every so many rounds.
+/// The number of rounds between catalog scans for performances that match a standing rule.
 const ROUNDS_PER_LOOK: u32 = 10;
 
-/// Looks after the branches of a group while this node is its home. Never ends.
+/// Synchronizes a group's branches whenever this node is its leader. Never returns.
 pub async fn tend_all(replica: Replica) {
     let worker = replica.worker("branch-sync");
     worker.run(|| sync_branches(&worker, &replica)).await;
@@ -52,7 +53,7 @@ async fn sync_branches(worker: &Worker, replica: &Replica) {
     }
 }
 
-/// How a branch of this group gives an allotment back in good order.
+/// Returns the action for an orderly return of an allotment at this group's feature level.
 #[must_use]
 pub fn giving_back(replica: &Replica, id: AllotmentId) -> BranchAct {
     if replica.group().level() >= levels::COUNTER_SALES {
@@ -62,13 +63,13 @@ pub fn giving_back(replica: &Replica, id: AllotmentId) -> BranchAct {
     }
 }
 
-/// Looks after one branch.
+/// Synchronizes one branch.
 struct Keeper<'r> {
     replica: &'r Replica,
     branch: OfficeId,
     rounds: u32,
     rule: Option<StandingRule>,
-    /// The coming performances for which the venue has answered that rule.
+    /// The upcoming performances for which an allotment has already been requested under `rule`.
     asked: BTreeSet<PerformanceId>,
 }
 
@@ -95,7 +96,7 @@ impl Keeper<'_> {
 
     async fn round(&mut self) -> Result<(), NotDone> {
         let (replica, branch) = (self.replica, self.branch);
-        // Read first: whatever of it the venue does not list afterwards, it has taken back.
+        // Read these before querying the venue. Any that the venue then does not list, it has reclaimed.
         let held: Vec<Consignment> = read(replica, |ledger| {
             let open = ledger.open_allotments(branch)?.into_iter();
             open.filter_map(|(id, _performance)| ledger.consignment(branch, id).transpose()).collect()
@@ -116,7 +117,7 @@ impl Keeper<'_> {
         let mut refused = Ok(());
         for (id, (reported, is_wanted)) in all {
             match self.tend(id, reported, is_wanted).await {
-                // It does not hold up the others.
+                // One rejected allotment must not block the others.
                 Err(NotDone::Refused(refusal)) => refused = Err(refusal.into()),
                 tended => tended?,
             }
@@ -134,7 +135,7 @@ impl Keeper<'_> {
             tracing::error!(branch = %self.branch, %id, "a branch has lost sales that it had reported, and stops: recall the allotment with accept_loss");
         }
         if !held.is_relinquished && (has_forgotten || self.is_to_give_back(&held, is_wanted)?) {
-            // Its last entries are those that a later round reads together with this mark.
+            // A later round reads the final entries together with this mark, and reports them.
             let act = if has_forgotten { BranchAct::Relinquish(id) } else { giving_back(self.replica, id) };
             self.here(act).await?;
         }
@@ -154,7 +155,8 @@ impl Keeper<'_> {
         Ok(())
     }
 
-    /// Its sale ends as soon as it is wanted back. From then on it waits for its cards, which the tills show as open.
+    /// Returns whether to take the next step in returning an allotment. Sales stop as soon as the venue wants
+    /// it back. The return then waits for the card payments that are still open at the tills.
     fn is_to_give_back(&self, held: &Consignment, is_wanted: bool) -> Result<bool, Failure> {
         read(self.replica, |ledger| {
             if !ledger.has_stopped_selling(self.branch, held.id)? {

@@ -1,4 +1,4 @@
-//! From a code to a scan; and names, sealed for scanners that may be lost.
+//! Door scanning: verifies ticket codes, and encrypts guest names for scanners, which may get lost.
 
 use data_encoding::BASE64URL_NOPAD;
 use marquee_cluster::replica::Replica;
@@ -12,21 +12,22 @@ use ring::digest::{SHA256, digest};
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{NotDone, misplaced};
 
-/// A door that names no performances is for those that start within this time of the present.
+/// A door without explicit performances admits to those that start within this time before or after now.
 const TODAY_MS: u64 = 12 * 3_600_000;
 
-/// What a code says, if it is one of this office's venue.
+/// Verifies a ticket code and returns its claims, if it belongs to this office's venue.
 pub fn read(keys: &TicketKeys, office: OfficeId, code: &str) -> Result<TicketClaims, Denial> {
     let said = TicketClaims::unverified(code).ok_or(Denial::Forged)?;
     if said.ticket.partition() != office.venue() || said.performance.office() != office {
         return Err(Denial::NotHere);
     }
-    // The start that a code names may have been moved: the ledger knows when it is too late.
+    // Skip the expiry check. The performance may have been rescheduled, so the ledger decides whether it is
+    // too late.
     keys.verify(code, 0).map_err(|_not_ours| Denial::Forged)
 }
 
-/// Whether a door is for a performance: it is among those that are named; or, with none named, among today's. On a day without any, it
-/// is for all.
+/// Returns whether a door admits to `performance`. It must be in `named`, or be one of today's performances
+/// if `named` is empty. On a day without performances, any is accepted.
 #[must_use]
 pub fn is_for(replica: &Replica, named: &[PerformanceId], performance: PerformanceId) -> bool {
     if !named.is_empty() {
@@ -45,17 +46,19 @@ pub fn is_for(replica: &Replica, named: &[PerformanceId], performance: Performan
     })
 }
 
-/// Has the ledger decide a scan.
+/// Submits a scan to the ledger and returns its verdict.
 pub async fn decide(replica: &Replica, scan: Scan) -> Result<Verdict, NotDone> {
     let outcome =
         super::act(replica, None, scan.performance.office(), OfficeAct::Door(DoorAct::Scan(scan))).await?;
     if let Some(OfficeOutcome::Scanned(verdict)) = outcome { Ok(verdict) } else { Err(misplaced(&outcome)) }
 }
 
-/// What only the bearer of a code can read, as a tag to find it by and the sealed bytes, both in base64url.
+/// Encrypts `content` so that only someone with the ticket code can read it. Returns a lookup tag and the
+/// ciphertext, both in base64url.
 ///
-/// The tag is the first 16 bytes of SHA-256 of `tag:` and the code. The bytes are a nonce of 12 and AES-256-GCM under SHA-256 of `key:`
-/// and the code. Browsers have both.
+/// The tag is the first 16 bytes of the SHA-256 of `tag:` and the code. The ciphertext is a 12-byte nonce
+/// followed by AES-256-GCM output, keyed with the SHA-256 of `key:` and the code. Browsers support both
+/// algorithms.
 #[must_use]
 pub fn seal(code: &str, mut content: Vec<u8>) -> Option<(String, String)> {
     let hash = |purpose: &str| digest(&SHA256, format!("{purpose}:{code}").as_bytes());

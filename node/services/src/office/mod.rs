@@ -1,7 +1,8 @@
-//! Box offices, below HTTP. The [ledger](marquee_ledger::office) has their rules.
+//! Box office services below HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
-//! [`staff`] says who works where; [`door`] turns codes into scans, and seals names for scanners; [`branches`] keeps a branch in step
-//! with its venue. A till's devices are its [`printer`], its card [`terminal`] and a country's [`signer`].
+//! [`staff`] authenticates office members. [`door`] verifies ticket codes and encrypts guest names for
+//! scanners. [`branches`] synchronizes a branch with its venue. A till's devices are its [`printer`], its
+//! card [`terminal`] and a fiscal [`signer`].
 
 pub mod branches;
 pub mod door;
@@ -17,7 +18,7 @@ use marquee_ledger::{Broken, Command, Key, OfficeId, Outcome, Request};
 
 use crate::selling::NotDone;
 
-/// Has something done at an office, at whichever home; tells what came of it if there is something to tell.
+/// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
 pub async fn act(
     replica: &Replica,
     key: Option<Key>,
@@ -29,7 +30,7 @@ pub async fn act(
     Ok(if let Outcome::Office(outcome) = outcome { Some(*outcome) } else { None })
 }
 
-/// Reads a replica's ledger at one moment.
+/// Runs a query against a consistent snapshot of a replica's ledger.
 pub fn read<T>(
     replica: &Replica,
     question: impl FnOnce(&Reader<'_>) -> Result<T, Broken>,

@@ -1,7 +1,8 @@
-//! A receipt printer in the node's network: ESC/POS over TCP.
+//! A receipt printer on the node's network, driven by ESC/POS over TCP.
 //!
-//! A printer does not confirm what it has printed. It is asked how it is before and after; if it is well both times, the paper counts as
-//! printed. Otherwise all of it is sent again later, so a ticket may come out twice. It admits once.
+//! Printers do not acknowledge jobs. The status is queried before and after a job, and the job counts as
+//! printed if both are healthy. Otherwise the whole job is sent again later, so a ticket may be printed
+//! twice. It still admits only once.
 
 use std::io;
 use std::net::SocketAddr;
@@ -12,21 +13,21 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-/// How long a printer may take to pick up, and to say how it is.
+/// The timeout for connecting and for a status response.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// How long it may take for a job: it reads no faster than it prints.
+/// The timeout for a job. A printer reads data only as fast as it prints.
 const JOB_MAX: Duration = Duration::from_secs(180);
-/// How often a drawer's switch is looked at.
+/// The polling interval for the cash drawer's switch.
 const DRAWER_LOOK: Duration = Duration::from_millis(100);
 
-/// What keeps a printer from printing.
+/// The reason a printer cannot print.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// It does not answer, or says that it is offline.
+    /// The printer does not respond or reports that it is offline.
     Offline,
-    /// Its cover is open.
+    /// The cover is open.
     CoverOpen,
-    /// Its roll is used up.
+    /// The paper roll is empty.
     OutOfPaper,
 }
 
@@ -39,12 +40,13 @@ impl From<io::Error> for Fault {
 /// A printer that is ready for a job.
 pub struct Printer {
     line: TcpStream,
-    /// Which signal means "open" differs by drawer: only a change tells.
+    /// The drawer signal at connection time. Which level means "open" varies by drawer, so only a change is
+    /// meaningful.
     drawer_signal: bool,
 }
 
 impl Printer {
-    /// Calls a printer.
+    /// Connects to a printer and checks that it is ready.
     pub async fn ready(address: SocketAddr) -> Result<Self, Fault> {
         let call = async {
             let mut line = TcpStream::connect(address).await?;
@@ -54,7 +56,7 @@ impl Printer {
         timeout(ANSWER_MAX, call).await.unwrap_or(Err(Fault::Offline))
     }
 
-    /// Sends a job.
+    /// Sends a job and checks the printer's status afterwards.
     pub async fn print(&mut self, bytes: &[u8]) -> Result<(), Fault> {
         let job = async {
             self.line.write_all(bytes).await?;
@@ -63,7 +65,7 @@ impl Printer {
         timeout(JOB_MAX, job).await.unwrap_or(Err(Fault::Offline))
     }
 
-    /// Whether the drawer has moved since the printer was called, or does so soon.
+    /// Returns whether the cash drawer has moved since connecting, waiting briefly for it.
     pub async fn has_drawer_moved(mut self) -> bool {
         let watch = async {
             while status(&mut self.line).await?.is_drawer_signal_high == self.drawer_signal {

@@ -1,7 +1,7 @@
-//! The hook by which a country's signing device is asked: a program of the operator's.
+//! The hook for fiscal signing devices: an executable supplied by the operator.
 //!
-//! It reads a receipt as JSON, writes one line that is to be printed as a QR code, and ends with 0. It is given a till's receipts in
-//! their order, each at least once.
+//! It reads a receipt as JSON on standard input, writes one line to print as a QR code, and exits with
+//! status 0. It receives a till's receipts in order, each at least once.
 
 use std::io;
 use std::path::Path;
@@ -12,10 +12,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
 
 const ANSWER_MAX: Duration = Duration::from_secs(5);
-/// What fits a code on a roll.
+/// The longest signature that fits in a QR code on receipt paper.
 const SIGNATURE_BYTES_MAX: usize = 700;
 
-/// Has a receipt signed.
+/// Runs the signing executable for a receipt and returns the signature.
 pub async fn sign(program: &Path, receipt: &[u8]) -> io::Result<String> {
     let mut child = Command::new(program)
         .env_clear()

@@ -1,5 +1,5 @@
-//! Who works at an office, and how they prove it. All of it is read from the office's own ledger and this node's catalog: no other
-//! node is asked.
+//! Authentication of box office staff and devices. It uses only the office's own ledger and this node's
+//! catalog copy, so it needs no other node.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,18 +16,18 @@ use marquee_state::catalog::entity::Venue;
 
 use crate::accounts;
 
-/// A member's key or invitation: `mqk.OFFICE.MEMBER.SECRET`.
+/// An office member's API key or invitation: `mqk.OFFICE.MEMBER.SECRET`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MemberKey {
-    /// Where it counts.
+    /// The office at which the key is valid.
     pub office: OfficeId,
-    /// The member's number there.
+    /// The member's number at that office.
     pub member: u64,
-    /// What nobody else knows.
+    /// The key's secret part.
     pub secret: Secret,
 }
 
-/// What the ledger keeps of a secret.
+/// Returns the hash that the ledger stores in place of a secret.
 #[must_use]
 pub fn hash_of(secret: Secret) -> u128 {
     let mut hash = [0; 16];
@@ -59,14 +59,14 @@ impl FromStr for MemberKey {
     }
 }
 
-/// The member that a key proves; none if it is no key, or none any more.
+/// Returns the member that a key authenticates, or `None` if the key is invalid, expired or revoked.
 pub fn by_key(replica: &Replica, key: MemberKey) -> Result<Option<Member>, Failure> {
     let (hash, now_ms) = (hash_of(key.secret), replica.now_ms());
     let member = replica.snapshot()?.ledger()?.member(key.office, key.member)?;
     Ok(member.filter(|member| member.keys.iter().any(|pass| pass.admits(hash, now_ms))))
 }
 
-/// The clerk that an account with the role `box_office` works as.
+/// Returns the clerk linked to an account that has the `box_office` role.
 pub fn by_account(replica: &Replica, office: OfficeId, claims: &Claims) -> Result<Option<Member>, Failure> {
     if !claims.roles.contains(Role::BoxOffice) {
         return Ok(None);
@@ -75,7 +75,7 @@ pub fn by_account(replica: &Replica, office: OfficeId, claims: &Claims) -> Resul
     Ok(replica.snapshot()?.ledger()?.members(office)?.into_iter().find(is_theirs))
 }
 
-/// The clerk with this name and password. A name that nobody has takes as long as a wrong password.
+/// Returns the clerk with this name and password. An unknown name takes as long as a wrong password.
 pub async fn by_password(
     replica: &Replica,
     passwords: &Passwords,
@@ -95,19 +95,19 @@ pub async fn by_password(
     }
 }
 
-/// A password's hash as the ledger keeps it.
+/// Encodes a password hash for storage in the ledger.
 #[must_use]
 pub fn kept(hash: &PasswordHash) -> Option<Blob> {
     rmp_serde::to_vec(hash).ok().map(Blob)
 }
 
-/// The venue that an office sells for.
+/// Returns the venue that an office sells for.
 #[must_use]
 pub fn venue_of(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
     replica.catalog_copy().read().venues_all().find(|venue| venue.id.partition() == office.venue()).cloned()
 }
 
-/// Whether an account runs a venue's offices: its organizer does, and an operator.
+/// Returns whether an account may manage a venue's offices. The venue's organizer and operators may.
 #[must_use]
 pub fn manages(claims: &Claims, venue: &Venue) -> bool {
     claims.roles.contains(Role::Operator)

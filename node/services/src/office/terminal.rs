@@ -1,4 +1,5 @@
-//! Card terminals at a till. Card data stays in the terminal: it is told an amount, and says whether that was paid.
+//! Card terminals at a till. Card data stays in the terminal, which receives an amount and reports whether it
+//! was paid.
 
 use std::time::Duration;
 
@@ -6,30 +7,31 @@ use futures_util::future::BoxFuture;
 use marquee_config::TerminalKind;
 use marquee_ledger::Money;
 
-/// How long a terminal is waited for at a time. The payment goes on meanwhile, and is asked for again.
+/// The timeout of one request to a terminal. The payment continues after a timeout and is polled again.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
-/// What an adapter of a terminal does.
+/// An adapter for a card terminal.
 pub trait Terminal: Send + Sync {
-    /// Takes an amount from a card, or puts it back if it is negative.
+    /// Charges `amount` to a card, or refunds it if it is negative.
     ///
-    /// The future may be dropped at any time, and the call repeated with the same `reference`, also after a restart. The adapter
-    /// must then tell what became of the payment that it began, and may begin another only if that was declined.
+    /// The future may be dropped at any time and the call repeated with the same `reference`, even after a
+    /// restart. The adapter must then report the result of the payment that it started, and may start another
+    /// only if that one was declined.
     fn pay(&self, reference: &str, amount: Money) -> BoxFuture<'_, CardResult>;
 }
 
-/// What a terminal says.
+/// The result of a card payment at a terminal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CardResult {
-    /// It is paid, with this approval for the receipt.
+    /// The payment was approved, with this approval code for the receipt.
     Approved(String),
-    /// It is not, and will not be.
+    /// The payment was declined, which is final.
     Declined,
-    /// Nobody knows yet.
+    /// The result is not known yet.
     Silent,
 }
 
-/// Asks a terminal, for some seconds at the most.
+/// Starts or polls a payment at a terminal, waiting at most a few seconds.
 pub async fn ask(kind: TerminalKind, reference: &str, amount: Money) -> CardResult {
     let terminal: &dyn Terminal = match kind {
         TerminalKind::Simulated => &Simulated,
@@ -37,7 +39,8 @@ pub async fn ask(kind: TerminalKind, reference: &str, amount: Money) -> CardResu
     tokio::time::timeout(ANSWER_MAX, terminal.pay(reference, amount)).await.unwrap_or(CardResult::Silent)
 }
 
-/// Moves no money. It declines amounts that end in 51 minor units, never answers those that end in 52, and approves all others.
+/// A simulated terminal that moves no money. It declines amounts ending in 51 minor units, never responds to
+/// those ending in 52, and approves all others.
 struct Simulated;
 
 impl Terminal for Simulated {

@@ -1,6 +1,6 @@
-//! Which orders' payments a gateway is being asked for just now. A webhook about one of them tells nothing that the answer
-//! to the call will not tell, and is passed over. Should that answer be lost, or older than the webhook, the call is repeated
-//! at once.
+//! Tracks the orders that have a gateway call in flight. A webhook for such an order is skipped, because the
+//! call's response carries the same information. If the response is lost or older than the webhook, the call
+//! is repeated immediately.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
@@ -8,13 +8,13 @@ use std::hash::{BuildHasher, RandomState};
 use marquee_ledger::OrderId;
 use parking_lot::Mutex;
 
-/// So many locks, that calls about different orders seldom meet at one.
+/// The number of locks, enough that calls for different orders rarely contend.
 const SHARDS: usize = 16;
 
-/// The orders. There are at most as many as calls under way.
+/// The set of orders with a gateway call in flight.
 pub(super) struct Asking {
     hasher: RandomState,
-    /// Whether a webhook was passed over during the call, by order.
+    /// For each order, whether a webhook was skipped during the call.
     shards: [Mutex<HashMap<OrderId, bool>>; SHARDS],
 }
 
@@ -24,20 +24,21 @@ impl Default for Asking {
     }
 }
 
-/// A call about an order, until it is dropped.
+/// A guard that marks an order's call as in flight until it is dropped.
 pub(super) struct Call<'a> {
     asking: &'a Asking,
     order: OrderId,
 }
 
 impl Asking {
-    /// A call about an order begins.
+    /// Marks a call for `order` as in flight.
     pub(super) fn begin(&self, order: OrderId) -> Call<'_> {
         self.shard(order).lock().insert(order, false);
         Call { asking: self, order }
     }
 
-    /// Passes a webhook over if a call about its order is under way; whoever makes the call is told of it.
+    /// Returns whether a webhook for `order` should be skipped because a call is in flight, and if so flags
+    /// that call.
     pub(super) fn passes_over(&self, order: OrderId) -> bool {
         let mut shard = self.shard(order).lock();
         shard.get_mut(&order).is_some_and(|passed| {
@@ -52,7 +53,7 @@ impl Asking {
 }
 
 impl Call<'_> {
-    /// Whether a webhook was passed over since the call began.
+    /// Returns whether a webhook was skipped since the call began.
     pub(super) fn passed_over(&self) -> bool {
         self.asking.shard(self.order).lock().get(&self.order).is_some_and(|passed| *passed)
     }

@@ -1,6 +1,7 @@
-//! Refunds and disputes that nobody here asked for: a person paid money back at the gateway, or a buyer went to their bank.
+//! Refunds and disputes that originate outside Marquee: a manual refund in the gateway's dashboard, or a
+//! buyer's chargeback.
 //!
-//! An event says how it stood when it was made; the ledger is told how it stands.
+//! An event may be out of date, so the current state is fetched from the gateway and reported to the ledger.
 
 use marquee_ledger::OrderId;
 use marquee_ledger::migration::News;
@@ -13,7 +14,7 @@ use super::Outbox;
 use super::charges::result_of;
 
 impl Outbox {
-    /// Tells the ledger of a refund that was not asked for here; false if that has to be tried again.
+    /// Records a refund that was made directly at the gateway. Returns `false` if this must be retried.
     pub(super) async fn refunded_at_gateway(&self, gateway: &str, refund: Refund) -> bool {
         let Some(known) = self.0.gateways.get(gateway) else { return true };
         let refund = match known.refund_status(refund.id).await {
@@ -28,7 +29,7 @@ impl Outbox {
         self.acted(gateway, refund.intent, (refund.id.as_str(), &refund.amount, act)).await
     }
 
-    /// Tells the ledger of a dispute; false if that has to be tried again.
+    /// Records a dispute in the ledger. Returns `false` if this must be retried.
     pub(super) async fn disputed(&self, gateway: &str, dispute: Dispute) -> bool {
         let Some(known) = self.0.gateways.get(gateway) else { return true };
         let dispute = match known.dispute(dispute.id).await {
@@ -44,7 +45,8 @@ impl Outbox {
         self.acted(gateway, dispute.intent, (dispute.id.as_str(), &dispute.amount, act)).await
     }
 
-    /// Tells the ledger what was done with a payment's money. The payment comes first: its own word may have been lost.
+    /// Records a refund or dispute against a payment. Settles the payment first, because its own event may
+    /// have been lost.
     async fn acted(
         &self,
         gateway: &str,
@@ -74,7 +76,7 @@ impl Outbox {
         self.tell_organizer(order, name, act).await
     }
 
-    /// The order that an intent pays, if it is one of ours.
+    /// Returns the order that an intent pays, if it is a Marquee order.
     pub(super) async fn order_of(
         &self,
         gateway: &str,
@@ -85,7 +87,7 @@ impl Outbox {
     }
 }
 
-/// Whether asking again would bring nothing: what the gateway refuses to show is none of ours.
+/// Returns whether a retry is pointless. An object that the gateway refuses to return is not Marquee's.
 fn is_in_vain(error: &GatewayError, what: &str) -> bool {
     tracing::debug!(%error, "{what} cannot be read at the gateway");
     error.fate() == Fate::Refused

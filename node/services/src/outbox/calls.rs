@@ -1,9 +1,9 @@
-//! What is written down of what gateways say.
+//! The per-order log of gateway calls and events.
 //!
-//! Most payments are one call that is answered: then the order says all there is to know, and nothing is written here. Else the ledger
-//! keeps how often a gateway was asked and what it said last, and what it told by itself. That goes with the command that tells the
-//! ledger what came of it, so it costs no commit of its own. While a gateway gives no answer for long, it is written down in between,
-//! after twice as many calls each time.
+//! Most payments take one successful call. The order then has all the information, and nothing is logged.
+//! Otherwise the ledger stores the number of attempts, the last response and the gateway's webhook events. An
+//! entry is proposed together with the command that reports the result, so it needs no commit of its own.
+//! During a long outage, interim entries are written each time the number of attempts doubles.
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::calls::Call;
@@ -14,10 +14,10 @@ use marquee_state::levels;
 
 use super::{Outbox, Pause};
 
-/// After how many calls something is written down for the first time while there is no end: some 13 seconds.
+/// The number of attempts before the first interim entry, reached after about 13 seconds.
 const TRIES_MIN: u32 = 8;
 
-/// The calls about one payment or refund, since this home began to ask.
+/// The calls that this leader has made for one payment or refund.
 pub(super) struct Calls {
     refund: Option<RefundId>,
     from_ms: u64,
@@ -26,29 +26,29 @@ pub(super) struct Calls {
 }
 
 impl Calls {
-    /// Notes what a call brought.
+    /// Counts a call and stores its result.
     pub(super) fn add(&mut self, said: String) {
         (self.tries, self.said) = (self.tries.saturating_add(1), said);
     }
 }
 
 impl Outbox {
-    /// Begins to count the calls about an order's payment, or about one of its refunds.
+    /// Starts counting the calls for an order's payment or for one of its refunds.
     pub(super) fn begin_calls(&self, refund: Option<RefundId>) -> Calls {
         Calls { refund, from_ms: self.0.replica.now_ms(), tries: 0, said: String::new() }
     }
 
-    /// Writes down what calls came to, if there is more to know than what the order says.
+    /// Logs the finished calls if there was more than one.
     pub(super) async fn end_calls(&self, order: OrderId, calls: &Calls) {
         if calls.tries > 1 {
             self.keep_calls(order, calls, 0).await;
         }
     }
 
-    /// Writes down from time to time that a gateway is asked still.
+    /// Writes an interim entry each time the number of attempts doubles.
     pub(super) async fn go_on_with_calls(&self, order: OrderId, calls: &Calls, pause: &Pause) {
         if calls.tries >= TRIES_MIN && calls.tries.is_power_of_two() {
-            // At most half a minute.
+            // The pause is at most 30 seconds, so the cast cannot truncate.
             let next_ms = self.0.replica.now_ms() + pause.0.peek().as_millis() as u64;
             self.keep_calls(order, calls, next_ms).await;
         }
@@ -60,7 +60,7 @@ impl Outbox {
         self.keep(order, Call { refund, event, from_ms, at_ms, tries, next_ms, said }).await;
     }
 
-    /// Writes down what a gateway told by itself.
+    /// Logs a webhook event from the gateway.
     pub(super) async fn keep_event(
         &self,
         order: OrderId,
@@ -84,7 +84,7 @@ impl Outbox {
                     }
                     return;
                 }
-                // The order's group goes by earlier rules, or cannot keep anything.
+                // The order's group is at an older feature level, or is broken.
                 Err(failure @ (Failure::TooNew { .. } | Failure::Broken(_))) => {
                     return tracing::debug!(%order, %failure, "what a gateway said is not kept");
                 }
@@ -95,7 +95,7 @@ impl Outbox {
     }
 }
 
-/// A payment's status in a word.
+/// Formats a payment's status for the call log.
 pub(super) fn intent_words(status: &IntentStatus) -> String {
     match status {
         IntentStatus::Processing => "processing".to_owned(),
@@ -106,7 +106,7 @@ pub(super) fn intent_words(status: &IntentStatus) -> String {
     }
 }
 
-/// A refund's status in a word.
+/// Formats a refund's status for the call log.
 pub(super) fn refund_words(status: &RefundStatus) -> String {
     match status {
         RefundStatus::Pending => "pending".to_owned(),

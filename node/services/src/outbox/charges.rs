@@ -1,13 +1,13 @@
-//! An order's payment, from the first call until it is captured or declined.
+//! Drives an order's payment from the first gateway call until it is captured or declined.
 //!
-//! The gateway is asked with the order's id as the key, as often as needed: whatever was lost on the way, money is taken
-//! once. What it says goes to the ledger, which decides what it means for the seats. The gateway may also tell by
-//! webhook, and mostly does so first: then there is nothing left to do here, which the order itself says.
+//! The charge is retried with the order's id as the idempotency key, so the customer is charged once even if
+//! requests or responses are lost. Each result goes to the ledger, which decides what happens to the seats. A
+//! webhook often reports the result first; the order's state then shows that the task is done.
 //!
-//! When the order's hold has lapsed and nobody approved the payment, the intent is called off, so that no money comes for
-//! seats that may be gone; and nothing is asked for any more: a gateway forgets keys, and would take the money then. What may
-//! have become of an earlier call is looked for instead, for as long as the gateway may not see it. Money that comes all the
-//! same is the ledger's to book or to pay back.
+//! If the hold expires before the customer approves the payment, the intent is canceled, because the seats
+//! may have been sold. The charge is not retried after that, because the gateway may have expired the key and
+//! would take the money. Instead, the task searches for an earlier charge until the gateway's search lag has
+//! passed. If money arrives anyway, the ledger books or refunds it.
 
 use marquee_cluster::workers::Busy;
 use marquee_ledger::command::{PaymentChoice, PaymentResult};
@@ -20,10 +20,11 @@ use tokio::time::Instant;
 use super::calls::{Calls, intent_words};
 use super::{Asked, End, Outbox, Pause};
 
-/// For how long a gateway certainly remembers a key: <https://docs.stripe.com/api/idempotent_requests> says a day.
+/// How long a gateway is assumed to keep an idempotency key. Stripe guarantees 24 hours:
+/// <https://docs.stripe.com/api/idempotent_requests>.
 const KEY_KEPT_MS: u64 = 20 * 60 * 60 * 1_000;
 
-/// The task.
+/// The parameters of a charge task.
 pub(super) struct Charge {
     pub(super) order: OrderId,
     pub(super) total: Money,
@@ -31,19 +32,19 @@ pub(super) struct Charge {
     pub(super) email: String,
 }
 
-/// Where the order stands while the gateway is being asked.
+/// The state of an order during its charge task.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Standing {
-    /// The payment is wanted.
+    /// The order should still be charged.
     Wanted,
-    /// The hold lapsed, or is about to; or the gateway may have forgotten that it was asked.
+    /// The hold has expired or is past its expiry time, or the idempotency key may have expired.
     Lapsed,
-    /// There is nothing left to ask for.
+    /// The payment is settled, or the order no longer exists.
     Decided,
 }
 
 impl Outbox {
-    /// Asks for an order's money until it is captured or declined.
+    /// Charges an order, retrying until the payment is captured or declined.
     pub(super) async fn charge(&self, task: Charge, asked: Asked) {
         let (mut calls, mut busy) = (self.begin_calls(None), None);
         if let Some(result) = self.end_of_charge(&task, asked, &mut calls, &mut busy).await {
@@ -68,13 +69,15 @@ impl Outbox {
         let request = self.charge_request(task);
         let mut pause = Pause::new();
         let mut known: Option<Intent> = None;
-        // Since when a charge may be under way of which we know nothing: one of ours, or of an earlier home.
+        // The time since which a charge with an unknown outcome may exist, made by this leader or a previous
+        // one.
         let mut in_doubt = (asked == Asked::Perhaps).then(Instant::now);
-        // A new task comes right after its order.
+        // A new task starts right after its order is placed, so the order need not be read.
         let mut standing = Standing::Wanted;
         if in_doubt.is_some() {
             standing = self.standing_read(task.order, &mut pause).await?;
-            // What an earlier home was given is asked about by its name: a search does not find a page where nobody has paid yet.
+            // Fetch a previous leader's intent by id, because a search does not find an unpaid Checkout
+            // session.
             known = self.given(task.order, &request);
         }
         loop {
@@ -85,7 +88,7 @@ impl Outbox {
                 (Standing::Lapsed, Some(intent), _) => self.call_off(&*gateway, intent).await,
                 (Standing::Lapsed, None, None) => return Some(too_late()),
             }
-            // Whatever was asked for before then is seen by now.
+            // Once the search lag has passed, any earlier charge is visible to `find`.
             let is_seen = in_doubt.is_none_or(|since| since.elapsed() > gateway.search_lag());
             let (answer, is_outdated) = {
                 let call = self.0.asking.begin(task.order);
@@ -110,13 +113,13 @@ impl Outbox {
                 Ok(None) if is_seen && !is_outdated => return Some(too_late()),
                 Ok(None) => {}
                 Err(error) => match error.fate() {
-                    // It does not even say what it has.
+                    // The gateway rejects even the search.
                     Fate::Refused if known.is_none() && standing == Standing::Lapsed && is_seen => {
                         return Some(too_late());
                     }
-                    // The gateway forgot the intent.
+                    // The gateway no longer has the intent.
                     Fate::Refused if known.is_some() => (known, in_doubt) = (None, Some(Instant::now())),
-                    // Another home may have asked before, in other words: what it was given counts.
+                    // A previous leader may have charged with different parameters. If so, its intent counts.
                     Fate::Refused if standing == Standing::Wanted => {
                         match gateway.find(request.order.clone()).await {
                             Ok(Some(intent)) => {
@@ -164,7 +167,7 @@ impl Outbox {
         }
     }
 
-    /// Where an order stands, as soon as that can be read; none when the node stops.
+    /// Reads an order's state, retrying until that succeeds. Returns `None` if the outbox stops.
     async fn standing_read(&self, order: OrderId, pause: &mut Pause) -> Option<Standing> {
         loop {
             match self.standing(order) {
@@ -186,7 +189,7 @@ impl Outbox {
         }
     }
 
-    /// The payment that the order has, as far as it is known without asking.
+    /// Returns the intent recorded on the order, without calling the gateway.
     fn given(&self, order: OrderId, request: &ChargeRequest) -> Option<Intent> {
         let order = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.order(order)?)).ok()??;
         Some(Intent {
@@ -197,7 +200,7 @@ impl Outbox {
         })
     }
 
-    /// Cancels an intent that waits for its customer. How that ended is seen with the next look at it.
+    /// Cancels an intent that is waiting for the customer. The next poll reveals the result.
     async fn call_off(&self, gateway: &dyn PaymentGateway, intent: &Intent) {
         if matches!(intent.status, IntentStatus::RequiresAction { .. })
             && let Err(error) = gateway.cancel_intent(intent.id.clone()).await
@@ -206,7 +209,8 @@ impl Outbox {
         }
     }
 
-    /// None when it cannot be read: then nothing may be asked for.
+    /// Returns the order's state, or `None` if it cannot be read. The gateway must not be called in that
+    /// case.
     fn standing(&self, order: OrderId) -> Option<Standing> {
         let read = self.0.replica.snapshot().and_then(|state| {
             let ledger = state.ledger()?;
@@ -223,7 +227,7 @@ impl Outbox {
             }
         };
         let now_ms = self.0.replica.now_ms();
-        // After a long rest, holds that are over have not been let go yet.
+        // After long downtime, a hold may be past its expiry time but not yet released.
         let is_over = hold.is_some_and(|hold| hold.expires_at_ms <= now_ms);
         let is_old = now_ms > order.placed_at_ms.saturating_add(KEY_KEPT_MS);
         Some(if order.charge_task.is_none() {
@@ -235,12 +239,12 @@ impl Outbox {
         })
     }
 
-    /// Whether nobody asks about an order's payment any more.
+    /// Returns whether no charge task is polling the order's payment.
     pub(super) fn is_left_alone(&self, order: OrderId) -> bool {
         self.standing(order).is_none_or(|standing| standing == Standing::Decided)
     }
 
-    /// Tells the ledger what became of a payment.
+    /// Reports a payment's result to the ledger.
     pub(super) async fn settle(&self, order: OrderId, result: PaymentResult) {
         let end = end_of(&result);
         if end.is_some_and(|end| self.is_settled(order, end)) {
@@ -256,13 +260,13 @@ impl Outbox {
         }
     }
 
-    /// Whether this end of a payment is no news.
+    /// Returns whether this result has already been reported or is superseded by a capture.
     pub(super) fn is_settled(&self, order: OrderId, end: End) -> bool {
         self.0.settled.get(&order).is_some_and(|known| known == End::Captured || known == end)
     }
 }
 
-/// What a call brought, in a few words.
+/// Summarizes a call's result for the call log.
 fn words_of(answer: &Result<Option<Intent>, GatewayError>) -> String {
     match answer {
         Ok(Some(intent)) => intent_words(&intent.status),
@@ -271,7 +275,7 @@ fn words_of(answer: &Result<Option<Intent>, GatewayError>) -> String {
     }
 }
 
-/// What an intent's status means to the ledger.
+/// Converts an intent's status to the ledger's payment result.
 pub(super) fn result_of(intent: &Intent) -> PaymentResult {
     let name = intent.id.to_string();
     match &intent.status {
@@ -287,7 +291,7 @@ pub(super) fn result_of(intent: &Intent) -> PaymentResult {
     }
 }
 
-/// How the payment ended, if it did.
+/// Returns the payment's final result, if it has one.
 pub(super) const fn end_of(result: &PaymentResult) -> Option<End> {
     match result {
         PaymentResult::Captured { .. } => Some(End::Captured),
@@ -296,7 +300,7 @@ pub(super) const fn end_of(result: &PaymentResult) -> Option<End> {
     }
 }
 
-/// Whether a charge was made with the order's key before.
+/// Returns whether the order's idempotency key was already used for a different request.
 fn is_taken(error: &GatewayError) -> bool {
     matches!(error, GatewayError::Refused { code, .. } if code == "idempotency_key_reused")
 }

@@ -1,6 +1,7 @@
-//! Organizers hear of disputes: once when a buyer's bank takes a payment back, and once when it has decided.
+//! E-mails the organizer when a dispute is opened and again when it is decided.
 //!
-//! The gateway repeats what it told until all of this is done, and the letter's name is made of the dispute: so it is written once.
+//! The gateway redelivers its webhook until this succeeds. The message id is derived from the dispute, so
+//! each e-mail is sent once.
 
 use std::sync::atomic::Ordering;
 
@@ -16,16 +17,16 @@ use marquee_state::partition::Partition;
 use super::Outbox;
 use crate::telling::{is_too_early, tell};
 
-/// In which language somebody is written to who never was.
+/// The language for a recipient who has never been e-mailed.
 const USUAL_LANGUAGE: &str = "en";
 
 impl Outbox {
-    /// From here on organizers are written to.
+    /// Enables dispute e-mails to organizers.
     pub fn write_to_organizers(&self) {
         self.0.writes.store(true, Ordering::Relaxed);
     }
 
-    /// Has the organizer written to whose ticket is disputed; false if that has to be tried again.
+    /// Queues a dispute e-mail to the order's organizer. Returns `false` if this must be retried.
     pub(super) async fn tell_organizer(&self, order: OrderId, name: &str, act: GatewayAct) -> bool {
         let is_decided = match act {
             GatewayAct::Disputed => false,
@@ -40,7 +41,8 @@ impl Outbox {
             Ok(()) => true,
             Err(failure) => {
                 tracing::warn!(%order, %failure, "an organizer does not hear of a dispute yet");
-                // Their group goes by earlier rules: the dispute is in the books, where they find it.
+                // Do not retry if the organizer's group is at an older feature level. The dispute is still
+                // visible in the ledger.
                 is_too_early(&failure)
             }
         }

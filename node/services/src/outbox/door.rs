@@ -1,5 +1,5 @@
-//! Where tasks and expiries leave the thread that commits. It never waits here: when the door is full, a flag says that
-//! more stands in the table.
+//! The channel that passes tasks and hold expiry times from the commit thread to the outbox. The commit
+//! thread never blocks: if the channel is full, a flag tells the outbox to read the task table.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,12 +12,13 @@ use tokio::sync::{Notify, mpsc, watch};
 
 use super::Asked;
 
-/// How many tasks wait behind the door.
+/// The capacity of the task channel.
 const WAITING_MAX: usize = 32_768;
-/// The next expiry before any was told.
+/// The placeholder expiry time until the ledger reports one.
 pub(super) const UNTOLD: u64 = 0;
 
-/// The side of the thread that commits. What comes while nobody is attached stays in the table.
+/// The commit thread's end of the channel. Tasks committed while no outbox is attached remain in the task
+/// table.
 #[derive(Default)]
 pub struct Door {
     attached: RwLock<Option<Attached>>,
@@ -29,7 +30,7 @@ struct Attached {
     next_expiry_ms: watch::Sender<u64>,
 }
 
-/// The side of the outbox.
+/// The outbox's end of the channel.
 pub(super) struct Incoming {
     tasks: Tasks,
     expiries: watch::Receiver<u64>,
@@ -41,24 +42,24 @@ struct Overflow {
     notify: Notify,
 }
 
-/// Tasks as they come.
+/// The receiver of committed tasks.
 pub(super) struct Tasks {
     waiting: mpsc::Receiver<(u64, Task, Asked)>,
     overflow: Arc<Overflow>,
 }
 
-/// What comes next.
+/// The next item from the task channel.
 pub(super) enum Next {
-    /// A task with its number, and whether somebody may have begun it.
+    /// A task, with its number and whether it may already have been started.
     Task(u64, Task, Asked),
-    /// Tasks are in the table that did not come through the door.
+    /// The task table has tasks that were not sent through the channel.
     InTable,
-    /// Nothing will come any more.
+    /// The channel is closed.
     Closed,
 }
 
 impl Door {
-    /// Opens the door for a new outbox. What is in the table before anything comes is announced first.
+    /// Attaches a new outbox. Its first item is `InTable`, so that it starts with the existing tasks.
     pub(super) fn attach(&self) -> Incoming {
         let (tasks, waiting) = mpsc::channel(WAITING_MAX);
         let overflow = Arc::new(Overflow::default());
@@ -68,7 +69,7 @@ impl Door {
         Incoming { tasks: Tasks { waiting, overflow }, expiries }
     }
 
-    /// Closes the door: nothing comes any more.
+    /// Detaches the outbox and closes the channel.
     pub(super) fn detach(&self) {
         *self.attached.write() = None;
     }
@@ -106,7 +107,8 @@ impl Tasks {
         self.overflow.happened.store(true, Ordering::Release);
     }
 
-    /// The next task; first those of the table, since they are older than what comes through the door after them.
+    /// Returns the next item. An overflow is reported first, because the tasks in the table are older than
+    /// those sent after them.
     pub(super) async fn next(&mut self) -> Next {
         loop {
             if self.overflow.happened.swap(false, Ordering::AcqRel) {

@@ -1,5 +1,5 @@
-//! Holds whose time is over: the home has them expired, so that all replicas agree on when. That a hold has lapsed is decided by the
-//! log's time, in `ledger/src/apply/holds.rs`.
+//! Expires holds. The leader proposes a command for this, so that all replicas agree on the moment. The log's
+//! time determines whether a hold has expired; see `ledger/src/apply/holds.rs`.
 
 use std::time::Duration;
 
@@ -10,19 +10,20 @@ use tokio::sync::watch;
 use super::Outbox;
 use super::door::UNTOLD;
 
-/// How many holds one command frees.
+/// The maximum number of holds that one command expires.
 const EXPIRED_AT_ONCE: u32 = 1_000;
-/// The longest sleep: a clock that was set forward is noticed by then.
+/// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const LONGEST: Duration = Duration::from_secs(5);
-/// The shortest, so that nothing is asked over and over.
+/// The minimum sleep, which prevents a busy loop.
 const SHORTEST: Duration = Duration::from_millis(20);
 
 impl Outbox {
-    /// Sleeps until the first hold lapses and frees what has lapsed.
+    /// Sleeps until the next hold expires, releases all expired holds, and repeats.
     pub(super) async fn expire(&self, worker: &Worker, mut next: watch::Receiver<u64>) {
         let stopping = self.stopping();
         let read = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.next_expiry()?));
-        // Until a change says otherwise. "At once" is always right: it costs a command that frees nothing.
+        // Used until the ledger reports a change. After a read error, expiring immediately is safe: at worst
+        // it costs a no-op command.
         let mut at_start_ms = read.map_or(0, |at_ms| at_ms.unwrap_or(u64::MAX));
         loop {
             let told_ms = *next.borrow_and_update();
@@ -32,7 +33,8 @@ impl Outbox {
                 worker.round(self.free_lapsed()).await;
                 at_start_ms = u64::MAX;
             }
-            // After freeing, what comes next was told before the answer came; if it was not, the log's time is behind.
+            // The next expiry time arrives before the command's response. If it did not, the log's time is
+            // behind, so retry shortly.
             let wait = Duration::from_millis(next_ms.saturating_sub(now_ms)).clamp(SHORTEST, LONGEST);
             tokio::select! {
                 changed = next.changed() => if changed.is_err() { return },

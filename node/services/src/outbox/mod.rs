@@ -1,31 +1,31 @@
-//! The outbox: what the ledger decided must happen outside of it, carried out.
+//! The transactional outbox, which performs the external side effects of the ledger's decisions.
 //!
-//! The ledger writes a [`Task`] in the same commit as the decision (ask for this order's money, pay that refund back).
-//! The home carries tasks out, at least once and each under the order's own key at the gateway, and reports the result
-//! to the ledger as a command, which takes the task off. Nothing waits for the outside under a lock, in a transaction or
-//! in the log.
+//! The ledger stores a [`Task`], such as charging an order or paying a refund, in the same commit as the
+//! decision. The leader executes each task at least once, with an idempotency key derived from the order. It
+//! reports the result to the ledger as a command, which removes the task. No lock, transaction or log entry
+//! ever waits for an external service.
 //!
-//! Only the home of a group works: an outbox [begins](Outbox::begin) when its node becomes home, and [rests](Outbox::rest)
-//! when it is not home any more.
+//! Only a group's leader runs the outbox. It [starts](Outbox::begin) when the node becomes leader and
+//! [stops](Outbox::rest) when the node loses leadership.
 //!
-//! A task comes through the [`Door`] right after its commit. Behind it stands the table: at the start, and whenever the
-//! door was too narrow, tasks are read from there, so none is lost and none must fit into memory. Numbers ascend, so a
-//! task is begun once each time that the outbox begins.
+//! A task arrives through the [`Door`] channel right after its commit. At startup, and whenever the channel
+//! overflows, tasks are read from the task table instead, so none is lost and they need not all fit in
+//! memory. Task numbers increase, so each task is started once per run of the outbox.
 //!
-//! | module | task |
+//! | module | responsibility |
 //! |---|---|
-//! | `charges` | an order's payment: asked for, polled, called off when its time is over |
-//! | `turns` | its places, kept while the gateway takes no more calls |
-//! | `refunds` | money that goes back |
-//! | `webhooks` | what a gateway tells by itself |
-//! | `at_gateway` | refunds and disputes that nobody here asked for |
-//! | `calls` | what gateways say, written down for people to look at |
-//! | `disputes` | organizers who hear of them |
-//! | `reconciling`, `paid` | what a gateway tells once more, against the books; and the books against it |
-//! | `expiry` | holds whose time is over |
-//! | `notices` | what people are to be written |
-//! | `programs` | what organizers' own programs are to hear |
-//! | `people` | an account's orders; the names on a deleted account's |
+//! | `charges` | charges an order, polls the payment, and cancels it when the hold expires |
+//! | `turns` | extends holds while the gateway is rate limiting |
+//! | `refunds` | pays refunds |
+//! | `webhooks` | handles the gateway's webhooks |
+//! | `at_gateway` | records refunds and disputes that originate at the gateway |
+//! | `calls` | logs gateway responses for troubleshooting |
+//! | `disputes` | e-mails organizers about disputes |
+//! | `reconciling`, `paid` | reconcile the gateway's events with the ledger, and paid orders with the gateway |
+//! | `expiry` | expires holds |
+//! | `notices` | queues e-mails to customers |
+//! | `programs` | queues webhooks to organizers' endpoints |
+//! | `people` | indexes an account's orders and anonymizes those of deleted accounts |
 
 mod asking;
 mod at_gateway;
@@ -69,21 +69,21 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 pub use webhooks::WebhookRefused;
 
-/// How many tasks are under way at the same time; the others wait in the table. Most of them are payments that wait for
-/// their customer, some hundred bytes each.
+/// The maximum number of concurrent tasks; the rest wait in the table. Most are payments waiting for their
+/// customer, at a few hundred bytes each.
 const UNDER_WAY_MAX: usize = 100_000;
-/// How many tasks are read from the table at a time.
+/// The batch size for reading the task table.
 const TASKS_READ: usize = 1_000;
-/// How many orders of a performance that was called off are cancelled by one command.
+/// The number of orders of a canceled performance that one command cancels.
 const CANCELLED_AT_ONCE: u32 = 200;
-/// How many settled payments are remembered, so that a webhook that tells nothing new costs no command.
+/// The number of settled payments cached, so that a redundant webhook costs no command.
 const SETTLED_REMEMBERED: u64 = 200_000;
 const TASKS_WORKER: &str = "outbox-tasks";
 
-/// The gateways by name.
+/// The configured payment gateways, by name.
 pub type Gateways = BTreeMap<String, Arc<dyn PaymentGateway>>;
 
-/// Carries out what the ledger decided. Cheap to clone.
+/// Executes the ledger's tasks. Cheap to clone.
 #[derive(Clone)]
 pub struct Outbox(Arc<Inner>);
 
@@ -92,24 +92,24 @@ struct Inner {
     /// Reports the health of the dispatcher and of the tasks that it starts.
     worker: Worker,
     gateways: Gateways,
-    /// Orders whose payment was captured or declined, as far as this process remembers.
+    /// A cache of orders whose payment was captured or declined.
     settled: Cache<OrderId, End>,
     under_way: AtomicUsize,
-    /// Orders whose payment a gateway is being asked for just now.
+    /// The orders with a gateway call in flight.
     asking: Asking,
     deletions: Notify,
     notices: mpsc::Sender<Noticed>,
-    /// Whether notices are in the table that nobody brings just now.
+    /// Whether the task table has notification tasks that are not queued in memory.
     notices_left: AtomicBool,
-    /// Whether organizers are written to.
+    /// Whether dispute e-mails to organizers are enabled.
     writes: AtomicBool,
     noticed: tokio::sync::Mutex<mpsc::Receiver<Noticed>>,
     door: Arc<Door>,
-    /// Of the work that was begun last.
+    /// The current or most recent run.
     work: ArcSwap<Work>,
 }
 
-/// What an outbox does from its beginning to its rest.
+/// The tasks and stop signal of one run, from `begin` to `rest`.
 #[derive(Default)]
 struct Work {
     tracker: TaskTracker,
@@ -124,27 +124,27 @@ struct Dispatch {
     last: u64,
 }
 
-/// How a payment ended.
+/// The final result of a payment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// The money is here.
+    /// The money was captured.
     Captured,
-    /// It will not come, as far as could be seen: if it comes all the same, that is news.
+    /// The payment was declined. A later capture must still be reported.
     Declined,
 }
 
-/// Whether somebody may have begun a task before.
+/// Whether a task may already have been started.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Asked {
-    /// It was committed while this outbox worked.
+    /// It has not: it was committed while this outbox was running.
     NotYet,
-    /// It was in the table, or came with its venue: an earlier home may have been in the middle of it, and may have been given
-    /// money that nobody has written down.
+    /// It may have: it was read from the table or moved here with its venue. A previous leader may have been
+    /// executing it, and may have captured money without recording it.
     Perhaps,
 }
 
 impl Outbox {
-    /// An outbox that rests.
+    /// Creates a stopped outbox.
     #[must_use]
     pub fn new(replica: Replica, gateways: Gateways, door: Arc<Door>) -> Self {
         let (notices, noticed) = mpsc::channel(notices::WAITING_MAX);
@@ -165,7 +165,7 @@ impl Outbox {
         }))
     }
 
-    /// Begins to carry tasks out, those that are in the table first. It must be resting.
+    /// Starts executing tasks, beginning with those in the table. The outbox must be stopped.
     pub fn begin(&self) {
         let work = Arc::new(Work::default());
         self.0.work.store(Arc::clone(&work));
@@ -192,14 +192,15 @@ impl Outbox {
     ) {
         let (outbox, worker) = (self.clone(), self.0.replica.worker(name).until(self.stopping()));
         let supervised = async move { worker.run(|| start(outbox.clone(), worker.clone())).await };
-        // Each may be in the middle of telling the ledger something, which nobody hears any more: none waits for that.
+        // These loops are canceled on stop, because each may be waiting for a ledger response that will never
+        // come.
         self.0.work.load().tracker.spawn(self.stopping().run_until_cancelled_owned(supervised));
     }
 
-    /// Makes a domain known to a gateway, so that wallets are offered there.
+    /// Registers a domain with a gateway, so that payment wallets are offered on it.
     ///
     /// # Errors
-    /// When the gateway refuses or does not answer.
+    /// If the gateway is not configured, rejects the request or does not respond.
     pub async fn register_domain(&self, gateway: &str, domain: String) -> Result<DomainStatus, GatewayError> {
         match self.0.gateways.get(gateway) {
             Some(known) => known.register_domain(domain).await,
@@ -210,19 +211,20 @@ impl Outbox {
         }
     }
 
-    /// A gateway's form for the means of payment, if it has one that a page can show.
+    /// Returns a gateway's embeddable payment form, if it has one.
     #[must_use]
     pub fn form(&self, gateway: &str, amount: Money) -> Option<PaymentForm> {
         self.0.gateways.get(gateway)?.form(&charges::money_of(amount))
     }
 
-    /// How many tasks are under way.
+    /// Returns the number of running tasks.
     #[must_use]
     pub fn under_way(&self) -> usize {
         self.0.under_way.load(Ordering::Relaxed)
     }
 
-    /// Ends without waiting for what is under way outside: it is done again, with the same keys, by whoever begins next.
+    /// Stops the outbox without waiting for external calls. The next leader repeats them with the same
+    /// idempotency keys.
     pub async fn rest(&self) {
         let work = self.0.work.load_full();
         work.stopping.cancel();
@@ -235,7 +237,7 @@ impl Outbox {
         self.0.work.load().stopping.clone()
     }
 
-    /// Begins every task once, in order.
+    /// Starts every task once, in order.
     async fn dispatch(&self, Dispatch { tasks, places, last }: &mut Dispatch) {
         let stopping = self.stopping();
         // A task that was received just before a crash is still in the table.
@@ -335,7 +337,7 @@ impl Outbox {
                 self.announce(number, performance, from_ms, index).await;
             }
             Task::CancelOrders { performance } => self.cancel_orders(performance).await,
-            // Lined up above.
+            // Queued above.
             Task::Notify { .. } | Task::Report { .. } => {}
         }
     }
@@ -354,7 +356,8 @@ impl Outbox {
         }
     }
 
-    /// Proposes a command without a key until it is answered. Only for commands that are idempotent by nature.
+    /// Proposes a command without an idempotency key, retrying until there is a response. Use only for
+    /// inherently idempotent commands.
     async fn tell(&self, command: Command) -> Result<Outcome, Refusal> {
         let mut pause = Pause::new();
         loop {
@@ -373,8 +376,8 @@ impl Outbox {
         }
     }
 
-    /// Tells what became of an order's money: the ledger of the venue's owner; or this one, if the venue was taken over and the order
-    /// is one that only this group knows of.
+    /// Reports a payment, refund or dispute result to the ledger of the group that owns the venue. If the
+    /// venue was taken over and only this group has the order, reports it to this group's ledger.
     async fn tell_of(&self, order: OrderId, news: News) -> Result<Outcome, Refusal> {
         let mut pause = Pause::new();
         loop {
@@ -408,14 +411,14 @@ impl Outbox {
         }
     }
 
-    /// Waits within a task, which is dropped with the next poll when the node stops.
+    /// Backs off within a task. If the outbox stops, never returns, and the task is dropped.
     async fn pause_in_task(&self, pause: &mut Pause) {
         if self.pause(pause).await.is_none() {
             std::future::pending::<()>().await;
         }
     }
 
-    /// Waits; none when the node stops.
+    /// Backs off. Returns `None` if the outbox stops.
     async fn pause(&self, pause: &mut Pause) -> Option<()> {
         let stopping = self.stopping();
         tokio::select! {
@@ -425,8 +428,8 @@ impl Outbox {
     }
 }
 
-/// Pauses that double from a tenth of a second to half a minute, each shortened at random so that what failed together
-/// is not repeated together.
+/// Exponential backoff from 100 ms to 30 s, with jitter so that tasks that failed together do not retry
+/// together.
 struct Pause(Delays);
 
 impl Pause {

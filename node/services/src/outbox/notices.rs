@@ -1,11 +1,12 @@
-//! Notices: what a venue's ledger wants people to be written, brought to the shards of their addresses.
+//! Forwards notifications from a venue's ledger to the shards of the recipients' e-mail addresses.
 //!
-//! A notice becomes a message there, whose id is made of its cause: a notice that is brought twice is written once. Then the seller's
-//! [programs](super::programs) are told of it, and of what only they hear. Only then is its task taken off. Many go together: an on-sale
-//! leaves thousands, and none of them may cost a sale its turn.
+//! There, each becomes a message whose id is derived from its cause, so forwarding it twice sends it once.
+//! Next, the seller's [webhooks](super::programs) are queued, including events that have no e-mail. Only then
+//! is the task removed. Notifications are batched, because an on-sale produces thousands and they must not
+//! delay sales.
 //!
-//! A shard whose group has no home must hold up neither the others nor the payments that wait behind: its notices are left in the
-//! table of tasks, where they are found again later.
+//! A shard without a leader must not block other shards or payment tasks. Its notifications stay in the task
+//! table and are retried later.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -23,35 +24,36 @@ use tokio::time::Instant;
 use super::{Outbox, Pause};
 use crate::telling::{Silence, Telling};
 
-/// How many notices wait to be brought at the most; those behind them are left in the table.
+/// The maximum number of notifications queued in memory. Further ones stay in the task table.
 pub(super) const WAITING_MAX: usize = 4_096;
-/// How many orders of a performance that was moved are read at a time.
+/// The batch size for reading the orders of a rescheduled performance.
 const ORDERS_READ: usize = 500;
-/// Up to which serial offers of a ticket are written to who they are for: nobody reaches many strangers with one ticket.
+/// The highest ticket serial for which a transfer offer is e-mailed, so that one ticket cannot be used to
+/// spam strangers.
 const OFFERED_MAX: u32 = 10;
-/// When what was left is looked for again.
+/// The interval between scans for notifications left in the table.
 const LEFT_PAUSE: Duration = Duration::from_secs(10);
 
-/// A notice with the number of its task.
+/// A notification with its task number.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Noticed {
     pub(super) number: u64,
     pub(super) said: Said,
-    /// The log index of its cause.
+    /// The log index of the command that caused it.
     pub(super) index: u64,
 }
 
-/// What is to be told.
+/// The content of a notification.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Said {
-    /// To an order's buyer, and to the seller's programs.
+    /// A notification for a customer and for the seller's webhook endpoints.
     Notice { order: OrderId, notice: Notice },
-    /// To the seller's programs.
+    /// An event only for the seller's webhook endpoints.
     Report { report: Report, at_ms: u64 },
 }
 
 impl Noticed {
-    /// What a task tells, if it is one of these.
+    /// Extracts the notification from a task, if it is a notification task.
     pub(super) fn of((number, task): (u64, &Task)) -> Option<Self> {
         let (said, index) = match task {
             Task::Notify { order, notice, index } => {
@@ -69,7 +71,7 @@ impl Noticed {
         Some(Self { number, said, index })
     }
 
-    /// The order that it is about, if it is about one.
+    /// Returns the order concerned, if any.
     pub(super) const fn order(&self) -> Option<OrderId> {
         match self.said {
             Said::Notice { order, .. } => Some(order),
@@ -77,7 +79,7 @@ impl Noticed {
         }
     }
 
-    /// The refund that it is about, if it is about one.
+    /// Returns the refund concerned, if any.
     pub(super) const fn refund(&self) -> Option<RefundId> {
         match self.said {
             Said::Notice { notice: Notice::Cancelled { refund }, .. } => refund,
@@ -87,7 +89,7 @@ impl Noticed {
         }
     }
 
-    /// What an order's buyer is written; none if they are not.
+    /// Returns the message to send, or `None` if there is no recipient.
     fn draft(&self, orders: &BTreeMap<OrderId, Order>) -> Option<Draft> {
         let Said::Notice { order, notice } = self.said else { return None };
         draft(orders.get(&order)?, notice, self.index)
@@ -95,18 +97,18 @@ impl Noticed {
 }
 
 impl Outbox {
-    /// Lines a notice up; without waiting, since payments wait behind it.
+    /// Queues a notification. Never blocks, because payment tasks are dispatched behind it.
     pub(super) fn notify(&self, noticed: Noticed) {
         if self.0.notices.try_send(noticed).is_err() {
             self.0.notices_left.store(true, Ordering::Release);
         }
     }
 
-    /// Brings notices as long as there are any, all that wait at a time; and now and then those that were left.
+    /// Forwards queued notifications in batches, and periodically retries those left in the table.
     pub(super) async fn bring_notices(&self, worker: &Worker) {
         let mut waiting = self.0.noticed.lock().await;
         let silence = Silence::default();
-        // Up to where the table was looked through.
+        // The number of the last task scanned in the table.
         let mut looked = 0;
         let mut look_at = Instant::now();
         loop {
@@ -133,7 +135,7 @@ impl Outbox {
         }
     }
 
-    /// The next notices of the table; from its beginning again when it was looked through.
+    /// Returns the next batch of notifications from the table. Wraps around at the end.
     fn left(&self, looked: &mut u64) -> Vec<Noticed> {
         if *looked == 0 {
             self.0.notices_left.store(false, Ordering::Release);
@@ -156,7 +158,8 @@ impl Outbox {
         }
     }
 
-    /// Writes what these notices say, and takes their tasks off. What cannot be written now is left.
+    /// Stores the messages for these notifications and removes their tasks. Those that fail stay in the
+    /// table.
     async fn bring(&self, some: &[Noticed], silence: &Silence) {
         let read = self.0.replica.snapshot();
         let ids: Vec<OrderId> = some.iter().filter_map(Noticed::order).collect();
@@ -177,7 +180,7 @@ impl Outbox {
         let told =
             drafted.iter().filter(|(_noticed, draft)| is_told(draft)).map(|(noticed, _draft)| *noticed);
         let told: Vec<&Noticed> = told.collect();
-        // People come first: they wait for their tickets.
+        // E-mails go before webhooks, because customers are waiting for their tickets.
         let left = self.tell_programs(told.iter().copied(), &orders, silence).await;
         let finished = told.iter().map(|noticed| noticed.number).filter(|number| !left.contains(number));
         let finished: Vec<u64> = finished.collect();
@@ -187,7 +190,7 @@ impl Outbox {
         self.finish(finished).await;
     }
 
-    /// Writes to everybody who has valid tickets of a performance that was moved.
+    /// Notifies all holders of valid tickets that a performance was rescheduled.
     pub(super) async fn announce(&self, number: u64, performance: PerformanceId, from_ms: u64, index: u64) {
         let (mut telling, mut pause) = (Telling::default(), Pause::new());
         loop {
@@ -244,8 +247,8 @@ pub(super) async fn process_batch<'i, T, F: Future<Output = ()>>(
     is_done
 }
 
-/// What everybody is written who has tickets of an order that begins at another time. Its buyer may want their money back also when
-/// others have them.
+/// Returns the rescheduling messages for an order's buyer and ticket holders. The buyer is included even
+/// after transferring the tickets, because they may want a refund.
 fn moved(order: &Order, from_ms: u64, index: u64) -> impl Iterator<Item = Draft> {
     let given = recipients_of(order).into_iter().filter_map(|recipient| recipient.held.given);
     let what = TicketNotice::Moved { from_ms };
@@ -254,7 +257,7 @@ fn moved(order: &Order, from_ms: u64, index: u64) -> impl Iterator<Item = Draft>
     notices.filter_map(move |notice| draft(order, notice, index))
 }
 
-/// What somebody is written about a ticket that another bought; none if they have nothing to do with it any more.
+/// Returns the message for the recipient of a transferred ticket, or `None` if the ticket no longer has one.
 fn draft_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -> Option<Draft> {
     let given = order.tickets.get(usize::from(ticket))?;
     let is_offered = what == TicketNotice::Offered;
@@ -262,7 +265,8 @@ fn draft_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -
         return None;
     }
     let secret = given.gift.as_ref().map_or(0, |gift| gift.secret.0);
-    // Who has it by now may be another than when the notice came: each is told once.
+    // The holder may have changed since the notification was created. The id ensures that each holder is
+    // notified once.
     let (kind, cause): (u8, u128) = match what {
         TicketNotice::Offered => (0, given.serial.into()),
         TicketNotice::Accepted => (1, secret),
@@ -281,7 +285,7 @@ fn draft_for_holder(order: &Order, ticket: u8, what: TicketNotice, index: u64) -
     })
 }
 
-/// What a notice has somebody written; none if nobody is.
+/// Returns the message for a notification, or `None` if there is no recipient.
 fn draft(order: &Order, notice: Notice, index: u64) -> Option<Draft> {
     let (language, account) = (order.buyer.language.clone(), order.buyer.account);
     let kind: (u8, u64) = match notice {

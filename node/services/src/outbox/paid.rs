@@ -1,7 +1,8 @@
-//! The books against the gateway: money that they have must have come there, and as much.
+//! Reconciles the ledger with the gateway: every payment and refund in the ledger must exist at the gateway
+//! with the same amount.
 //!
-//! Every order that was paid costs a call, and every refund another. What differs is a person's to look at: the gateway's word is what
-//! the account at the bank will show, and no command mends that.
+//! This takes one call per paid order and one per refund. Differences need manual review. The gateway's
+//! records determine the bank balance, and no command can fix that.
 
 use std::sync::Arc;
 
@@ -16,13 +17,13 @@ use marquee_payments::{EventId, Fate, GatewayError, IntentId, IntentStatus, Paym
 use super::reconciling::{Compared, Difference, Told, Unread};
 use super::{Outbox, refunds};
 
-/// How many orders are compared at a time.
+/// The number of orders per page.
 const PAGE: usize = 50;
-/// How many are compared at the same time.
+/// The number of orders compared concurrently.
 const AT_ONCE: usize = 8;
 
 impl Outbox {
-    /// Compares the next orders that were placed after one.
+    /// Compares the next page of paid orders placed after `after`.
     pub(super) async fn compare_paid(&self, gateway: &str, after: OrderId) -> Compared {
         let Some(known) = self.0.gateways.get(gateway) else { return Compared::default() };
         let context = self.0.replica.context();
@@ -41,7 +42,7 @@ impl Outbox {
                 }
             }
         }
-        // Every group has told its first ones, so the first of all are among them.
+        // Every group returned its first page, so the overall first page is among the results.
         orders.sort_by_key(|order| order.id);
         let next = orders.get(PAGE - 1).map(|last| EventId::new(last.id.to_string()));
         orders.truncate(PAGE);
@@ -59,7 +60,7 @@ impl Outbox {
     }
 }
 
-/// What the gateway has otherwise than an order says.
+/// Returns the differences between an order and the gateway's records.
 async fn compare(gateway: Arc<dyn PaymentGateway>, order: Order) -> Result<Vec<Difference>, Unread> {
     let Some(intent) = order.intent.clone().map(IntentId::new) else { return Ok(Vec::new()) };
     let differs = |told| Difference { order: order.id, intent: intent.clone(), told, is_mended: false };
@@ -78,12 +79,12 @@ async fn compare(gateway: Arc<dyn PaymentGateway>, order: Order) -> Result<Vec<D
         if refund.status != RefundStatus::Settled {
             continue;
         }
-        // An order has at most a few thousand.
+        // An order has at most a few thousand refunds, so the cast cannot truncate.
         let key = refunds::key(order.id, RefundId(number as u16));
         match gateway.find_refund(intent.clone(), key).await {
             Ok(Some(found)) if found.amount.minor == refund.amount => {}
             Ok(_none_or_other) => differences.push(differs(Told::NotRefunded)),
-            // A sandbox of an earlier version cannot be asked so.
+            // An older sandbox does not support this lookup.
             Err(error) if error.fate() == Fate::Refused => {}
             Err(error) => return Err(unread(&order, &error)),
         }
@@ -96,7 +97,8 @@ fn unread(order: &Order, error: &GatewayError) -> Unread {
     Unread
 }
 
-/// What the books say that the gateway took, in minor units: an order's first posting is its payment.
+/// Returns the captured amount according to the ledger, in minor units. An order's first posting is its
+/// payment.
 fn paid(order: &Order) -> i64 {
     let lines = order.capture().into_iter().flat_map(|posting| &posting.lines);
     lines.filter(|(account, _amount)| *account == Account::Gateway).map(|(_account, amount)| amount).sum()

@@ -1,4 +1,5 @@
-//! What orders and accounts must know of each other: an account's orders, and that a deleted account's have no name.
+//! Keeps orders and accounts consistent: indexes each account's orders, and anonymizes the orders of deleted
+//! accounts.
 
 use marquee_cluster::workers::Worker;
 use marquee_ledger::{AccountId, Command, OrderId};
@@ -9,7 +10,7 @@ use super::{Outbox, Pause};
 use crate::accounts::finish_deletions;
 
 impl Outbox {
-    /// Tells the account's home of an order.
+    /// Adds an order to its account's index, in the group that owns the account.
     pub(super) async fn index_order(&self, number: u64, account: AccountId, order: OrderId) {
         let mut pause = Pause::new();
         loop {
@@ -34,7 +35,7 @@ impl Outbox {
         }
     }
 
-    /// Has the orders of deleted accounts made anonymous. What a crash interrupts goes on after the next start.
+    /// Triggers anonymization of deleted accounts' orders. After a crash, it resumes at the next start.
     pub fn anonymise_soon(&self) {
         self.0.deletions.notify_one();
     }
@@ -59,7 +60,7 @@ impl Outbox {
         }
     }
 
-    /// Whether an account of this group is gone. Other groups notice by themselves.
+    /// Returns whether an account owned by this group was deleted. Other groups detect their own deletions.
     fn is_gone(&self, account: AccountId) -> bool {
         if self.0.replica.context().group(Partition::Shard(account.partition()), self.0.replica.id())
             != self.0.replica.id()

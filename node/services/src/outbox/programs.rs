@@ -1,7 +1,8 @@
-//! What organizers' own programs are to hear, brought to the shards of their accounts.
+//! Forwards webhook events to the shard of the organizer's account.
 //!
-//! It goes the way of notices: each thing has an id that is made of its cause, so that what is brought twice is told once, and a shard
-//! that gives no answer holds up nobody else. Whose a booking is, the catalog says at that moment.
+//! As with notifications, each event's id is derived from its cause, so forwarding it twice delivers it once,
+//! and an unresponsive shard blocks no others. The organizer of a booking is looked up in the catalog at the
+//! time of forwarding.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,18 +24,18 @@ use crate::telling::{ANSWER_MAX, Silence};
 
 type Told = (DeliveryId, Happening);
 
-/// Whose programs hear of something.
+/// The account whose endpoints receive a webhook event.
 enum Seller {
-    /// An organizer's.
+    /// The organizer's account.
     Account(AccountId),
-    /// Nobody's: there is no such thing any more.
+    /// No account, because the performance no longer exists.
     Nobody,
-    /// This node does not know yet.
+    /// Not known yet, because this node's catalog is behind.
     Unknown,
 }
 
 impl Outbox {
-    /// Tells the sellers' programs of these; gives the tasks that are left for later.
+    /// Queues webhook events for the sellers' endpoints. Returns the numbers of the tasks to retry.
     pub(super) async fn tell_programs<'n>(
         &self,
         some: impl Iterator<Item = &'n Noticed>,
@@ -74,7 +75,7 @@ impl Outbox {
         left
     }
 
-    /// Tells an account's programs, if it has any.
+    /// Queues the events to which an account's endpoints subscribe.
     async fn tell_account(&self, account: AccountId, mut told: Vec<Told>) -> Result<(), Failure> {
         let wanted = self.kinds_wanted(account).await?;
         told.retain(|(_id, happening)| wanted.has(happening.kind));
@@ -87,7 +88,8 @@ impl Outbox {
         Ok(())
     }
 
-    /// What an account's programs hear of. Most organizers have none: reading that costs less than writing it for nobody.
+    /// Returns the event types to which an account's endpoints subscribe. Most organizers have no endpoints,
+    /// and this read is cheaper than a needless write.
     async fn kinds_wanted(&self, account: AccountId) -> Result<Kinds, Failure> {
         let replica = &self.0.replica;
         let group = replica.context().group(Partition::Shard(account.partition()), replica.id());
@@ -95,7 +97,7 @@ impl Outbox {
             return KindsWanted(account).read(&home, &home.snapshot()?);
         }
         match replica.context().query(group, KindsWanted(account)).await {
-            // Nodes of earlier versions do not understand the question, and nobody there has programs.
+            // Older nodes do not support this query, and their groups have no endpoints.
             Err(failure) => match replica.status_of(group).await {
                 Ok(status) if status.level < levels::WEBHOOKS => Ok(Kinds::default()),
                 _ => Err(failure),
@@ -105,7 +107,7 @@ impl Outbox {
     }
 }
 
-/// What is told of something, and whose programs hear of it; none if it is for people only.
+/// Returns the webhook event for a notification and its seller, or `None` if the notification has no webhook.
 fn told(
     noticed: &Noticed,
     orders: &BTreeMap<OrderId, Order>,
@@ -124,18 +126,18 @@ fn told(
     let event = happening.event.or_else(|| shown.map(|shown| shown.event));
     let seller = match event.and_then(|event| catalog.event_or_draft(event)) {
         Some(event) => Seller::Account(event.stamp.owner),
-        // An event stays as long as it has performances: it has not come here yet.
+        // An event exists as long as it has performances, so it has not been replicated here yet.
         None if shown.is_some() => Seller::Unknown,
         None => Seller::Nobody,
     };
     Some((seller, (id_of(noticed, performance, &happening), Happening { event, ..happening })))
 }
 
-/// The same cause has the same id, whoever brings it.
+/// Derives the delivery id from the event's cause, so that every leader computes the same id.
 fn id_of(noticed: &Noticed, performance: PerformanceId, happening: &Happening) -> DeliveryId {
     let about = happening.ticket.map(|ticket| ticket.0).or(happening.order.map(|order| order.0));
     let about = about.unwrap_or(performance.0).to_be_bytes();
-    // One entry may pay several refunds of an order.
+    // One log entry may settle several refunds of an order.
     let refund = noticed.refund().map_or(0, |refund| u64::from(refund.0) + 1).to_be_bytes();
     DeliveryId::of(&[happening.kind.word().as_bytes(), &about, &noticed.index.to_be_bytes(), &refund])
 }
@@ -157,7 +159,7 @@ fn of_notice(order: &Order, notice: Notice, now_ms: u64) -> Option<Happening> {
         Notice::Unfulfilled => (Kind::BookingUnfulfilled, back(order.refunds.first())),
         Notice::Cancelled { refund: paid_back } => (Kind::BookingCancelled, back(paid_back.and_then(refund))),
         Notice::Refunded { refund: paid_back } => (Kind::BookingRefunded, back(refund(paid_back))),
-        // The performance's own change is told, and that a ticket has passed.
+        // Rescheduling and ticket transfers have their own reports, and a decline has no webhook.
         Notice::Moved { .. } | Notice::Declined | Notice::Ticket { .. } => return None,
     };
     Some(of_order(order, kind, at_ms, amount))

@@ -1,9 +1,9 @@
-//! The gateway's story against the books.
+//! Reconciles a gateway's event history with the ledger.
 //!
-//! A gateway tells what happened by webhooks, which can be lost for longer than it repeats them: a secret that was changed, an address
-//! that nobody answered. It also keeps what happened, for weeks. So whoever wants to be sure has all of it told once more: what is in the
-//! books already changes nothing, and the rest is mended in the same way as if its webhook had come. Then the orders that were paid
-//! are looked up there, one by one (`paid`).
+//! Webhooks can fail for longer than the gateway retries them, for example after a secret changed or while
+//! the endpoint was down. The gateway also retains its events for weeks, so reconciliation replays them. An
+//! event that the ledger already has changes nothing, and a missing one is applied as if its webhook had
+//! arrived. Afterwards, each paid order is looked up at the gateway (`paid`).
 
 use std::collections::BTreeSet;
 
@@ -21,65 +21,66 @@ use marquee_state::partition::Partition;
 
 use super::{Outbox, refunds};
 
-/// How many events are compared at the same time.
+/// The number of events compared concurrently.
 const AT_ONCE: usize = 16;
 
-/// A page of the gateway's story, compared.
+/// The result of reconciling one page.
 #[derive(Debug, Default)]
 pub struct Compared {
-    /// How many events were about payments of ours.
+    /// The number of events about Marquee's payments.
     pub events: usize,
-    /// How many orders that the books call paid were looked up.
+    /// The number of paid orders looked up at the gateway.
     pub orders: usize,
-    /// What one side has and the other does not.
+    /// The differences between the gateway and the ledger.
     pub differences: Vec<Difference>,
-    /// How many events could not be compared, because the gateway or an order's home did not answer.
+    /// The number of items that could not be compared, because the gateway or an order's group did not
+    /// respond.
     pub unread: usize,
-    /// Where the next page begins; none after the last.
+    /// The cursor of the next page; `None` on the last page.
     pub next: Option<EventId>,
 }
 
-/// Something that the gateway has and the books had not, or the other way round.
+/// A difference between the gateway's records and the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Difference {
-    /// The order.
+    /// The affected order.
     pub order: OrderId,
     /// The payment at the gateway.
     pub intent: IntentId,
-    /// What happened.
+    /// The kind of difference.
     pub told: Told,
-    /// Whether the books have it by now. What they cannot have is a person's to look at.
+    /// Whether the ledger has been repaired. If not, the difference needs manual review.
     pub is_mended: bool,
 }
 
-/// Something could not be compared.
+/// Marks an item that could not be compared.
 pub(super) struct Unread;
 
-/// What happened.
+/// The kind of a difference between the gateway and the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Told {
-    /// Money came.
+    /// The ledger was missing a captured payment.
     Paid,
-    /// Money went back.
+    /// The ledger was missing a refund.
     Refunded,
-    /// A refund did not work.
+    /// The ledger was missing a refund's failure.
     RefundFailed,
-    /// A buyer objects to a payment, or their bank has decided.
+    /// The ledger was missing a dispute or its decision.
     Disputed,
-    /// Money that the books have did not come.
+    /// The ledger has a payment that the gateway did not capture.
     NotPaid,
-    /// Another amount came than the books have.
+    /// The gateway captured a different amount than the ledger has.
     OtherAmount,
-    /// Money that went back by the books did not, or not as much.
+    /// The ledger has a refund that is missing at the gateway or has a different amount.
     NotRefunded,
 }
 
 impl Outbox {
-    /// Compares a page of what happened at a gateway since then, and mends the books unless they are only looked at; after the last, the
-    /// orders that were paid since then.
+    /// Compares one page of the gateway's events since `since` with the ledger, and repairs the ledger if
+    /// `mends` is set. The pages after the last event compare the paid orders placed since `since`.
     ///
     /// # Errors
-    /// When the gateway does not tell.
+    /// If the gateway does not return its events.
     pub async fn reconcile(
         &self,
         gateway: &str,
@@ -98,13 +99,13 @@ impl Outbox {
         let compared = stream::iter(page.events).map(|event| self.compare(gateway, event, mends));
         let compared: Vec<_> = compared.buffered(AT_ONCE).collect().await;
         let unread = compared.iter().filter(|found| found.is_err()).count();
-        // One thing has several events.
+        // One payment, refund or dispute has several events, so deduplicate.
         let differences: BTreeSet<_> = compared.into_iter().filter_map(Result::ok).flatten().collect();
         let next = page.next.or_else(|| Some(first_order()));
         Ok(Compared { events, orders: 0, differences: differences.into_iter().collect(), unread, next })
     }
 
-    /// What the books do not have of an event, if anything.
+    /// Returns the difference if the ledger is missing an event, after applying the event if `mends` is set.
     async fn compare(
         &self,
         gateway: &str,
@@ -117,7 +118,7 @@ impl Outbox {
             Some(order) => order,
             None => match self.order_of(gateway, &event.intent).await {
                 Ok(Some(order)) => order,
-                // The account may serve another shop as well.
+                // The gateway account may also serve another shop.
                 Ok(None) => return Ok(None),
                 Err(error) if error.fate() == Fate::Refused => return Ok(None),
                 Err(_silent) => return Err(Unread),
@@ -149,7 +150,7 @@ impl Outbox {
     }
 }
 
-/// What an event tells of money that moved; none if it tells of none.
+/// Returns the money movement that an event reports, if any.
 const fn told(kind: &EventKind) -> Option<Told> {
     match kind {
         EventKind::Intent(IntentStatus::Succeeded) => Some(Told::Paid),
@@ -166,7 +167,7 @@ const fn told(kind: &EventKind) -> Option<Told> {
     }
 }
 
-/// Whether the books have what an event tells, or what came of it later.
+/// Returns whether the order already reflects the event or a later state.
 fn is_in_books(order: &Order, event: &GatewayEvent) -> bool {
     let entry = |sought: &str| {
         order.refunds.iter().find_map(|refund| match &refund.status {

@@ -1,7 +1,7 @@
-//! Money that goes back.
+//! Pays refunds through the gateway.
 //!
-//! A refund can wait for days at the gateway, which forgets the key it was asked for with sooner. So whoever does not know
-//! what became of an earlier call looks for the refund before asking for it again.
+//! A refund can be pending for days, longer than the gateway keeps its idempotency key. If the outcome of an
+//! earlier call is unknown, the task therefore searches for the refund before requesting it again.
 
 use marquee_cluster::workers::Busy;
 use marquee_ledger::migration::News;
@@ -13,10 +13,10 @@ use super::calls::{Calls, refund_words};
 use super::charges::money_of;
 use super::{Asked, Outbox, Pause};
 
-/// What stands between an order's id and a refund's number in the refund's key.
+/// The separator between the order id and the refund number in an idempotency key.
 const KEY_INFIX: &str = "-refund-";
 
-/// The task.
+/// The parameters of a refund task.
 pub(super) struct Payback {
     pub(super) order: OrderId,
     pub(super) refund: RefundId,
@@ -26,7 +26,7 @@ pub(super) struct Payback {
 }
 
 impl Outbox {
-    /// Asks the gateway to pay money back until it has, or will not.
+    /// Requests a refund, retrying until it succeeds or fails permanently.
     pub(super) async fn refund(&self, task: Payback, asked: Asked) {
         let (order, refund) = (task.order, task.refund);
         let (mut calls, mut busy) = (self.begin_calls(Some(refund)), None);
@@ -57,7 +57,7 @@ impl Outbox {
         };
         let mut pause = Pause::new();
         let mut known: Option<Refund> = None;
-        // Whether a refund may be under way of which we know nothing.
+        // Whether a refund with an unknown outcome may exist at the gateway.
         let mut in_doubt = asked == Asked::Perhaps;
         loop {
             *busy = Some(self.0.worker.admit().await);
@@ -91,7 +91,7 @@ impl Outbox {
         }
     }
 
-    /// Whether a webhook was faster.
+    /// Returns whether a webhook has already settled the refund.
     fn is_refunded(&self, order: OrderId, refund: RefundId) -> bool {
         let read = self.0.replica.snapshot().and_then(|state| Ok(state.ledger()?.order(order)?));
         match read {
@@ -106,7 +106,7 @@ impl Outbox {
         }
     }
 
-    /// Tells the ledger what became of a refund.
+    /// Reports a refund's result to the ledger.
     pub(super) async fn refunded(&self, order: OrderId, refund: RefundId, result: Result<(), String>) {
         if let Err(refusal) = self.tell_of(order, News::Refund { refund, result }).await {
             tracing::error!(%order, %refusal, "the ledger refuses what the gateway says of a refund");
@@ -127,7 +127,7 @@ async fn ask(
         match gateway.find_refund(request.intent.clone(), request.key.clone()).await {
             Ok(Some(found)) => return Ok(found),
             Ok(None) => {}
-            // A sandbox of an earlier version cannot be asked so, and forgets no key.
+            // An older sandbox does not support this lookup, but never expires its keys.
             Err(error) if error.fate() == Fate::Refused => {}
             Err(error) => return Err(error),
         }
@@ -135,7 +135,7 @@ async fn ask(
     gateway.refund(request.clone()).await
 }
 
-/// What a status means to the ledger; nothing while the refund is under way.
+/// Converts a refund's status to the ledger's result. Returns `None` while the refund is pending.
 pub(super) fn result_of(status: &RefundStatus) -> Option<Result<(), String>> {
     match status {
         RefundStatus::Pending => None,
@@ -144,12 +144,12 @@ pub(super) fn result_of(status: &RefundStatus) -> Option<Result<(), String>> {
     }
 }
 
-/// The key that the gateway knows a refund by.
+/// Returns a refund's idempotency key.
 pub(super) fn key(order: OrderId, refund: RefundId) -> String {
     format!("{order}{KEY_INFIX}{}", refund.0)
 }
 
-/// The refund that a key of ours names.
+/// Parses the order and refund number from an idempotency key that Marquee created.
 pub(super) fn read_key(key: &str) -> Option<(OrderId, RefundId)> {
     let (order, number) = key.rsplit_once(KEY_INFIX)?;
     Some((order.parse().ok()?, RefundId(number.parse().ok()?)))

@@ -1,4 +1,4 @@
-//! Money that a gateway is asked for, or to give back, while nodes stop and the gateway forgets.
+//! Tests of charges and refunds when nodes stop and the gateway expires idempotency keys.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -26,7 +26,7 @@ const SHOW: PerformanceId = PerformanceId::from_parts(1, VENUE, 1);
 const START_MS: u64 = 1_000_000_000;
 const HOLD_MS: u64 = 600_000;
 const PRICE: i64 = 5_000;
-/// How long the gateway may not see a charge.
+/// The mock gateway's search lag.
 const LAG: Duration = Duration::from_secs(300);
 
 #[tokio::test(start_paused = true)]
@@ -36,13 +36,13 @@ async fn an_outbox_that_cannot_report_comes_to_rest() {
     replica.close().await;
     store.close().await.unwrap();
 
-    // Nothing can be read, so it has lapsed holds freed, which nobody answers.
+    // Reads fail, so the outbox proposes a hold expiry that never gets a response.
     outbox.begin();
     tokio::time::sleep(Pause::FIRST * 10).await;
     tokio::time::timeout(Pause::LONGEST * 10, outbox.rest()).await.unwrap();
 }
 
-/// A gateway that knows no key: every request that moves money is another one.
+/// A gateway that ignores idempotency keys, so every charge or refund request moves money again.
 #[derive(Default)]
 struct Forgetful(Mutex<Book>);
 
@@ -50,11 +50,11 @@ struct Forgetful(Mutex<Book>);
 struct Book {
     charges: Vec<Intent>,
     refunds: Vec<Refund>,
-    /// Answers a charge with an error that does not say whether it was made; it was not.
+    /// Fails charges with an unknown outcome, without executing them.
     is_broken: bool,
-    /// Asks for fewer charges, and makes none.
+    /// Rate limits all charges.
     is_busy: bool,
-    /// Whether refunds go through.
+    /// Whether refunds succeed instead of staying pending.
     is_solvent: bool,
     /// Panics after making a charge, and on every search.
     panics: bool,
@@ -162,7 +162,7 @@ const fn status(is_solvent: bool) -> RefundStatus {
     if is_solvent { RefundStatus::Succeeded } else { RefundStatus::Pending }
 }
 
-/// A home that sells two seats, its outbox, and the gateway.
+/// A leader with two seats on sale, its outbox and a mock gateway.
 struct Stage<G> {
     replica: Replica,
     outbox: Outbox,
@@ -248,9 +248,9 @@ impl<G: PaymentGateway + Default> Stage<G> {
         self.replica.snapshot().unwrap().ledger().unwrap().order(id).unwrap().unwrap()
     }
 
-    /// The order once it is as wanted, in virtual time.
+    /// Waits in virtual time until the order satisfies `is_wanted`.
     async fn await_order(&self, id: OrderId, is_wanted: impl Fn(&Order) -> bool) -> Order {
-        // Virtual time runs on while the store's threads work, so that only the real one says when to give up.
+        // Virtual time advances while the store's threads work, so the timeout must use real time.
         let begun = std::time::Instant::now();
         loop {
             let order = self.order(id);
@@ -262,21 +262,21 @@ impl<G: PaymentGateway + Default> Stage<G> {
         }
     }
 
-    /// Tells the outbox of tasks that came up while it works, as a node does with their commit.
+    /// Passes the stored tasks to the running outbox, as a node does after a commit.
     fn tell_of_tasks(&self) {
         let tasks = self.replica.snapshot().unwrap().ledger().unwrap().tasks(0, TASKS_READ).unwrap();
         let changes = tasks.into_iter().map(|(number, task)| Change::Task { number, task, is_begun: false });
         self.door.ledger_changed(&changes.collect::<Vec<_>>());
     }
 
-    /// Ends all that goes on by itself.
+    /// Stops all background work.
     async fn close(self) {
         self.outbox.rest().await;
         self.replica.close().await;
         self.store.close().await.unwrap();
     }
 
-    /// The node stops, and starts again much later.
+    /// Simulates stopping the node and restarting it at `now_ms`.
     async fn rest_until(&self, now_ms: u64) {
         self.outbox.rest().await;
         self.now_ms.store(now_ms, Ordering::Relaxed);

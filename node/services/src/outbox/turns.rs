@@ -1,5 +1,6 @@
-//! Orders whose payment waits for its turn at the gateway keep their places: at 25 calls a second, the last of 10,000 buyers waits
-//! longer than a hold lasts. For how long is the ledger's rule, in `ledger/src/apply/holds.rs`.
+//! Extends the holds of orders whose payment is queued behind the gateway's rate limit. At 25 calls per
+//! second, the last of 10,000 buyers waits longer than a hold lasts. The ledger limits the extension; see
+//! `ledger/src/apply/holds.rs`.
 
 use std::time::Duration;
 
@@ -10,13 +11,14 @@ use marquee_state::levels;
 
 use super::Outbox;
 
-/// A call that takes longer stands in line.
+/// A call that takes longer than this is assumed to be queued.
 const IN_LINE: Duration = Duration::from_secs(20);
-/// A hold is prolonged when less is left of it: more than a pause between two calls and [`IN_LINE`] together.
+/// A hold is extended when it has less time left than this. It exceeds the maximum backoff plus [`IN_LINE`].
 const LEFT_MS_MIN: u64 = 60_000;
 
 impl Outbox {
-    /// Makes a call for an order, and keeps its places while that stands in line, or if it is put off.
+    /// Makes a gateway call for an order, and extends its hold while the call is queued or if it is rate
+    /// limited.
     pub(super) async fn in_turn<T>(
         &self,
         order: OrderId,

@@ -1,4 +1,5 @@
-//! What a gateway tells by itself: early, late, twice or never. Every event is news, checked against the ledger there.
+//! Handles a gateway's webhooks. They may arrive early, late, twice or never, so the ledger checks each event
+//! against its own state.
 
 use futures_util::{StreamExt, stream};
 use http::HeaderMap;
@@ -8,28 +9,28 @@ use marquee_payments::{EventKind, GatewayEvent, IntentStatus, WebhookError};
 use super::calls::{intent_words, refund_words};
 use super::{End, Outbox, charges, refunds};
 
-/// How many events of one delivery are told to the ledger at the same time, so that they share log entries.
+/// The number of a delivery's events that are processed concurrently, so that they share log entries.
 const AT_ONCE: usize = 512;
 
-/// A delivery that is not believed.
+/// The reason a webhook delivery was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookRefused {
     /// No such gateway is configured.
     #[error("no gateway of this name is configured")]
     UnknownGateway,
-    /// It is not signed by the gateway, or is no webhook of its kind.
+    /// The signature or the body is invalid.
     #[error(transparent)]
     NotBelieved(#[from] WebhookError),
-    /// It was believed, and yet the gateway does not say what became of a payment that nobody asks about any more.
+    /// The webhook is valid, but an event could not be processed yet. The gateway must redeliver it.
     #[error("what became of a payment is not known yet")]
     NotYet,
 }
 
 impl Outbox {
-    /// Takes a gateway's delivery: resolves when the ledger knows all of it.
+    /// Processes a gateway's webhook delivery. Returns once the ledger has all of its events.
     ///
     /// # Errors
-    /// When it is not believed: then none of it was used. When it has to be delivered again.
+    /// If the delivery is invalid, in which case none of it was used, or if it must be redelivered.
     pub async fn webhook(
         &self,
         gateway: &str,
@@ -43,7 +44,7 @@ impl Outbox {
         if all { Ok(()) } else { Err(WebhookRefused::NotYet) }
     }
 
-    /// Tells the ledger what an event tells; false if it has to be told again.
+    /// Reports an event to the ledger. Returns `false` if the event must be redelivered.
     pub(super) async fn event(&self, gateway: &str, event: GatewayEvent) -> bool {
         let order = event.order.as_deref().and_then(|order| order.parse().ok());
         match event.kind {
@@ -52,12 +53,12 @@ impl Outbox {
                     tracing::warn!(gateway, event = %event.id, "an event names no order of ours");
                     return true;
                 };
-                // Whoever is being answered about this order's payment just now hears the same, and tells the ledger.
+                // A call in flight for this order gets the same result and reports it to the ledger.
                 let end = if as_it_was == IntentStatus::Succeeded { End::Captured } else { End::Declined };
                 if self.is_settled(order, end) || self.0.asking.passes_over(order) {
                     return true;
                 }
-                // An event may be old and does not say the amount: the intent itself is what counts.
+                // The event may be stale and has no amount, so fetch the intent.
                 let Some(known) = self.0.gateways.get(gateway) else { return true };
                 match known.intent(event.intent).await {
                     Ok(intent) => {
@@ -71,7 +72,7 @@ impl Outbox {
                         };
                         tokio::join!(self.settle(order, result), keep);
                     }
-                    // The charge's own worker asks again, if there is one.
+                    // If the charge task is still running, it polls again.
                     Err(error) => {
                         tracing::debug!(%order, %error, "an event's intent cannot be read");
                         return !self.is_left_alone(order);

@@ -1,4 +1,4 @@
-//! The pictures of one event or venue, in the hands of somebody who may change them.
+//! Edits the images of one event or venue on behalf of an authorized account.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,19 +14,20 @@ use marquee_state::catalog::{Action, Outcome, Refusal};
 use super::AddError;
 use crate::catalog::{WriteError, Writer};
 
-/// How long this node waits for its copy of what was written at another.
+/// How long to wait for this node's catalog copy to reflect a write on another node.
 const COPY_MAX: Duration = Duration::from_secs(2);
-/// A little above the middle, where faces mostly are.
+/// The default focal point: slightly above the center, where faces usually are.
 const FOCUS_USUAL: Focus = Focus { x: 50, y: 40 };
 
-/// Having one proves the right to it, so that nothing is fetched, decoded or stored for a stranger.
+/// The images of an event or venue. Holding an `Album` proves authorization, so nothing is downloaded,
+/// decoded or stored for an unauthorized caller.
 pub struct Album {
     writer: Writer,
     of: Pictured,
     copied: Copied,
 }
 
-/// What this node's copy of the catalog has of the event or venue.
+/// The event's or venue's data in this node's catalog copy.
 struct Copied {
     owner: AccountId,
     version: u64,
@@ -35,7 +36,8 @@ struct Copied {
 }
 
 impl Album {
-    /// Refused if there is no such event or venue, or it is somebody else's.
+    /// Opens an event's or venue's images. Fails if it does not exist or the caller is neither its owner nor
+    /// an operator.
     pub async fn open(writer: Writer, of: Pictured) -> Result<Self, WriteError> {
         let copied = Copied::at_least(&writer, of, 1).await.ok_or(match of {
             Pictured::Event(_) => Refusal::UnknownEvent,
@@ -47,19 +49,20 @@ impl Album {
         Ok(Self { writer, of, copied })
     }
 
-    /// In the order of the gallery, with the edits that were made here.
+    /// Returns the images in gallery order, including the edits made through this album.
     #[must_use]
     pub fn pictures(&self) -> &[Picture] {
         &self.copied.pictures
     }
 
-    /// The picture with this hash.
+    /// Returns the image with this hash.
     #[must_use]
     pub fn picture(&self, hash: PictureHash) -> Option<&Picture> {
         self.pictures().iter().find(|picture| picture.hash == hash)
     }
 
-    /// The role that a picture's shape suggests: an event's upright one is its poster, any other a hero.
+    /// Returns the role that suits an image's shape: poster for an event's portrait or square image,
+    /// otherwise hero.
     #[must_use]
     pub const fn role_by_shape(&self, master: &Master) -> PictureRole {
         match self.of {
@@ -68,8 +71,9 @@ impl Album {
         }
     }
 
-    /// Brings the file to a majority of the group, and then names it in the log. Without a role, it gets that of its shape if no
-    /// other has it. A picture that is there already only gets the caption, and its file again.
+    /// Replicates the file to a majority of the group, then adds the image through the log. Without an
+    /// explicit role, the image gets the role for its shape if that role is vacant. For an existing image,
+    /// only updates the caption and replicates the file again.
     pub async fn add(
         &mut self,
         store: &Arc<PictureStore>,
@@ -78,7 +82,7 @@ impl Album {
         mut caption: Caption,
     ) -> Result<Picture, AddError> {
         self.check(&mut caption)?;
-        // An upload takes a while, during which others may have come.
+        // Other images may have been added during the upload.
         self.refresh(1).await;
         let is_vacant = |role: &PictureRole| self.pictures().iter().all(|picture| picture.role != *role);
         let suggested = Some(self.role_by_shape(&master)).filter(is_vacant);
@@ -102,7 +106,7 @@ impl Album {
         Ok(self.picture(picture.hash).cloned().unwrap_or(picture))
     }
 
-    /// Changes what the caption names.
+    /// Updates the fields that are set in `caption`.
     pub async fn describe(
         &mut self,
         key: Option<Key>,
@@ -113,7 +117,7 @@ impl Album {
         self.write(key, PictureEdit::Describe(hash, caption)).await
     }
 
-    /// Puts these first, in this order.
+    /// Moves these images to the front, in the given order.
     pub async fn order(&mut self, key: Option<Key>, hashes: Vec<PictureHash>) -> Result<(), WriteError> {
         if hashes.len() > PICTURES_MAX {
             return Err(Refusal::TooManyPictures.into());
@@ -121,7 +125,7 @@ impl Album {
         self.write(key, PictureEdit::Order(hashes)).await
     }
 
-    /// Takes a picture away.
+    /// Removes an image.
     pub async fn remove(&mut self, key: Option<Key>, hash: PictureHash) -> Result<(), WriteError> {
         self.write(key, PictureEdit::Remove(hash)).await
     }
@@ -148,7 +152,7 @@ impl Album {
 }
 
 impl Copied {
-    /// Waits a moment for a version that the feed may still be bringing.
+    /// Reads the catalog copy, waiting briefly for the feed to deliver at least `version`.
     async fn at_least(writer: &Writer, of: Pictured, version: u64) -> Option<Self> {
         let context = writer.home().context();
         let (mut changes, deadline) = (context.spread.changes(), tokio::time::Instant::now() + COPY_MAX);

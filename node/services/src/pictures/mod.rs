@@ -1,7 +1,7 @@
-//! Pictures of events and venues: taken in, described, and rendered for pages.
+//! Images of events and venues: upload, captions and resizing for pages.
 //!
-//! An upload is decoded by the node that it comes to, so only its master travels. Memory is bounded by places: a few uploads are held
-//! at once, one is decoded, and the others wait unread.
+//! The node that receives an upload decodes it, so only the master image is replicated. Semaphores bound
+//! memory use: a few uploads are buffered, one is decoded at a time, and the rest wait unread.
 
 mod album;
 mod renditions;
@@ -19,44 +19,45 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::catalog::WriteError;
 
-/// How many uploads and downloads a node holds in memory.
+/// The maximum number of uploads and downloads that a node buffers in memory.
 pub const UPLOADS_MAX: usize = 4;
-/// Image servers choose the format by this.
+/// The `Accept` header for downloads, by which image servers choose the format.
 const ACCEPT: &str = "image/jpeg, image/png, image/webp, image/gif, */*;q=0.1";
 
-/// A node's pictures.
+/// A node's image service.
 pub struct Pictures {
-    /// The files.
+    /// The storage of image files.
     pub store: Arc<PictureStore>,
-    /// What is served.
+    /// The resized images that are served to browsers.
     pub renditions: Renditions,
     downloader: Option<Downloader>,
     uploads: Arc<Semaphore>,
     decoding: Arc<Semaphore>,
 }
 
-/// Why a picture was not added. Only after a [`WriteError`] without an answer may it have been.
+/// The reason adding an image failed. The image may have been added only if a [`WriteError`] has an unknown
+/// outcome.
 #[derive(Debug, thiserror::Error)]
 pub enum AddError {
-    /// The file is no picture that is taken.
+    /// The file is not an accepted image.
     #[error(transparent)]
     Unfit(#[from] Unfit),
-    /// Its address gives no file.
+    /// The download failed.
     #[error(transparent)]
     Download(#[from] DownloadError),
-    /// The settings let the node ask no address.
+    /// Downloads are disabled in the settings.
     #[error("this node fetches nothing from addresses")]
     NoDownloads,
-    /// Too few nodes have the file.
+    /// The file could not be replicated to enough nodes.
     #[error(transparent)]
     Replicate(#[from] ReplicateError),
-    /// The catalog does not take it.
+    /// The catalog write failed.
     #[error(transparent)]
     Write(#[from] WriteError),
 }
 
 impl Pictures {
-    /// Without a downloader, pictures can only be uploaded.
+    /// Creates the service. Without a downloader, images can only be uploaded.
     #[must_use]
     pub fn new(store: Arc<PictureStore>, downloader: Option<Downloader>) -> Self {
         Self {
@@ -68,7 +69,7 @@ impl Pictures {
         }
     }
 
-    /// The master of an upload, which is not read before there is a place for it.
+    /// Reads an upload once a buffer slot is free, and converts it to a master image.
     pub async fn receive<E: From<Unfit>>(
         &self,
         upload: impl Future<Output = Result<Bytes, E>>,
@@ -79,14 +80,15 @@ impl Pictures {
         Ok(prepared.unwrap_or(Err(Unfit::Damaged))?)
     }
 
-    /// The master of the picture at an address.
+    /// Downloads the image at `url` and converts it to a master image.
     pub async fn download(&self, url: &str) -> Result<Master, AddError> {
         let downloader = self.downloader.as_ref().ok_or(AddError::NoDownloads)?;
         self.receive(async { Ok(downloader.download(url, ACCEPT, UPLOAD_BYTES_MAX).await?) }).await
     }
 }
 
-/// Works off the async threads; none if the work panics. It keeps its place to its end, also when nobody waits for it any more.
+/// Runs `work` on a blocking thread. Returns `None` if it panics. The permit is held until the work ends,
+/// even if the caller is dropped.
 async fn compute<T: Send + 'static>(
     places: &Arc<Semaphore>,
     work: impl FnOnce() -> T + Send + 'static,
@@ -100,6 +102,6 @@ async fn compute<T: Send + 'static>(
 }
 
 async fn place(places: &Arc<Semaphore>) -> OwnedSemaphorePermit {
-    // Only a closed semaphore refuses.
+    // Acquiring fails only on a closed semaphore.
     Arc::clone(places).acquire_owned().await.expect("nobody closes the places")
 }

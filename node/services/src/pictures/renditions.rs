@@ -1,4 +1,5 @@
-//! Pictures in the widths of pages: from memory, else from the disk, else rendered once for all who ask.
+//! Resized images for pages. They come from memory, then from the disk cache, or are rendered once for all
+//! concurrent requests.
 
 use std::sync::Arc;
 
@@ -12,14 +13,14 @@ use tokio::sync::Semaphore;
 use super::{compute, place};
 
 const MEMORY_BYTES_MAX: u64 = 64 << 20;
-/// How many files of the cache are read at once.
+/// The maximum number of concurrent reads from the disk cache.
 const READS_MAX: usize = 16;
-/// How many masters are on their way, or wait to be rendered.
+/// The maximum number of master images being fetched or waiting to be rendered.
 const MASTERS_MAX: usize = 8;
-/// How many are rendered at once; never on more than half of the cores, so that sales have the others.
+/// The maximum number of concurrent renders. At most half of the cores are used, leaving the rest for sales.
 const RENDERS_MAX: usize = 4;
 
-/// A node's renditions.
+/// A node's cache of resized images.
 pub struct Renditions {
     store: Arc<PictureStore>,
     memory: Cache<String, Bytes>,
@@ -38,7 +39,7 @@ impl Renditions {
         Self { store, memory, reads, masters, renders }
     }
 
-    /// A picture in a width; none while no node that answers has its master.
+    /// Returns an image at the given width, or `None` if no reachable node has its master.
     pub async fn file(&self, hash: PictureHash, width: u32, encoding: Encoding) -> Option<Bytes> {
         let name = format!("{hash}-{width}.{}", encoding.extension());
         self.memory.optionally_get_with(name.clone(), self.load(name, hash, width, encoding)).await

@@ -1,15 +1,17 @@
-//! Ticket codes: signed, so that a door checks them without the network.
+//! Signed ticket codes, which a scanner can verify offline.
 //!
-//! A code is `MQ1.` and, in base64url, these bytes: version (1), number of the key (4), ticket (16), performance (16),
-//! serial (4), start of the performance in milliseconds since 1970 (6), and the Ed25519 signature over `DOMAIN` and
-//! all of these (64). All numbers are big-endian.
+//! A code is `MQ1.` followed by these bytes in base64url: version (1), key number (4), ticket (16),
+//! performance (16), serial (4), performance start in Unix milliseconds (6), and the Ed25519 signature over
+//! `DOMAIN` and all of these (64). All numbers are big-endian.
 //!
-//! A door needs the public keys and its performance's id. It admits a code once, and of one ticket the code with the
-//! highest serial: a ticket that changed hands has another code. Whether a ticket was cancelled since, a code does not tell.
+//! A scanner needs the public keys and its performance's id. It admits each code once, and only the code with
+//! a ticket's highest serial, because a transfer changes the code. A code does not show whether the ticket
+//! was canceled later.
 //!
-//! The cluster's keys are good for every venue. A confined box office has one key of its own, whose number has the top bit set,
-//! and which is good for the venues that the directory lists for it. Full nodes derive it, and sign with it for the venues that
-//! are placed there: a ticket has the same code on its page and in its letter.
+//! The cluster's keys are valid for every venue. A confined box office has its own key, whose number has the
+//! top bit set and which is valid only for the venues that the directory lists for it. Full nodes derive that
+//! key and use it for the venues placed on that box office, so a ticket has the same code on its page and in
+//! its e-mail.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,66 +25,67 @@ use marquee_state::directory::{Office, Views};
 use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, office_ticket_key, verifying};
 use parking_lot::Mutex;
 
-/// What is signed begins with this, so that no other signature of ours can pass for a ticket.
+/// The domain separation prefix, which keeps any other Marquee signature from passing as a ticket.
 const DOMAIN: &[u8] = b"marquee ticket v1\0";
 const PREFIX: &str = "MQ1.";
 const VERSION: u8 = 1;
 const CLAIMS_BYTES: usize = 1 + 4 + 16 + 16 + 4 + 6;
 const SIGNATURE_BYTES: usize = 64;
-/// How long after its performance began a code still admits.
+/// How long after the performance's start a code remains valid.
 const ADMITS_AFTER_START: Duration = Duration::from_secs(24 * 60 * 60);
-/// How much later than its theft was told a box office may have sold a ticket, in milliseconds: its clock may have been wrong.
+/// How long after a box office was reported stolen its tickets are still accepted, in milliseconds. This
+/// allows for clock skew.
 const SOLD_AFTER_THEFT_MS: u64 = 24 * 3_600_000;
 
-/// Until when the codes for a performance are looked at, in milliseconds since 1970.
+/// Returns when the codes for a performance expire, in Unix milliseconds.
 #[must_use]
 pub const fn admits_until_ms(starts_at_ms: u64) -> u64 {
     starts_at_ms.saturating_add(ADMITS_AFTER_START.as_millis() as u64)
 }
 
-/// What a ticket's code says.
+/// The claims in a ticket code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TicketClaims {
-    /// The ticket.
+    /// The ticket's id.
     pub ticket: TicketId,
     /// The performance that it admits to.
     pub performance: PerformanceId,
-    /// Counts the ticket's transfers.
+    /// The ticket's serial number, which increases with each transfer.
     pub serial: u32,
-    /// When the performance starts, in milliseconds since 1970.
+    /// The performance's start, in Unix milliseconds.
     pub starts_at_ms: u64,
 }
 
-/// Why a code does not admit.
+/// The reason a ticket code is rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodeError {
-    /// It is not a ticket of ours, or was tampered with.
+    /// The code is malformed, forged or altered.
     #[error("this is not one of our tickets")]
     Invalid,
-    /// It was signed with a key that is not known here: fetch the keys again.
+    /// The code was signed with an unknown key. Fetch the keys again.
     #[error("this ticket was signed with a key that is not known here")]
     UnknownKey,
-    /// Its performance was long ago.
+    /// The performance started more than a day ago.
     #[error("the performance of this ticket is over")]
     Over,
 }
 
-/// Signs and checks ticket codes.
+/// Signs and verifies ticket codes.
 pub struct TicketKeys {
-    /// Those of this node's folder, and the cluster's.
+    /// The public keys from this node's data directory and from the cluster.
     keys: BTreeMap<u32, VerifyingKey>,
-    /// Those of the folder; at least one, and the last signs.
+    /// The private keys from the data directory. There is at least one, and the last is used for signing.
     signers: Vec<(u32, SigningKey)>,
     views: Arc<Views>,
-    /// The keys of box offices, once they were looked for; none for those that this node cannot derive.
+    /// A cache of box offices' signing keys; `None` for those that this node cannot derive.
     derived: Mutex<BTreeMap<NodeId, Option<SigningKey>>>,
 }
 
 impl TicketKeys {
-    /// Loads the keys of a data folder, or makes the first.
+    /// Loads the keys from a data directory, or generates the first one.
     ///
     /// # Errors
-    /// When they cannot be read or made.
+    /// If the keys cannot be read or generated.
     pub fn open(folder: &KeyFolder) -> Result<Self, KeyError> {
         let secrets = folder.numbered("ticket")?;
         let signers: Vec<_> =
@@ -91,14 +94,15 @@ impl TicketKeys {
         Ok(Self { keys, signers, views: Arc::default(), derived: Mutex::default() })
     }
 
-    /// Knows the keys of the directory's box offices too, and those of the cluster that the folder does not have.
+    /// Adds the keys of the box offices in the cluster directory, and the cluster's public keys that are not
+    /// stored locally.
     #[must_use]
     pub fn in_cluster(mut self, views: Arc<Views>, of_cluster: &PublicKeys) -> Self {
         self.keys.extend(verifying(of_cluster));
         Self { views, ..self }
     }
 
-    /// The code of a ticket.
+    /// Returns a ticket's signed code.
     #[must_use]
     pub fn code(&self, claims: &TicketClaims) -> String {
         let (view, venue) = (self.views.now(), claims.performance.partition());
@@ -108,8 +112,8 @@ impl TicketKeys {
         claims.signed(derived.as_ref().unwrap_or(&self.signers[self.signers.len() - 1]))
     }
 
-    /// Every code of a ticket that this node can make and that somebody may have been given. A confined box office makes its own
-    /// only.
+    /// Returns every code that may have been issued for a ticket and that this node can produce. A confined
+    /// box office produces only its own.
     #[must_use]
     pub fn codes(&self, claims: &TicketClaims) -> Vec<String> {
         let view = self.views.now();
@@ -118,11 +122,12 @@ impl TicketKeys {
         self.signers.iter().chain(&derived).map(|signer| claims.signed(signer)).collect()
     }
 
-    /// What a code says, if it is one of ours and its performance is not long over at `now_ms`. The key of a stolen box office
-    /// counts for the tickets that it may have sold, so the ledger must be asked whether there is such a ticket.
+    /// Verifies a code and returns its claims, unless it has expired at `now_ms`. A stolen box office's key
+    /// stays valid for tickets that it may have sold, so the caller must also check that the ledger has the
+    /// ticket.
     ///
     /// # Errors
-    /// [`CodeError`] says why it does not admit.
+    /// [`CodeError`] gives the reason for the rejection.
     pub fn verify(&self, code: &str, now_ms: u64) -> Result<TicketClaims, CodeError> {
         let text = code.strip_prefix(PREFIX).ok_or(CodeError::Invalid)?;
         let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).map_err(|_garbage| CodeError::Invalid)?;
@@ -135,12 +140,12 @@ impl TicketKeys {
         if now_ms > admits_until_ms(claims.starts_at_ms) { Err(CodeError::Over) } else { Ok(claims) }
     }
 
-    /// The public keys of all venues by their number, for doors; not those of stolen box offices.
+    /// Returns the numbered public keys of all venues for scanners, excluding those of stolen box offices.
     pub fn public(&self) -> impl Iterator<Item = (u32, [u8; 32])> {
         self.trusted(|_office| true).into_iter()
     }
 
-    /// The public keys by their number that a door of a venue may trust without asking the ledger.
+    /// Returns the numbered public keys that a venue's scanner may trust offline.
     #[must_use]
     pub fn public_of(&self, venue: u32) -> Vec<(u32, [u8; 32])> {
         self.trusted(|office| office.has(venue)).into_iter().collect()
@@ -154,7 +159,7 @@ impl TicketKeys {
         self.keys.iter().map(|(number, key)| (*number, key.to_bytes())).chain(offices).collect()
     }
 
-    /// The key of a number, if it is good for these claims.
+    /// Returns the key with this number, if it is valid for these claims.
     fn key(&self, number: u32, claims: &TicketClaims) -> Result<VerifyingKey, CodeError> {
         if let Some(key) = self.keys.get(&number) {
             return Ok(*key);
@@ -181,7 +186,7 @@ impl TicketKeys {
     }
 }
 
-/// Whether a box office's key is good for a ticket.
+/// Returns whether a box office's key is valid for a ticket.
 fn may_sign(office: &Office, claims: &TicketClaims) -> bool {
     office.has(claims.performance.partition())
         && office.has(claims.ticket.partition())
@@ -189,7 +194,7 @@ fn may_sign(office: &Office, claims: &TicketClaims) -> bool {
 }
 
 impl TicketClaims {
-    /// What a code says, whoever wrote it: enough to know whom to ask.
+    /// Parses a code without verifying it, which is enough to route a request.
     #[must_use]
     pub fn unverified(code: &str) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(code.strip_prefix(PREFIX)?.as_bytes()).ok()?;
@@ -282,7 +287,7 @@ mod tests {
             let mut forged = bytes.clone();
             forged[bit / 8] ^= 1 << (bit % 8);
             let forged = format!("{PREFIX}{}", BASE64URL_NOPAD.encode(&forged));
-            // The bits of the key's number name a key that nobody has.
+            // Flipping a bit of the key number selects an unknown key.
             let expected = if (8..40).contains(&bit) { CodeError::UnknownKey } else { CodeError::Invalid };
             assert_eq!(keys.verify(&forged, 0), Err(expected), "bit {bit}");
         }

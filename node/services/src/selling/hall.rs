@@ -1,7 +1,8 @@
-//! Halls as buyers see them: seats and areas by the ids that clients send back, and by what is written on them.
+//! Seat maps as buyers see them: the public ids and the labels of seats and areas.
 //!
-//! A seat's id is `TAG-INDEX`, an area's `TAG-aINDEX`. The tag is four letters of a hash of the hall and the version of
-//! its seat map: an id of another hall, or of a map that was changed since, names nothing instead of another seat.
+//! A seat's id is `TAG-INDEX`, and an area's is `TAG-aINDEX`. The tag is four characters of a hash of the
+//! hall and its seat map version. An id from another hall or an older map therefore matches nothing instead
+//! of the wrong seat.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,49 +15,49 @@ use moka::sync::Cache;
 
 use super::tables;
 
-/// How many seats the maps that are kept have together; about 70 bytes each.
+/// The total number of seats in cached maps, at about 70 bytes each.
 const SEATS_KEPT_MAX: u64 = 500_000;
-/// What a map takes beside its seats, counted in seats.
+/// The fixed cache cost of a map, measured in seats.
 const MAP_BASE_SEATS: u32 = 64;
 const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
-/// A version of a hall's seat map.
+/// One version of a hall's seat map.
 pub struct HallMap {
-    /// The hall.
+    /// The hall's id.
     pub hall: HallId,
-    /// Which version.
+    /// The seat map's version.
     pub version: u32,
-    /// The map.
+    /// The seat map's data.
     pub map: SeatMap,
     tag: Tag,
-    // By row, the index of its first seat.
+    // The index of each row's first seat.
     first_seats: Vec<SeatIndex>,
-    // By row, whether it is a table.
+    // Whether each row is a table.
     tables: Vec<bool>,
 }
 
-/// What the ids of a map's seats begin with.
+/// The prefix of the seat and area ids of one seat map version.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Tag([u8; 4]);
 
-/// A seat, by what is written on it.
+/// The labels and attributes of a seat.
 #[derive(Debug, Clone, Copy)]
 pub struct SeatLabel<'m> {
     /// The section's name.
     pub section: &'m str,
-    /// The row.
+    /// The row's label.
     pub row: &'m str,
-    /// The table's number, if the row is one: `1` of `Table 1`.
+    /// The table's number if the row is a table: `1` for `Table 1`.
     pub table: Option<&'m str>,
-    /// The seat.
+    /// The seat's label.
     pub number: &'m str,
     /// The price category's key.
     pub category: &'m str,
-    /// What is particular about it.
+    /// The seat's attributes, such as wheelchair access.
     pub flags: SeatFlags,
 }
 
-/// An id that names a seat or an area of the map.
+/// The public id of a seat or an area.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlaceId {
     tag: Tag,
@@ -65,7 +66,7 @@ pub struct PlaceId {
 }
 
 impl Tag {
-    /// The tag of a version of a hall's seat map.
+    /// Returns the tag of a hall's seat map version.
     #[must_use]
     pub fn new(hall: HallId, version: u32) -> Self {
         let mut hasher = blake3::Hasher::new_derive_key("marquee 2026 seat map tag");
@@ -78,26 +79,26 @@ impl Tag {
         Self(tag)
     }
 
-    /// The letters.
+    /// Returns the tag as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
-        // They come from the list of letters.
+        // The bytes come from `LETTERS`, so they are ASCII.
         std::str::from_utf8(&self.0).unwrap_or("")
     }
 
-    /// The id of a seat.
+    /// Returns the id of a seat.
     #[must_use]
     pub const fn seat(self, index: SeatIndex) -> PlaceId {
         PlaceId { tag: self, is_area: false, index }
     }
 
-    /// The id of an area.
+    /// Returns the id of an area.
     #[must_use]
     pub fn area(self, index: u16) -> PlaceId {
         PlaceId { tag: self, is_area: true, index: u32::from(index) }
     }
 
-    /// The number in an id with this tag, after `mark`.
+    /// Parses the index from an id that has this tag, followed by `mark`.
     fn number(self, id: &str, mark: &str) -> Option<u32> {
         let digits = id.strip_prefix(self.as_str())?.strip_prefix('-')?.strip_prefix(mark)?;
         let is_plain =
@@ -119,7 +120,7 @@ impl fmt::Display for PlaceId {
 }
 
 impl HallMap {
-    /// The map of a hall; none if the map contradicts itself.
+    /// Indexes a hall's seat map. Returns `None` if the map is inconsistent.
     #[must_use]
     pub fn new(hall: HallId, version: u32, map: SeatMap) -> Option<Self> {
         if !map.is_consistent() {
@@ -136,26 +137,26 @@ impl HallMap {
         Some(Self { hall, version, tag: Tag::new(hall, version), first_seats, tables, map })
     }
 
-    /// What the ids of its seats begin with.
+    /// Returns the prefix of this map's seat and area ids.
     #[must_use]
     pub const fn tag(&self) -> Tag {
         self.tag
     }
 
-    /// The seat with this id.
+    /// Returns the index of the seat with this id.
     #[must_use]
     pub fn seat_index(&self, id: &str) -> Option<SeatIndex> {
         self.tag.number(id, "").filter(|index| (*index as usize) < self.map.seats.len())
     }
 
-    /// The area with this id.
+    /// Returns the index of the area with this id.
     #[must_use]
     pub fn area_index(&self, id: &str) -> Option<u16> {
         let index = u16::try_from(self.tag.number(id, "a")?).ok()?;
         (usize::from(index) < self.map.areas.len()).then_some(index)
     }
 
-    /// The section with this name or key.
+    /// Returns the index of the section with this name or key.
     #[must_use]
     pub fn section_index(&self, name: &str) -> Option<u16> {
         let sections = &self.map.sections;
@@ -164,25 +165,26 @@ impl HallMap {
         found.and_then(|index| u16::try_from(index).ok())
     }
 
-    /// The price category with this key.
+    /// Returns the index of the price category with this key.
     #[must_use]
     pub fn category_index(&self, key: &str) -> Option<u8> {
         let found = self.map.categories.iter().position(|category| category.key == key);
         found.and_then(|index| u8::try_from(index).ok())
     }
 
-    /// The key of a price category; empty if there is none.
+    /// Returns a price category's key, or an empty string if there is no such category.
     #[must_use]
     pub fn category(&self, index: u8) -> &str {
         self.map.categories.get(usize::from(index)).map_or("", |category| &category.key)
     }
 
-    /// What is written on a seat.
+    /// Returns a seat's labels and attributes.
     #[must_use]
     pub fn seat(&self, index: SeatIndex) -> Option<SeatLabel<'_>> {
         let at = index as usize;
         let number = self.map.seats.labels.get(at)?;
-        // Rows without seats begin where the next one does: the last that begins here has the seat.
+        // An empty row has the same first index as the next row, so take the last row that starts at or
+        // before the seat.
         let row = self.first_seats.partition_point(|first| *first <= index).checked_sub(1)?;
         let (is_table, row) = (self.tables[row], &self.map.rows[row]);
         Some(SeatLabel {
@@ -195,7 +197,7 @@ impl HallMap {
         })
     }
 
-    /// An area and the name of its section.
+    /// Returns an area and the name of its section.
     #[must_use]
     pub fn area(&self, index: u16) -> Option<(&MapArea, &str)> {
         let area = self.map.areas.get(usize::from(index))?;
@@ -203,19 +205,19 @@ impl HallMap {
     }
 }
 
-/// The seat maps that are asked for. They never change: a changed hall has another version.
+/// A cache of seat maps. Entries never become stale, because changing a map creates a new version.
 pub(super) struct Halls(Cache<(HallId, u32), Arc<HallMap>>);
 
 impl Halls {
     pub(super) fn new() -> Self {
         let weigh = |_key: &(HallId, u32), map: &Arc<HallMap>| {
-            // A map has at most 120,000 seats.
+            // A map has at most 120,000 seats, so the cast cannot truncate.
             MAP_BASE_SEATS + map.map.seats.len() as u32
         };
         Self(Cache::builder().weigher(weigh).max_capacity(SEATS_KEPT_MAX).build())
     }
 
-    /// A version of a hall's seat map.
+    /// Returns a seat map version from the cache, or loads it with `read`.
     pub(super) fn get(
         &self,
         hall: HallId,

@@ -1,4 +1,4 @@
-//! Holds: seats kept for somebody who decides.
+//! Holds: seats reserved temporarily while a buyer checks out.
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::command::{Held, HoldRequest, Holder, Secret, Selection};
@@ -8,10 +8,11 @@ use super::unpaid::{Asked, Network, Wish};
 use super::{NotDone, Selling, misplaced};
 
 impl Selling {
-    /// Keeps seats. They count for the network that they are asked for `from`, unless that is exempt.
+    /// Places a hold. The seats count toward the unpaid-seat limit of the client's network; `from` is `None`
+    /// for exempt clients.
     ///
     /// # Errors
-    /// When the network keeps too much, or the ledger refuses or does not answer.
+    /// If the network is over its limit, or the ledger rejects the command or does not respond.
     pub async fn hold(
         &self,
         from: Option<Network>,
@@ -28,7 +29,8 @@ impl Selling {
         Ok(held)
     }
 
-    /// Refuses the places of a draft, and of an event that this node has not heard of yet, which may be one.
+    /// Rejects a request for a draft event, or for an event that this node does not know yet and that may be
+    /// a draft.
     pub(super) fn check_published(&self, request: &HoldRequest) -> Result<(), Refusal> {
         let catalog = self.0.replica.catalog_copy().read();
         let known = catalog.performance_or_draft(request.performance);
@@ -36,7 +38,7 @@ impl Selling {
         if is_hidden { Err(Refusal::UnknownPerformance) } else { Ok(()) }
     }
 
-    /// Counts what a network asks for; none if it is exempt.
+    /// Counts a request toward its network's unpaid-seat limit. Returns `None` if it is exempt.
     pub(super) fn count(
         &self,
         from: Option<Network>,
@@ -47,7 +49,7 @@ impl Selling {
         let now_ms = self.0.replica.now_ms();
         let wish = {
             let catalog = self.0.replica.catalog_copy().read();
-            // The ledger refuses what it does not know.
+            // The ledger rejects unknown performances itself.
             let Some(performance) = catalog.performance(request.performance) else { return Ok(None) };
             let map = catalog
                 .hall(performance.hall)
@@ -63,8 +65,8 @@ impl Selling {
         Ok(self.0.unpaid.ask(wish, key, now_ms)?)
     }
 
-    /// Asks the ledger for places that were counted. What may have been granted counts on: who hangs up before the answer
-    /// keeps them too.
+    /// Submits a command for seats that were counted. If the outcome is unknown, the seats still count toward
+    /// the limit, so disconnecting early does not bypass it.
     pub(super) async fn ask_for(
         &self,
         asked: Option<&Asked>,
@@ -80,11 +82,11 @@ impl Selling {
         answered
     }
 
-    /// A hold for who knows its secret or made it with their account; [`Refusal::UnknownHold`] for all others, and when
-    /// it has lapsed by `now_ms`.
+    /// Returns a hold to a caller who has its secret or placed it with their account.
     ///
     /// # Errors
-    /// As said, or when the storage failed.
+    /// [`Refusal::UnknownHold`] for other callers or if the hold has expired at `now_ms`;
+    /// [`Refusal::HoldOrdered`] if it has become an order. Also fails if storage fails.
     pub fn hold_for(
         &self,
         id: HoldId,
@@ -104,10 +106,11 @@ impl Selling {
         }
     }
 
-    /// The secret of a hold that an account made, or of the order by which it ended; none if there is neither.
+    /// Returns the secret of an account's hold, or of the order that it became. Returns `None` if there is
+    /// neither.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn secret_of(&self, id: HoldId, account: AccountId) -> Result<Option<Secret>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
@@ -118,7 +121,8 @@ impl Selling {
         Ok(order.map(|order| order.secret))
     }
 
-    /// Why a hold is not there for somebody: it was ordered, as far as they may know, or it has lapsed.
+    /// Returns the rejection for a missing hold. It reveals that the hold became an order only to callers who
+    /// may see that order.
     pub(super) fn gone(
         &self,
         id: HoldId,
@@ -133,10 +137,10 @@ impl Selling {
         Ok(order.filter(may).map_or(Refusal::UnknownHold, |order| Refusal::HoldOrdered { order: order.id }))
     }
 
-    /// Gives a hold's seats back.
+    /// Releases a hold's seats.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn release(&self, key: Option<Key>, hold: HoldId, secret: Secret) -> Result<(), NotDone> {
         let outcome = self.ask(key, Command::ReleaseHold { hold, secret }).await?;
         let Outcome::Done = outcome else { return Err(misplaced(&outcome)) };
@@ -144,10 +148,10 @@ impl Selling {
         Ok(())
     }
 
-    /// Lets a hold last longer, once; tells until when, in milliseconds since 1970.
+    /// Extends a hold, which is allowed once. Returns the new expiry time in Unix milliseconds.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn extend(&self, key: Option<Key>, hold: HoldId, secret: Secret) -> Result<u64, NotDone> {
         let outcome = self.ask(key, Command::ExtendHold { hold, secret }).await?;
         let Outcome::Extended { expires_at_ms } = outcome else { return Err(misplaced(&outcome)) };
@@ -156,7 +160,7 @@ impl Selling {
     }
 }
 
-/// How many places somebody asks for.
+/// Returns the number of seats in a selection.
 fn places_in(selection: &Selection) -> u32 {
     match selection {
         Selection::Seats(seats) => u32::try_from(seats.len()).unwrap_or(u32::MAX),

@@ -1,7 +1,8 @@
-//! What somebody booked as a guest joins their account, once they have proved the address that it was booked with.
+//! Links guest bookings to an account once it has verified the e-mail address used for them.
 //!
-//! It is looked for whenever their bookings are listed, where those are found who lost the page of a booking: by what was written to the
-//! address. So what they book later without signing in joins as well, and nothing has to be kept for it.
+//! This runs whenever the account's bookings are listed. Like lost-booking recovery, it finds the bookings
+//! through the messages sent to the address. Later guest bookings are therefore linked too, and no extra
+//! state is needed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,13 +17,13 @@ use marquee_state::partition::Partition;
 
 use super::Selling;
 
-/// How many bookings of an address are looked at, the latest first. Only an office has more.
+/// The maximum number of bookings checked per e-mail address, newest first. Only a business would have more.
 const GUEST_ORDERS_MAX: usize = 1_000;
-/// How long a list waits for it.
+/// How long listing the bookings waits for linking.
 const JOINING_MAX: Duration = Duration::from_secs(2);
 
 impl Selling {
-    /// Has an account's guest bookings join it. What does not now does when it is asked again.
+    /// Links an account's guest bookings to it. Any that fail are retried on the next call.
     pub(super) async fn join_guest_orders(&self, account: AccountId) {
         if !self.0.writes {
             return;
@@ -49,7 +50,7 @@ impl Selling {
         orders.retain(|order| !known.contains(order));
         let mut by_venue: BTreeMap<u32, Vec<OrderId>> = BTreeMap::new();
         for (order, _receipt) in context.orders(own, &orders).await? {
-            // Who was given a ticket was written about the order too.
+            // Recipients of a transferred ticket also have messages about the order, so check the buyer.
             if order.buyer.account.is_none() && is_at(&order.buyer, &email) {
                 by_venue.entry(order.id.partition()).or_default().push(order.id);
             }
@@ -61,7 +62,7 @@ impl Selling {
                 tracing::warn!(account = %id, %refusal, "guest bookings do not join their account");
                 continue;
             }
-            // The venue's outbox does the same, but who asks waits for the list.
+            // The venue's outbox also indexes these orders, but the caller needs them in the list now.
             for order in orders {
                 let command = accounts::Command::IndexOrder { account: id, order };
                 if let Err(refusal) = self.0.replica.accounts(None, command).await? {

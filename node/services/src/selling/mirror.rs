@@ -1,9 +1,10 @@
-//! Seats of performances that are sold at homes elsewhere, of groups that this node has no replica of.
+//! Mirrors the live seat status of performances in groups of which this node has no replica.
 //!
-//! However many people look at a performance here, its home tells this node once: the first of them makes a *relay*, which
-//! subscribes, keeps all seats as they are, and passes every change on. When the home goes, the relay follows the next
-//! one and asks for what happened since; if that is not known there, it takes all seats and tells what is different. So
-//! nobody who looks notices. While nobody can be reached, the seats stay as they were told last.
+//! This node subscribes once per performance, however many people are watching. The first watcher creates a
+//! *relay*, which subscribes to the leader, tracks all seats and forwards every change. After a leader
+//! change, the relay asks the new leader for the missed changes. If those are unavailable, it fetches a
+//! snapshot and forwards the difference, so watchers notice nothing. While no leader is reachable, the seats
+//! keep their last known status.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -28,14 +29,14 @@ use tokio_util::sync::CancellationToken;
 
 use super::live::{Base, Live, SeatWatch};
 
-/// How long a subscription may take to begin.
+/// The timeout for starting a subscription.
 const BEGIN_MAX: Duration = Duration::from_secs(5);
-/// How long to wait before the home is asked again; doubles up to the longest.
+/// The delay before resubscribing. It doubles up to `LONGEST_PAUSE`.
 const RETRY: Backoff = Backoff::exponential(Duration::from_millis(20), Duration::from_secs(1));
-/// How often it is looked whether anybody watches.
+/// The interval for checking whether there are still watchers.
 const LOOK: Duration = Duration::from_secs(15);
 
-/// See the module.
+/// Serves live seat updates for performances of which this node has no replica.
 pub struct Mirror {
     context: Arc<NodeContext>,
     /// The node's own group.
@@ -45,7 +46,7 @@ pub struct Mirror {
     stopping: CancellationToken,
 }
 
-/// One performance's seats as its home told them.
+/// One performance's seats, as last reported by its leader.
 struct Relay {
     performance: PerformanceId,
     known: watch::Sender<Known>,
@@ -53,30 +54,30 @@ struct Relay {
 
 #[derive(Default)]
 enum Known {
-    /// Nobody has told yet.
+    /// No report has arrived yet.
     #[default]
     NotYet,
-    /// They are so.
+    /// The last reported seats.
     Seats(Availability),
-    /// The home knows no such performance.
+    /// The leader has no such performance.
     Nothing,
 }
 
 impl Mirror {
-    /// Mirrors nothing yet.
+    /// Creates a mirror with no subscriptions.
     #[must_use]
     pub fn new(context: Arc<NodeContext>, here: GroupId, stopping: CancellationToken) -> Arc<Self> {
         let live = Live::new(&context.workers, None);
         Arc::new(Self { context, here, live, relays: Mutex::default(), stopping })
     }
 
-    /// How many homes tell this node of a performance's seats.
+    /// Returns the number of performances to which this node is subscribed.
     #[must_use]
     pub fn subscriptions(&self) -> usize {
         self.relays.lock().len()
     }
 
-    /// Watches a performance's seats; none if `max` watch seats already.
+    /// Watches a performance's seats. Returns `None` if there are already `max` seat watchers.
     pub fn watch_seats(self: &Arc<Self>, performance: PerformanceId, max: usize) -> Option<SeatWatch> {
         let watch = self.live.watch_seats(performance, max)?;
         let mut relays = self.relays.lock();
@@ -89,18 +90,18 @@ impl Mirror {
         Some(watch)
     }
 
-    /// The performance's sequence number, as its home told it last; none if there is no such performance.
+    /// Returns the performance's last reported sequence number, or `None` if it does not exist.
     ///
     /// # Errors
-    /// [`Failure::NotHome`] when its home cannot be reached.
+    /// [`Failure::NotHome`] if its leader is unreachable.
     pub async fn current(&self, performance: PerformanceId) -> Result<Option<u64>, Failure> {
         self.with(performance, |seats| seats.seq).await
     }
 
-    /// All seats for a watch to begin with; none if there is no such performance.
+    /// Returns the snapshot from which a watch starts, or `None` if the performance does not exist.
     ///
     /// # Errors
-    /// As [`current`](Self::current).
+    /// See [`current`](Self::current).
     pub async fn begin_watch(
         &self,
         performance: PerformanceId,
@@ -126,7 +127,7 @@ impl Mirror {
         }
     }
 
-    /// Subscribes again and again, for as long as somebody watches.
+    /// Stays subscribed, reconnecting as needed, for as long as there are watchers.
     async fn follow(self: Arc<Self>, relay: Arc<Relay>) {
         let performance = relay.performance;
         let mut delays = RETRY.delays();
@@ -158,7 +159,7 @@ impl Mirror {
         }
     }
 
-    /// Whether somebody watches; else the relay is forgotten.
+    /// Returns whether the relay has watchers, and removes it if not.
     fn is_wanted(&self, relay: &Relay) -> bool {
         let mut relays = self.relays.lock();
         let is_wanted = self.live.is_watched(relay.performance);
@@ -168,7 +169,7 @@ impl Mirror {
         is_wanted
     }
 
-    /// Takes what a home tells, until it ends or another is home; returns whether there was something.
+    /// Processes a subscription until it ends or the leader changes. Returns whether any update arrived.
     async fn read(&self, relay: &Relay, group: GroupId, mut news: Box<dyn FrameReceiver>) -> bool {
         let mut hints = self.context.home_client.changes();
         let mut places = self.context.views.changes();
@@ -205,7 +206,8 @@ impl Mirror {
         }
     }
 
-    /// Takes news in and tells who watches; false if they do not fit what is known.
+    /// Applies an update and forwards it to the watchers. Returns `false` if it is inconsistent with the
+    /// known state.
     fn take(&self, relay: &Relay, news: SeatNews) -> bool {
         let change = match news {
             SeatNews::All { seq, statuses, areas } => {
@@ -228,16 +230,16 @@ impl Mirror {
     }
 }
 
-/// What came of news.
+/// The effect of applying an update.
 #[derive(Debug, PartialEq, Eq)]
 enum Taken {
-    /// Nobody who watches has to hear of it.
+    /// There is nothing to forward.
     NoNews,
-    /// This changed, from this sequence number on.
+    /// A change to forward, which covers all sequence numbers from this one on.
     Changed(u64, SeatChange),
-    /// It is another map, or an earlier one.
+    /// The snapshot is of a different seat map or is older than the known state, so watchers must be reset.
     Other,
-    /// Something is missing before it, or it names what is not there. It was not taken.
+    /// The update was not applied, because an earlier one is missing or it refers to unknown seats.
     Gap,
 }
 
@@ -249,7 +251,7 @@ impl Relay {
         }
     }
 
-    /// All seats: what is different from before is the change.
+    /// Replaces the state with a snapshot and returns the difference.
     fn take_all(&self, now: Availability) -> Taken {
         let mut taken = Taken::NoNews;
         self.known.send_modify(|known| {
@@ -261,7 +263,7 @@ impl Relay {
         taken
     }
 
-    /// A change that comes after all that is known.
+    /// Applies a change that follows the known state without a gap.
     fn take_change(&self, first_seq: u64, change: SeatChange) -> Taken {
         let mut taken = Taken::Gap;
         self.known.send_modify(|known| {
@@ -289,13 +291,13 @@ impl Relay {
     }
 }
 
-/// What is different between two moments of a performance's seats.
+/// Returns the difference between two snapshots of a performance's seats.
 fn difference(performance: PerformanceId, before: &Availability, now: &Availability) -> Taken {
     let is_same_map = before.statuses.len() == now.statuses.len() && before.areas.len() == now.areas.len();
     if !is_same_map || now.seq < before.seq {
         return Taken::Other;
     }
-    // Both are bounded by the places of a hall.
+    // The hall's size bounds both counters, so they cannot overflow.
     let seats = (0..).zip(&now.statuses).zip(&before.statuses);
     let seats = seats.filter(|((_, now), before)| now != before).map(|((seat, now), _)| (seat, *now));
     let areas = (0..).zip(&now.areas).zip(&before.areas);

@@ -1,13 +1,15 @@
-//! Selling: seats as they are just now, holds, orders and tickets.
+//! Ticket sales: seat availability, holds, orders and tickets.
 //!
-//! The ledger decides everything about seats and money. This room knows who may ask it for what, brings together what
-//! the catalog and the ledger know, and tells those who wait: browsers that look at a seat map ([`live`]), and buyers
-//! whose payment is under way ([`Selling::settled`]).
+//! The ledger makes all decisions about seats and money. This module authorizes requests to it, combines
+//! catalog and ledger data, and notifies waiting clients: browsers with an open seat map ([`live`]) and
+//! buyers whose payment is in progress ([`Selling::settled`]).
 //!
-//! Reading order: [`hall`] (ids and labels of seats), [`live`], [`rights`], [`unpaid`] (who keeps too much), then the services
-//! [`holds`], [`orders`] and [`tickets`] with their [`codes`], `joining` (a guest's orders), and the organizer's [`books`].
+//! Reading order: [`hall`] (seat ids and labels), [`live`], [`rights`], [`unpaid`] (the unpaid-seat limit),
+//! then the services [`holds`], [`orders`] and [`tickets`] with their [`codes`], `joining` (linking guest
+//! orders), and the organizer's reports in [`books`].
 //!
-//! **Architecture invariant**: nothing here knows JSON or status codes, and nothing here says whether a seat is free.
+//! **Architecture invariant**: nothing here deals with JSON or HTTP status codes, and nothing here decides
+//! whether a seat is available.
 
 pub mod books;
 pub mod codes;
@@ -43,7 +45,7 @@ use marquee_state::levels;
 use marquee_state::partition::Partition;
 use unpaid::{TooMuchUnpaid, Unpaid};
 
-/// Sells. Cheap to clone.
+/// The sales service. Cheap to clone.
 #[derive(Clone)]
 pub struct Selling(Arc<Parts>);
 
@@ -53,30 +55,30 @@ struct Parts {
     halls: Halls,
     keys: Arc<TicketKeys>,
     gateway: GatewayKind,
-    /// Who sells.
+    /// The seller's name from the settings.
     seller: String,
-    /// Whether people are written to.
+    /// Whether e-mail is enabled.
     writes: bool,
     counts: Counts,
     unpaid: Arc<Unpaid>,
 }
 
-/// Why something was not done.
+/// The reason a sales operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum NotDone {
-    /// The ledger refused. Nothing changed.
+    /// The ledger rejected the command. Nothing changed.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// Who asks keeps too much already. The ledger was not asked.
+    /// The caller's network is over its unpaid-seat limit. No command was submitted.
     #[error(transparent)]
     TooMuchUnpaid(#[from] TooMuchUnpaid),
-    /// There is no answer.
+    /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
 impl NotDone {
-    /// Whether it may have been done nevertheless.
+    /// Returns whether the command may have been applied despite the error.
     const fn may_be_done(&self) -> bool {
         match self {
             Self::Refused(_) | Self::TooMuchUnpaid(_) => false,
@@ -96,33 +98,33 @@ impl NotDone {
     }
 }
 
-/// A performance with what the catalog knows around it.
+/// A performance with its event, venue and hall from the catalog.
 #[derive(Clone)]
 pub struct Showing {
-    /// The performance.
+    /// The performance itself.
     pub performance: Arc<Performance>,
-    /// What is shown.
+    /// The performance's event.
     pub event: Arc<Event>,
-    /// Where.
+    /// The performance's venue.
     pub venue: Arc<Venue>,
-    /// In which of its halls.
+    /// The performance's hall.
     pub hall: Arc<Hall>,
     /// The venue's time zone.
     pub zone: TimeZone,
 }
 
-/// A performance's seats at one moment.
+/// A consistent snapshot of a performance's seats.
 pub struct SeatsNow {
-    /// Its terms and counts.
+    /// The performance's terms and seat counts.
     pub performance: read::Performance,
-    /// Its seats.
+    /// The status of every seat and area.
     pub availability: Availability,
-    /// Where they stand and what is written on them.
+    /// The seats' positions and labels.
     pub map: Arc<HallMap>,
 }
 
 impl Selling {
-    /// Sells what `home` has. `live` and `unpaid` must be among the home's listeners.
+    /// Creates the sales service for `replica`. `live` and `unpaid` must be registered as its listeners.
     #[must_use]
     pub fn new(
         replica: Replica,
@@ -144,20 +146,21 @@ impl Selling {
         }))
     }
 
-    /// The language that an order has for its buyer, if this group writes to people: else none.
+    /// Returns the buyer's language to store on an order. It is empty if this group sends no e-mail.
     #[must_use]
     pub fn language(&self, tag: &str) -> String {
         let writes = self.0.writes && self.0.replica.group().level() >= levels::MESSAGES;
         if writes { tag.to_owned() } else { String::new() }
     }
 
-    /// Who sells, if this group keeps that with an order: else nobody.
+    /// Returns the seller's name to store on an order. It is empty if this group's feature level does not
+    /// support it.
     #[must_use]
     pub fn seller(&self) -> String {
         if self.0.replica.group().level() >= levels::SELLERS { self.0.seller.clone() } else { String::new() }
     }
 
-    /// The gateway that takes payments.
+    /// Returns the name of the configured payment gateway.
     #[must_use]
     pub fn gateway(&self) -> &'static str {
         match self.0.gateway {
@@ -166,37 +169,38 @@ impl Selling {
         }
     }
 
-    /// The most places that one hold can have.
+    /// Returns the maximum number of seats per hold.
     #[must_use]
     pub fn places_max(&self) -> u32 {
         self.0.replica.limits_now().places_per_hold_max
     }
 
-    /// The keys that sign tickets.
+    /// Returns the keys that sign ticket codes.
     #[must_use]
     pub fn keys(&self) -> &TicketKeys {
         &self.0.keys
     }
 
-    /// A performance as the catalog has it.
+    /// Returns a published performance from the catalog.
     #[must_use]
     pub fn performance(&self, id: PerformanceId) -> Option<Arc<Performance>> {
         self.0.replica.catalog_copy().read().performance(id).cloned()
     }
 
-    /// The same, published or not: for its owner, and for what was sold already, of whose publication this copy may not have heard.
+    /// Returns a performance, published or not. Use this for its owner and for existing sales, since this
+    /// node's catalog copy may not have the publication yet.
     #[must_use]
     pub fn performance_or_draft(&self, id: PerformanceId) -> Option<Arc<Performance>> {
         self.0.replica.catalog_copy().read().performance_or_draft(id).cloned()
     }
 
-    /// A public performance with what is around it.
+    /// Returns a published performance with its event, venue and hall.
     #[must_use]
     pub fn showing(&self, id: PerformanceId) -> Option<Showing> {
         self.showing_or_draft(id).filter(|showing| !showing.event.is_draft())
     }
 
-    /// The same, published or not: for its owner's eyes.
+    /// Like [`showing`](Self::showing), but includes drafts, which only their owner may see.
     #[must_use]
     pub fn showing_or_draft(&self, id: PerformanceId) -> Option<Showing> {
         let catalog = self.0.replica.catalog_copy().read();
@@ -210,19 +214,19 @@ impl Selling {
         })
     }
 
-    /// The seat map that a performance is sold by.
+    /// Returns the seat map version that a performance uses.
     ///
     /// # Errors
-    /// When the storage failed, or has no such map.
+    /// If storage fails or the map is missing.
     pub fn map_of(&self, performance: &Performance) -> Result<Arc<HallMap>, Failure> {
         let (hall, version) = (performance.hall, performance.seat_map_version);
         self.0.halls.get(hall, version, || self.0.replica.seat_map(hall, version))
     }
 
-    /// A performance's seats, all read at one moment.
+    /// Returns a consistent snapshot of a performance's seats.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn seats_now(&self, id: PerformanceId) -> Result<Option<SeatsNow>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
@@ -233,19 +237,20 @@ impl Selling {
         Ok(Some(SeatsNow { performance, availability, map }))
     }
 
-    /// A performance as it is sold just now.
+    /// Returns a performance's current terms and seat counts from the ledger.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn sold(&self, id: PerformanceId) -> Result<Option<read::Performance>, Failure> {
         Ok(self.0.replica.snapshot()?.ledger()?.performance(id)?)
     }
 
-    /// What is free of performances, in the order asked for: from this node's replica of their group, or else as their
-    /// home told last. The ledger's headers have the counts: no seat is read.
+    /// Returns the available seat counts of performances, in the given order. They come from this node's
+    /// replica of the group, or else from the leader's last report. The ledger stores the counts, so no seats
+    /// are read.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn free(&self, ids: &[PerformanceId]) -> Result<Vec<Option<Free>>, Failure> {
         let mut snapshots: BTreeMap<GroupId, Option<Snapshot>> = BTreeMap::new();
         let context = self.0.replica.context();
@@ -267,10 +272,10 @@ impl Selling {
         Ok(all)
     }
 
-    /// Those of these performances in which nothing is free.
+    /// Returns those of the performances that have no available seats.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn full(
         &self,
         ids: impl IntoIterator<Item = PerformanceId>,
@@ -284,22 +289,22 @@ impl Selling {
             .collect())
     }
 
-    /// Watches a performance's seats; none if `max` watch seats already.
+    /// Watches a performance's seats. Returns `None` if there are already `max` seat watchers.
     pub fn watch_seats(&self, id: PerformanceId, max: usize) -> Option<SeatWatch> {
         self.0.live.watch_seats(id, max)
     }
 
-    /// All seats for a watch to begin with; none if there is no such performance.
+    /// Returns the snapshot from which a watch starts, or `None` if the performance does not exist.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub async fn begin_watch(
         &self,
         id: PerformanceId,
         watch: &mut SeatWatch,
     ) -> Result<Option<Arc<Base>>, Failure> {
         let replica = self.0.replica.clone();
-        // A stadium takes milliseconds to read.
+        // Reading a stadium's seats takes milliseconds, so use a blocking thread.
         let read = async || {
             let read = move || Ok::<_, Failure>(replica.snapshot()?.ledger()?.availability(id)?);
             tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
@@ -307,13 +312,13 @@ impl Selling {
         watch.begin(read).await
     }
 
-    /// Asks the ledger for something.
+    /// Submits a command to the ledger and returns its outcome.
     async fn ask(&self, key: Option<Key>, command: Command) -> Result<Outcome, NotDone> {
         Ok(self.0.replica.ledger(Request { key, command }).await?.result?)
     }
 }
 
-/// What is free of a performance, by its counts.
+/// Computes a performance's availability from its seat and area counts.
 #[must_use]
 pub fn free_of(sold: &read::Performance) -> Free {
     let sum = |count: fn(&read::AreaCounts) -> u32| {
@@ -328,7 +333,7 @@ pub fn free_of(sold: &read::Performance) -> Free {
     }
 }
 
-/// What an outcome means that does not fit its command: a mistake in the program.
+/// Returns the error for an outcome that does not match its command, which is a bug.
 pub(crate) fn misplaced(outcome: &impl std::fmt::Debug) -> NotDone {
     let what = format!("an outcome of another command: {outcome:?}");
     Failure::Broken(marquee_ledger::Broken::Contradiction { what }).into()

@@ -1,4 +1,4 @@
-//! Orders: bought, waited for, looked at, cancelled, refunded.
+//! Orders: placing, waiting for payment, reading, canceling and refunding.
 
 use std::time::Duration;
 
@@ -18,24 +18,24 @@ use tokio::time::Instant;
 use super::unpaid::{Network, is_paid};
 use super::{NotDone, Selling, misplaced};
 
-/// An order with the proof of how it stands.
+/// An order with the receipt that proves its current state.
 #[derive(Debug, Clone)]
 pub struct Proved {
-    /// The order.
+    /// The order itself.
     pub order: Order,
-    /// The journal's link of the entry that changed it last.
+    /// The journal's hash chain link for the entry that last changed the order.
     pub receipt: Option<ChainLink>,
 }
 
 impl Selling {
-    /// Orders what a hold keeps. The payment is under way when this returns.
+    /// Places an order for a hold's seats. The payment is in progress when this returns.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn order(&self, key: Option<Key>, request: OrderRequest) -> Result<OrderId, NotDone> {
         let (hold, secret) = (request.hold, request.secret);
         let outcome = match self.ask(key, Command::PlaceOrder(request)).await {
-            // Who asks again with another key hears what became of the first time.
+            // A retry with a different idempotency key learns whether the first attempt created an order.
             Err(NotDone::Refused(Refusal::UnknownHold)) => {
                 return Err(self.gone(hold, Some(secret), None)?.into());
             }
@@ -49,10 +49,11 @@ impl Selling {
         Ok(order)
     }
 
-    /// Holds and orders in one step. The places count for the network that they are asked for `from`, unless that is exempt.
+    /// Holds seats and places the order in one step. The seats count toward the unpaid-seat limit of the
+    /// client's network; `from` is `None` for exempt clients.
     ///
     /// # Errors
-    /// When the network keeps too much, or the ledger refuses or does not answer.
+    /// If the network is over its limit, or the ledger rejects the command or does not respond.
     pub async fn buy(
         &self,
         from: Option<Network>,
@@ -73,13 +74,13 @@ impl Selling {
         Ok(order)
     }
 
-    /// Until when an order that is placed now is kept, at the least.
+    /// Returns the earliest time at which an order placed now could expire unpaid.
     fn pay_until(&self, performance: PerformanceId) -> u64 {
         let payment_ms = self.performance(performance).map_or(0, |known| known.sale.pace.payment_ms);
         self.0.replica.now_ms().saturating_add(payment_ms)
     }
 
-    /// An order may have been paid before its places were known by its id.
+    /// Stops counting an order's seats if it was paid before the unpaid-seat limiter learned its id.
     fn look_whether_paid(&self, id: OrderId) -> Result<(), Failure> {
         let order = self.0.replica.snapshot()?.ledger()?.order(id)?;
         if order.is_some_and(|order| is_paid(order.status)) {
@@ -88,15 +89,15 @@ impl Selling {
         Ok(())
     }
 
-    /// The order, once nothing more is to be waited for: it is paid, it will not be, or its buyer must do something
-    /// first; or as it is when `wait` is over.
+    /// Waits until the order's payment succeeds, fails or needs action from the buyer, and returns the order.
+    /// After `wait`, returns its current state.
     ///
     /// # Errors
-    /// When the storage failed, or the order's venue moves.
+    /// If storage fails or the order's venue is moving to another group.
     pub async fn settled(&self, id: OrderId, wait: Duration) -> Result<Option<Proved>, Failure> {
         let deadline = Instant::now() + wait;
         loop {
-            // Watched before it is read: a change after the reading is not missed.
+            // Watch before reading, so that no later change is missed.
             let watch = self.0.live.watch_order(id);
             match self.read(id, |order| !is_under_way(order))? {
                 Some((_order, false)) => {}
@@ -109,19 +110,19 @@ impl Selling {
         }
     }
 
-    /// An order as it is, with its proof, read at one moment.
+    /// Returns an order and its receipt from one snapshot.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn proved(&self, id: OrderId) -> Result<Option<Proved>, Failure> {
         Ok(self.read(id, |_order| true)?.map(|(proved, _proof)| proved))
     }
 
-    /// An order, and whether its proof was wanted and read too.
+    /// Reads an order, and its receipt if `wants` returns true. Also returns that result.
     fn read(&self, id: OrderId, wants: impl Fn(&Order) -> bool) -> Result<Option<(Proved, bool)>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
-        // An order of a venue on the move may have changed elsewhere already.
+        // If the venue is moving, the order may already have changed in the new group.
         if !ledger.standing(id.partition())?.sells() {
             return Err(Failure::Moved { group: self.0.replica.id() });
         }
@@ -131,11 +132,11 @@ impl Selling {
         Ok(Some((Proved { order, receipt }, wanted)))
     }
 
-    /// At most `limit` orders of an account, the latest first; those before `before`, if that is given. Each comes from
-    /// its own home.
+    /// Returns up to `limit` of an account's orders before the cursor `before`, newest first. Each is read
+    /// from the group that owns it.
     ///
     /// # Errors
-    /// When a home does not answer.
+    /// If a group does not respond.
     pub async fn orders_of(
         &self,
         account: AccountId,
@@ -147,21 +148,21 @@ impl Selling {
         Ok(orders.into_iter().map(|(order, receipt)| Proved { order, receipt }).collect())
     }
 
-    /// The order that a booking number names.
+    /// Returns the id of the order with a booking number.
     ///
     /// # Errors
-    /// When the venue's home does not answer.
+    /// If the venue's group does not respond.
     pub async fn numbered(&self, number: BookingNumber) -> Result<Option<OrderId>, Failure> {
         let replica = &self.0.replica;
         let asked = OrderNumbered { venue: number.venue, number: number.to_string() };
         Ok(replica.context().query_venue(replica.id(), number.venue, &asked).await?.into_iter().next())
     }
 
-    /// Who buys for an account that says no other address: the account's own, under its person's name unless another is
-    /// said.
+    /// Returns the default buyer details for an account: its e-mail address, and `name` or else the account's
+    /// name.
     ///
     /// # Errors
-    /// When the account's home does not answer.
+    /// If the account's group does not respond.
     pub async fn buyer_of(&self, account: AccountId, name: Option<String>) -> Result<Buyer, Failure> {
         let replica = &self.0.replica;
         let known = replica.context().account(replica.id(), account).await?;
@@ -171,10 +172,10 @@ impl Selling {
         Ok(Buyer { account: Some(account), email, name: name.unwrap_or(own_name), language: String::new() })
     }
 
-    /// Cancels tickets of an order; all that are valid if none is named.
+    /// Cancels tickets of an order, or all valid ones if `tickets` is empty.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn cancel(
         &self,
         key: Option<Key>,
@@ -195,20 +196,20 @@ impl Selling {
         Ok(())
     }
 
-    /// Notes that an order's buyer comes although the start was moved.
+    /// Records that an order's buyer will attend a rescheduled performance.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn note_coming(&self, order: OrderId) -> Result<(), NotDone> {
         let outcome = self.ask(None, Command::NoteComing { order }).await?;
         let Outcome::Treated { .. } = outcome else { return Err(misplaced(&outcome)) };
         Ok(())
     }
 
-    /// Gives an order another name or address, and has its buyer written the tickets.
+    /// Changes an order's buyer name or e-mail address, and e-mails the tickets to the buyer.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn change_buyer(&self, key: Option<Key>, change: BuyerChange) -> Result<(), NotDone> {
         tracing::info!(order = %change.order, by = ?change.by, "an order gets another name or address");
         let outcome = self.ask(key, Command::ChangeBuyer(change)).await?;
@@ -216,10 +217,10 @@ impl Selling {
         Ok(())
     }
 
-    /// Pays money back while the tickets stay valid; everything that can be if no amount is named.
+    /// Refunds money without canceling tickets. `amount` defaults to the full refundable amount.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn refund(
         &self,
         key: Option<Key>,
@@ -236,8 +237,8 @@ impl Selling {
 }
 
 impl Selling {
-    /// Who does something to an order that they did not place, as far as the venue's group can keep that; the log of the node has it
-    /// in any case.
+    /// Logs the account that acts on someone else's order. Returns it for the ledger if the group's feature
+    /// level can record it.
     fn told_to_the_ledger(&self, order: OrderId, by: Option<AccountId>) -> Option<AccountId> {
         let by = by?;
         tracing::info!(%order, %by, "tickets or money of somebody else's order are given back");
@@ -245,7 +246,7 @@ impl Selling {
     }
 }
 
-/// Whether it is worth waiting for the order's payment.
+/// Returns whether the order's payment is pending and needs no action from the buyer.
 fn is_under_way(order: &Order) -> bool {
     match order.status {
         OrderStatus::AwaitingPayment => match order.payment {
@@ -263,7 +264,7 @@ fn is_under_way(order: &Order) -> bool {
     }
 }
 
-/// What the buyer would get back for cancelling every valid ticket at `now_ms`, in minor units.
+/// Returns the refund for canceling every valid ticket at `now_ms`, in minor units.
 #[must_use]
 pub fn refund_if_cancelled(order: &Order, now_ms: u64) -> i64 {
     if order.status != OrderStatus::Booked || now_ms >= order.cancel_until_ms {

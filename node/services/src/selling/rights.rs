@@ -1,4 +1,4 @@
-//! Who may see and change an order, and who a ticket.
+//! Authorization for viewing and changing orders and tickets.
 
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::{Gift, Ticket, TicketStatus};
@@ -7,30 +7,31 @@ use marquee_state::accounts::{Claims, Role, Roles};
 
 use super::Selling;
 
-/// Who asks, and with which proof.
+/// The caller's credentials.
 #[derive(Debug, Clone, Copy)]
 pub struct Asker {
-    /// Their account and what it may do.
+    /// The caller's account and roles, if signed in.
     pub account: Option<(AccountId, Roles)>,
-    /// A guest's token of an order.
+    /// A guest's access token for an order.
     pub token: Option<Secret>,
-    /// A token of one ticket: of a guest who has it, or the one by which it is offered.
+    /// The access token for one ticket: a guest holder's token or a transfer invitation.
     pub ticket_token: Option<Secret>,
 }
 
-/// What somebody is to an order.
+/// The caller's role with respect to an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Standing {
-    /// Who bought it.
+    /// The order's buyer.
     Buyer,
-    /// Who sells it: the event's organizer, or an operator.
+    /// The event's organizer, or an operator.
     Seller,
-    /// Who helps both.
+    /// Support staff.
     Support,
 }
 
 impl Standing {
-    /// Whether they decide for the seller: give money back whatever was agreed.
+    /// Returns whether this role may act for the seller, for example to refund regardless of the refund
+    /// policy.
     #[must_use]
     pub const fn may_act_for_seller(self) -> bool {
         match self {
@@ -40,19 +41,20 @@ impl Standing {
     }
 }
 
-/// What somebody is to a ticket.
+/// The caller's role with respect to a ticket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Hand {
-    /// Who has it, or offers it to somebody else: who accepted it last, or else who bought it.
+    /// The current holder, even during a pending transfer: the last person to accept the ticket, or else the
+    /// buyer.
     Holder,
-    /// Who has the link by which it is offered.
+    /// The recipient of a pending transfer, who has its link.
     Invited,
-    /// Who has nothing to do with it but by its order. Such a buyer gave it away.
+    /// Someone with a role on the order only. A buyer in this role has transferred the ticket.
     Of(Standing),
 }
 
 impl Hand {
-    /// Whether they may offer it to somebody else, and take that back.
+    /// Returns whether this role may start or cancel a transfer.
     #[must_use]
     pub const fn may_pass_on(self) -> bool {
         match self {
@@ -61,7 +63,7 @@ impl Hand {
         }
     }
 
-    /// Whether they see the addresses of others who have to do with it.
+    /// Returns whether this role may see the e-mail addresses of the ticket's other parties.
     #[must_use]
     pub const fn sees_addresses(self) -> bool {
         match self {
@@ -72,7 +74,7 @@ impl Hand {
 }
 
 impl Asker {
-    /// Somebody with an account.
+    /// Returns the credentials of a signed-in caller.
     #[must_use]
     pub const fn signed(claims: &Claims) -> Self {
         Self { account: Some((claims.account, claims.roles)), token: None, ticket_token: None }
@@ -84,10 +86,10 @@ impl Asker {
 }
 
 impl Selling {
-    /// What who asks is to an order; none if they may not even know of it.
+    /// Returns the caller's role on an order, or `None` if they may not know that it exists.
     #[must_use]
     pub fn standing(&self, order: &Order, asker: &Asker) -> Option<Standing> {
-        // What a guest booked is still found by its link when it has joined an account.
+        // A guest's link keeps working after the order is linked to an account.
         if asker.token == Some(order.secret) || asker.is_account(order.buyer.account) {
             return Some(Standing::Buyer);
         }
@@ -105,7 +107,7 @@ impl Selling {
         roles.contains(Role::Support).then_some(Standing::Support)
     }
 
-    /// What who asks is to a ticket of an order; none if they may not even know of it.
+    /// Returns the caller's role on a ticket, or `None` if they may not know that it exists.
     #[must_use]
     pub fn hand(&self, order: &Order, index: u8, asker: &Asker) -> Option<Hand> {
         let ticket = order.tickets.get(usize::from(index))?;
@@ -116,15 +118,15 @@ impl Selling {
         if is_invited {
             return Some(Hand::Invited);
         }
-        // An operator does for tickets what support does.
+        // For tickets, an operator has the same rights as support staff.
         let is_operator = asker.account.is_some_and(|(_account, roles)| roles.contains(Role::Operator));
         self.standing(order, asker).map(|standing| {
             Hand::Of(if is_operator && standing == Standing::Seller { Standing::Support } else { standing })
         })
     }
 
-    /// Whether who asks may see a ticket's code and come with it. What was not given away, seller and support print too;
-    /// what was is its holder's alone; and while a ticket is on offer, or its payment disputed, its code is nobody's.
+    /// Returns whether the caller may see a ticket's code. The seller and support staff may too, unless the
+    /// ticket was transferred. Nobody may during a pending transfer or a payment dispute.
     pub(super) fn may_bear(&self, order: &Order, ticket: &Ticket, asker: &Asker) -> bool {
         if ticket.status != TicketStatus::Valid || ticket.offered.is_some() || order.is_blocked() {
             return false;
@@ -144,8 +146,8 @@ fn is_holder(order: &Order, ticket: &Ticket, asker: &Asker) -> bool {
     }
 }
 
-/// What proves that a ticket was offered to somebody; none if it is not on offer. It is made of what only who offers it
-/// knows, and of the ticket's serial, so that it is spent with the offer.
+/// Returns the token for accepting a pending transfer, or `None` if there is none. It is derived from the
+/// sender's secret and the ticket's serial, so it is valid only for this transfer.
 #[must_use]
 pub fn invitation(order: &Order, index: u8) -> Option<Secret> {
     let ticket = order.tickets.get(usize::from(index))?;

@@ -1,28 +1,29 @@
-//! Which rows are tables.
+//! Detects which rows are tables.
 //!
-//! A table is sold like a row, and a seat map keeps single seats only. So a table is known by its label or by how its chairs
-//! stand, which also holds for halls that were imported or written down seat by seat.
+//! A table is sold like a row, and seat maps store only individual seats. A table is therefore recognized by
+//! its label or by the arrangement of its chairs, which also works for halls that were imported or entered
+//! seat by seat.
 
-/// What a table's label may begin with. Readers get the word of their own language instead.
+/// The words with which a table's label may start. They are displayed in the reader's language.
 const WORDS: [&str; 5] = ["table", "tisch", "mesa", "tavolo", "tafel"];
-/// By how much the lengths in a ring of chairs may differ.
+/// The maximum ratio between distances in a ring of chairs.
 const TOLERANCE: f64 = 1.1;
-/// Chairs that are nearer than this to their middle leave no room for a table; in hundredths of a seat's width.
+/// The minimum radius that leaves room for a table, in hundredths of a seat's width.
 const RADIUS_MIN: f64 = 80.0;
 
-/// Whether the row with this label, whose seats stand at these places, is a table.
+/// Returns whether a row is a table, given its label and its seats' coordinates.
 pub(super) fn is_table(label: &str, x: &[u32], y: &[u32]) -> bool {
     number(label) != label || is_ring(x, y)
 }
 
-/// `1` of `Table 1`; the whole label if it has no such word.
+/// Returns `1` for `Table 1`, or the whole label if it does not start with a word for table.
 pub(super) fn number(label: &str) -> &str {
     let (word, rest) = label.split_at(label.find(|letter: char| !letter.is_alphabetic()).unwrap_or(0));
     let rest = rest.trim_start_matches([' ', '-', '#']);
     if !rest.is_empty() && WORDS.iter().any(|known| known.eq_ignore_ascii_case(word)) { rest } else { label }
 }
 
-/// Whether chairs stand evenly all around a middle. A longer ring is a row around an arena.
+/// Returns whether 3 to 24 chairs are evenly spaced around a center. A larger ring is a row around an arena.
 fn is_ring(x: &[u32], y: &[u32]) -> bool {
     let count = x.len();
     if !(3..=24).contains(&count) {

@@ -1,4 +1,4 @@
-//! Tickets: their codes, and passing them on.
+//! Ticket codes and transfers.
 
 use marquee_cluster::admission::may_have;
 use marquee_cluster::replica::Failure;
@@ -12,12 +12,12 @@ use super::orders::Proved;
 use super::rights::Asker;
 use super::{NotDone, Selling, misplaced};
 
-/// How many orders of an account are read at a time.
+/// The batch size for reading an account's orders.
 const ORDERS: usize = 100;
 
 impl Selling {
-    /// The code of an order's ticket, for who may come with it; none for everyone else, and none if the ticket does not
-    /// admit. This is the only way to a code.
+    /// Returns a ticket's code if the ticket is valid and the caller may use it. This is the only way to
+    /// obtain a code.
     #[must_use]
     pub fn code(&self, order: &Order, index: u8, performance: &Performance, asker: &Asker) -> Option<String> {
         let ticket = order.tickets.get(usize::from(index))?;
@@ -35,18 +35,18 @@ impl Selling {
         }))
     }
 
-    /// Offers a ticket to somebody else: its code until then admits nobody any more.
+    /// Starts transferring a ticket to someone else. Its current code becomes invalid.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn transfer(&self, key: Option<Key>, ticket: TicketId, to: Buyer) -> Result<(), NotDone> {
         self.passed(key, Command::TransferTicket { ticket, to }).await
     }
 
-    /// Takes a ticket that was offered with this serial; `secret` proves a guest's right to it from then on.
+    /// Accepts the transfer of a ticket with this serial. `secret` becomes a guest holder's access token.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn accept(
         &self,
         key: Option<Key>,
@@ -57,10 +57,10 @@ impl Selling {
         self.passed(key, Command::AcceptTicket { ticket, serial, holder, secret }).await
     }
 
-    /// Takes an offer back.
+    /// Cancels a pending transfer.
     ///
     /// # Errors
-    /// When the ledger refuses or does not answer.
+    /// If the ledger rejects the command or does not respond.
     pub async fn call_back(&self, key: Option<Key>, ticket: TicketId) -> Result<(), NotDone> {
         self.passed(key, Command::CallBackTicket { ticket }).await
     }
@@ -71,11 +71,11 @@ impl Selling {
         Ok(())
     }
 
-    /// At most `limit` orders of which somebody else gave an account tickets, the latest first; those before `before`, if
-    /// that is given.
+    /// Returns up to `limit` orders with tickets transferred to an account, before the cursor `before`,
+    /// newest first.
     ///
     /// # Errors
-    /// When a home does not answer.
+    /// If a group does not respond.
     pub async fn given_to(
         &self,
         account: AccountId,
@@ -85,10 +85,10 @@ impl Selling {
         self.orders_that(account, before, limit, |order| given(order, account).next().is_some()).await
     }
 
-    /// At most `limit` orders that an account placed, the latest first; those before `before`, if that is given.
+    /// Returns up to `limit` orders that an account placed, before the cursor `before`, newest first.
     ///
     /// # Errors
-    /// When a home does not answer.
+    /// If a group does not respond.
     pub async fn bought_by(
         &self,
         account: AccountId,
@@ -98,11 +98,11 @@ impl Selling {
         self.orders_that(account, before, limit, |order| order.buyer.account == Some(account)).await
     }
 
-    /// At most `limit` orders that an account placed, or of which it was given tickets, the latest first; those before
-    /// `before`, if that is given.
+    /// Returns up to `limit` orders that an account placed or received tickets from, before the cursor
+    /// `before`, newest first.
     ///
     /// # Errors
-    /// When a home does not answer.
+    /// If a group does not respond.
     pub async fn concerning(
         &self,
         account: AccountId,
@@ -114,7 +114,8 @@ impl Selling {
         self.orders_that(account, before, limit, wanted).await
     }
 
-    /// Among an account's orders are those in which it only has, or had, a ticket. What it booked as a guest joins them first.
+    /// Filters an account's order index, which also lists orders in which it only holds or held a ticket.
+    /// Links guest bookings before the first page.
     async fn orders_that(
         &self,
         account: AccountId,
@@ -140,9 +141,9 @@ impl Selling {
     }
 }
 
-/// The tickets of an order that somebody else gave an account, by index.
+/// Returns the indexes of an order's tickets that were transferred to `account`.
 pub fn given(order: &Order, account: AccountId) -> impl Iterator<Item = u8> {
-    // An order has at most 200 tickets.
+    // An order has at most 200 tickets, so the cast cannot truncate.
     order
         .tickets_of(account)
         .filter(|(_index, ticket)| ticket.gift.is_some())

@@ -1,14 +1,15 @@
-//! Places that are kept and not paid, by the network that asked for them.
+//! Limits the unpaid seats per client network, to prevent seat hoarding.
 //!
-//! The ledger counts holds and tickets by customer, and a customer costs nothing: who sends no cookie is a new one each time.
-//! A network costs something. So the home lets nobody's network keep more than a part of a hall unpaid.
+//! The ledger limits holds and tickets per customer, but a client without cookies is a new customer every
+//! time. IP addresses are harder to obtain, so the leader also limits the share of a hall that one network
+//! may hold unpaid.
 //!
-//! A place counts from the moment it is asked for. Once it is paid it counts no more. When it lapses or is given back, it
-//! counts on for twice as long as it was kept: whoever gives back and takes anew, or waits for the lapse, has what they may
-//! keep for a third of the time.
+//! A seat counts from when it is requested until it is paid. If it expires or is released, it keeps counting
+//! for twice the time it was held. A client that repeatedly releases and retakes seats, or lets them expire,
+//! can therefore hold its allowance only a third of the time.
 //!
-//! This is a gate before the ledger and no rule of it: nothing of it is in the log, and a new home begins to count anew. When
-//! more is kept unpaid than the book has room for, what would stop counting first is forgotten.
+//! This check runs before the ledger and is not one of its rules. Nothing is replicated, and a new leader
+//! starts from zero. If the table is full, the entries that would stop counting soonest are evicted.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
@@ -19,26 +20,28 @@ use marquee_ledger::{Change, Key, OrderId, PerformanceId};
 use marquee_state::machine::Listener;
 use parking_lot::Mutex;
 
-/// A network may keep one of so many places of a hall, however small the setting is: in a large hall many buyers may share an
-/// address.
+/// A network may always hold 1/`SHARE` of a hall, whatever the setting, because many buyers of a large event
+/// may share an IP address.
 const SHARE: u32 = 50;
-/// So many may be kept in a hall that is too small for what the setting allows; in others at most half.
+/// A network may hold at most half of a hall, but this cap is never lower than `SMALL_HALL` seats.
 const SMALL_HALL: u32 = 10;
-/// Providers give a home or an office up to a /48 of IPv6: it may keep so many times what one of its /64 may.
+/// The allowance of an IPv6 /48 as a multiple of that of a /64. Providers assign up to a /48 to one household
+/// or office.
 const SITE: u32 = 4;
-/// How much longer than it was kept a place counts that was not paid.
+/// How long an unpaid seat keeps counting after its release, as a multiple of the time it was held.
 const COUNTS_ON: u64 = 2;
-/// How many holds and orders the book has; about 300 bytes each.
+/// The maximum number of tracked holds and orders, at about 300 bytes each.
 const GRANTS_MAX: usize = 1 << 16;
-/// From so many on it is looked through for what counts no more, each time that it has doubled.
+/// The table size at which sweeping for expired entries starts. It is repeated whenever the table has
+/// doubled.
 const SWEPT_FROM: usize = 1 << 10;
 
-/// The network that an address belongs to, as far as one customer may have all of it: an address of IPv4, a /64 of IPv6.
+/// The network that a single client is assumed to control: one IPv4 address or an IPv6 /64.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Network(u128);
 
 impl Network {
-    /// The network of an address.
+    /// Returns the network of an IP address.
     #[must_use]
     pub fn of(address: IpAddr) -> Self {
         match address.to_canonical() {
@@ -47,13 +50,14 @@ impl Network {
         }
     }
 
-    /// Tells it from all others.
+    /// Returns bytes that uniquely identify the network.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 16] {
         self.0.to_be_bytes()
     }
 
-    /// The first and the last network of the /48 around it, which one customer may have all of; none for IPv4.
+    /// Returns the first and last /64 of the enclosing /48, which one client may control entirely. Returns
+    /// `None` for IPv4.
     #[must_use]
     pub fn site(self) -> Option<(Self, Self)> {
         let rest = (1u128 << 80) - 1;
@@ -61,39 +65,39 @@ impl Network {
     }
 }
 
-/// Too much is kept and not paid.
+/// The client's network has reached its unpaid-seat limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("at most {max} places of this performance can be kept by one network without being paid")]
 pub struct TooMuchUnpaid {
-    /// How many places may be.
+    /// The limit, in seats.
     pub max: u32,
-    /// When enough of them count no more, at the latest.
+    /// The longest wait until enough seats stop counting.
     pub wait: Duration,
 }
 
-/// What somebody asks for.
+/// A request for seats.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wish {
     pub(super) network: Network,
     pub(super) performance: PerformanceId,
-    /// How many people the hall admits.
+    /// The hall's capacity.
     pub(super) capacity: u32,
     pub(super) places: u32,
-    /// Until when the places are kept, if nothing else is heard of them.
+    /// The hold's expiry time, unless it is later extended or released.
     pub(super) until_ms: u64,
 }
 
-/// A wish that counts, until the ledger has answered.
+/// A counted request that is waiting for the ledger's response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Asked {
     wish: Wish,
     since_ms: u64,
-    /// The name that it has from the beginning.
+    /// The request's initial identifier: its idempotency key or a counter value.
     name: u128,
     is_repetition: bool,
 }
 
-/// See the module.
+/// The limiter of unpaid seats per network and performance.
 pub struct Unpaid {
     places_per_address: u32,
     book: Mutex<Book>,
@@ -102,13 +106,13 @@ pub struct Unpaid {
 #[derive(Default)]
 struct Book {
     grants: BTreeMap<Entry, Grant>,
-    /// Holds, orders and the keys of requests, each with its grant.
+    /// Maps hold ids, order ids and request identifiers to their grants.
     names: HashMap<u128, Entry>,
     counter: u64,
     swept_len: usize,
 }
 
-/// Where a grant stands: those of a network that stop counting first come first.
+/// A grant's sort key. Within a performance and network, the grants that stop counting soonest come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     performance: PerformanceId,
@@ -121,20 +125,20 @@ struct Grant {
     places: u32,
     since_ms: u64,
     until_ms: u64,
-    /// By its request, its hold and its order; 0 for none.
+    /// The identifiers of the request, the hold and the order; 0 if absent.
     names: [u128; 3],
 }
 
 impl Unpaid {
-    /// Nothing is kept. A network may keep `places_per_address` places of a performance, or more in a large hall; 0 for as many
-    /// as it likes.
+    /// Creates an empty limiter. A network may hold `places_per_address` unpaid seats per performance, or
+    /// more in a large hall. 0 disables the limit.
     #[must_use]
     pub fn new(places_per_address: u32) -> Self {
         Self { places_per_address, book: Mutex::default() }
     }
 
-    /// Counts what somebody asks for; none if nothing is counted. Who has nothing may ask for as much as the ledger allows, and
-    /// a repetition of a request for what it was answered.
+    /// Counts a request, or returns `None` if the limit is disabled. A network with no unpaid seats is
+    /// limited only by the ledger, and a retry is always allowed.
     pub(super) fn ask(
         &self,
         wish: Wish,
@@ -146,7 +150,7 @@ impl Unpaid {
         }
         let mut book = self.book.lock();
         book.counter += 1;
-        // Ids and hashes are never as small as the counter.
+        // Ids and key hashes are never as small as the counter, so they cannot collide with it.
         let name = key.map_or_else(|| book.counter.into(), |key| key.id);
         let is_repetition = book.names.contains_key(&name);
         let asked = Asked { wish, since_ms: now_ms, name, is_repetition };
@@ -162,13 +166,13 @@ impl Unpaid {
         Ok(Some(asked))
     }
 
-    /// How many places a network may keep, or so many of them together.
+    /// Returns the combined seat limit for a range that counts as `networks` networks.
     fn allowance(&self, capacity: u32, networks: u32) -> u32 {
         let few = self.places_per_address.saturating_mul(networks).min((capacity / 2).max(SMALL_HALL));
         few.max((capacity / SHARE).saturating_mul(networks))
     }
 
-    /// Nothing came of it. What another request with its key was granted counts on.
+    /// Stops counting a rejected request. Seats granted to another request with the same key keep counting.
     pub(super) fn refused(&self, asked: &Asked) {
         let mut book = self.book.lock();
         let grant = book.names.get(&asked.name).and_then(|entry| book.grants.get(entry));
@@ -177,40 +181,40 @@ impl Unpaid {
         }
     }
 
-    /// A hold came of it, or an order that is to be paid, and keeps the places until then.
+    /// Records that a request resulted in the hold or unpaid order `id`, which expires at `until_ms`.
     pub(super) fn granted(&self, asked: &Asked, id: u128, until_ms: u64, now_ms: u64) {
         let mut book = self.book.lock();
         if !book.names.contains_key(&asked.name) {
-            // The request came twice, and the first time was refused.
+            // This is a retry whose first attempt was rejected and removed.
             book.add(asked, [asked.name, 0, 0], now_ms);
         }
         book.rename(asked.name, 1, id);
         book.keep(asked.name, |before| before.max(until_ms));
     }
 
-    /// Which performance a hold is for that counts.
+    /// Returns the performance of a tracked hold.
     pub(super) fn performance_of(&self, hold: u128) -> Option<PerformanceId> {
         self.book.lock().names.get(&hold).map(|entry| entry.performance)
     }
 
-    /// A hold is kept until then.
+    /// Records that a hold was extended to `until_ms`.
     pub(super) fn prolonged(&self, hold: u128, until_ms: u64) {
         self.book.lock().keep(hold, |_before| until_ms);
     }
 
-    /// A hold was ordered, and is kept until then at least.
+    /// Records that a hold became an order, which lasts at least until `until_ms`.
     pub(super) fn ordered(&self, hold: u128, order: OrderId, until_ms: u64) {
         let mut book = self.book.lock();
         book.rename(hold, 2, order.0);
         book.keep(hold, |before| before.max(until_ms));
     }
 
-    /// A hold was given back.
+    /// Records that a hold was released.
     pub(super) fn given_back(&self, hold: u128, now_ms: u64) {
         self.book.lock().keep(hold, |before| before.min(now_ms));
     }
 
-    /// A hold or an order was paid.
+    /// Records that a hold or order was paid.
     pub(super) fn paid(&self, id: u128) {
         self.book.lock().pay(id);
     }
@@ -230,7 +234,7 @@ impl Listener for Unpaid {
     }
 }
 
-/// Whether the buyer has done what is theirs.
+/// Returns whether the buyer has paid, even if the order was later canceled or could not be fulfilled.
 pub(super) const fn is_paid(status: OrderStatus) -> bool {
     match status {
         OrderStatus::Booked | OrderStatus::Unfulfilled | OrderStatus::Cancelled => true,
@@ -239,7 +243,7 @@ pub(super) const fn is_paid(status: OrderStatus) -> bool {
 }
 
 impl Book {
-    /// Refuses more places than these networks may keep together.
+    /// Rejects the request if it would take this range of networks above `max` seats.
     fn check(
         &self,
         performance: PerformanceId,
@@ -279,7 +283,7 @@ impl Book {
         self.grants.insert(entry, Grant { places, since_ms, until_ms, names });
     }
 
-    /// Gives a grant another name beside those that it has, in the place of the one that stands there.
+    /// Sets one of a grant's identifiers, replacing the previous one at index `place`.
     fn rename(&mut self, known_by: u128, place: usize, name: u128) {
         let Some(entry) = self.names.get(&known_by).copied() else { return };
         let Some(grant) = self.grants.get_mut(&entry) else { return };
@@ -290,7 +294,7 @@ impl Book {
         }
     }
 
-    /// Changes until when a grant's places are kept.
+    /// Updates the time until which a grant's seats are held.
     fn keep(&mut self, name: u128, until_ms: impl FnOnce(u64) -> u64) {
         let Some(entry) = self.names.get(&name).copied() else { return };
         let Some(mut grant) = self.grants.remove(&entry) else { return };
@@ -301,7 +305,8 @@ impl Book {
         self.grants.insert(entry, grant);
     }
 
-    /// Counts no place any more. The names stay for as long: whoever repeats the request is to hear its answer.
+    /// Stops counting a grant's seats. Its identifiers are kept, so that a retry of the request is still
+    /// recognized.
     fn pay(&mut self, name: u128) {
         if let Some(grant) = self.names.get(&name).and_then(|entry| self.grants.get_mut(entry)) {
             grant.places = 0;
@@ -314,7 +319,8 @@ impl Book {
         grant.names.iter().for_each(|name| _ = self.names.remove(name));
     }
 
-    /// Forgets what counts no more; and, if the book is full still, the quarter that would stop counting first.
+    /// Removes expired grants. If the table is still full, also evicts the quarter that would stop counting
+    /// soonest.
     fn sweep(&mut self, now_ms: u64) {
         self.forget(now_ms);
         if self.grants.len() >= GRANTS_MAX {
@@ -338,7 +344,7 @@ impl Book {
     }
 }
 
-/// Until when a place counts that was kept for so long and not paid.
+/// Returns when seats that were held unpaid from `since_ms` to `until_ms` stop counting.
 const fn counts_until(since_ms: u64, until_ms: u64) -> u64 {
     until_ms.saturating_add(until_ms.saturating_sub(since_ms).saturating_mul(COUNTS_ON))
 }
@@ -361,7 +367,7 @@ mod tests {
             Self { unpaid: Unpaid::new(60), capacity, holds: std::cell::Cell::new(0) }
         }
 
-        /// A hold of ten minutes, by its id.
+        /// Places a ten-minute hold and returns its id.
         fn hold(&self, address: &str, places: u32, now_ms: u64) -> Result<u128, TooMuchUnpaid> {
             let (network, until_ms) = (Network::of(address.parse().unwrap()), now_ms + 10 * MINUTE);
             let wish = Wish { network, performance: SHOWN, capacity: self.capacity, places, until_ms };
@@ -372,7 +378,7 @@ mod tests {
             Ok(hold)
         }
 
-        /// How many places an address gets, ten at a time.
+        /// Places holds of ten seats until one is rejected, and returns the number of seats held.
         fn all(&self, address: &str, now_ms: u64) -> u32 {
             (0..).take_while(|_hold| self.hold(address, 10, now_ms).is_ok()).count() as u32 * 10
         }
@@ -417,7 +423,7 @@ mod tests {
         let refused = hall.hold("192.0.2.1", 10, 4 * MINUTE).unwrap_err();
         assert_eq!(refused, TooMuchUnpaid { max: 60, wait: Duration::from_secs(8 * 60) });
         assert_eq!(hall.all("192.0.2.1", 12 * MINUTE), 60);
-        // These lapse after ten minutes.
+        // These holds expire after ten minutes.
         assert_eq!((hall.all("192.0.2.1", 23 * MINUTE), hall.all("192.0.2.1", 41 * MINUTE)), (0, 0));
         assert_eq!(hall.all("192.0.2.1", 42 * MINUTE), 60);
     }
@@ -465,7 +471,7 @@ mod tests {
         let (first, again) = (unpaid.ask(wish, key, 0).unwrap().unwrap(), unpaid.ask(wish, key, 0).unwrap());
         assert!(unpaid.ask(wish, None, 0).is_err());
         unpaid.refused(&first);
-        // The first time the seats were taken; the second time they were not.
+        // The seats were unavailable on the first attempt and available on the second.
         unpaid.granted(&again.unwrap(), 1 << 91, 10 * MINUTE, 0);
         assert!(unpaid.ask(wish, None, 0).is_err());
         let other = unpaid.ask(wish, key, 0).unwrap().unwrap();

@@ -1,8 +1,8 @@
-//! Letters of conversations: brought to the messages of the address of who asked, or of who helps, whose shard may belong to another
-//! group.
+//! Queues the e-mails of support conversations in the shard of the requester or agent, which may be in
+//! another group.
 //!
-//! What was said, and that somebody is to be written, are one commit. A letter's name is made of the line that it tells of: one
-//! that is brought twice is written once, and only then is it taken off.
+//! A conversation message and its pending e-mail are stored in one commit. The e-mail's id is derived from
+//! the message, so queuing it twice sends it once. The pending entry is removed only after queuing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,12 +19,12 @@ use tokio::sync::Notify;
 use super::address_of;
 use crate::telling::{is_too_early, tell};
 
-/// How many letters are brought at a time.
+/// The batch size for pending e-mails.
 const READ: usize = 100;
-/// When a letter that could not be brought is tried again.
+/// The retry delay after a failure.
 const AGAIN: Duration = Duration::from_secs(10);
 
-/// Tells when letters are due that were not.
+/// Wakes the loop when a conversation has new pending e-mails.
 #[derive(Default)]
 pub struct Answers(Notify);
 
@@ -36,7 +36,8 @@ impl Listener for Answers {
     }
 }
 
-/// Brings the letters of a group's conversations, as long as this node is its home. Never ends.
+/// Queues the e-mails of a group's conversations whenever this node is its leader. Runs until the replica
+/// closes.
 pub async fn write_all(replica: Replica, answers: Arc<Answers>) {
     let worker = replica.worker("support-email");
     let start = || async {
@@ -54,7 +55,7 @@ pub async fn write_all(replica: Replica, answers: Arc<Answers>) {
     worker.run_on_leader(start).await;
 }
 
-/// Brings some letters; tells how many.
+/// Queues one batch of pending e-mails and returns its size.
 async fn bring(replica: &Replica) -> Result<usize, Failure> {
     let due = replica.snapshot()?.support().letters(READ)?;
     let count = due.len();
@@ -64,7 +65,7 @@ async fn bring(replica: &Replica) -> Result<usize, Failure> {
         let id = conversation.id;
         match write(replica, conversation, line).await {
             Ok(()) => posted.entry(id.partition()).or_default().push((id, line)),
-            // Those of other groups go on.
+            // Continue with the other e-mails, which may go to other groups.
             Err(failure) => failed = Some(failure),
         }
     }
@@ -76,9 +77,10 @@ async fn bring(replica: &Replica) -> Result<usize, Failure> {
     failed.map_or(Ok(count), Err)
 }
 
-/// Tells who waits for what was said: the requester of answers, and that their question came; who helps, of questions.
+/// Queues the e-mails for one message. The requester gets a receipt for the first message and every reply.
+/// The agent gets the requester's messages.
 async fn write(replica: &Replica, conversation: Conversation, number: u16) -> Result<(), Failure> {
-    // The conversation goes with the account.
+    // The account was deleted, and its conversations are deleted with it.
     let Some(to) = address_of(replica, &conversation.requester).await? else { return Ok(()) };
     let said = replica.snapshot()?.support().line(conversation.id, number)?;
     let is_question = said.is_some_and(|said| said.by == Author::Requester);
@@ -88,7 +90,8 @@ async fn write(replica: &Replica, conversation: Conversation, number: u16) -> Re
     }
     match helper {
         Some(helper) => match tell(replica, vec![question(&conversation, helper, number)]).await {
-            // Their group goes by earlier rules: they find it in the queue.
+            // The agent's group is at an older feature level. They still see the message in the support
+            // queue.
             Err(failure) if is_too_early(&failure) => Ok(()),
             told => told,
         },
@@ -96,7 +99,8 @@ async fn write(replica: &Replica, conversation: Conversation, number: u16) -> Re
     }
 }
 
-/// Who sees to a conversation, or else the organizer of the event that it is about; nobody if that is who asks.
+/// Returns the conversation's assignee, or else the organizer of its event. Returns `None` if that is the
+/// requester.
 async fn helper_of(replica: &Replica, conversation: &Conversation) -> Result<Option<Account>, Failure> {
     let organizer = || {
         let catalog = replica.catalog_copy().read();
@@ -121,7 +125,7 @@ fn draft(conversation: &Conversation, to: EmailAddress, line: u16) -> Draft {
     }
 }
 
-/// Accounts say no language: that of who asks has to do.
+/// Builds the e-mail to an agent. Accounts have no language setting, so it uses the requester's.
 fn question(conversation: &Conversation, helper: Account, line: u16) -> Draft {
     let Conversation { id, requester, .. } = conversation;
     Draft {

@@ -1,8 +1,8 @@
-//! Support: who asks for help, who gives it, and what they may read and do.
+//! Support conversations, and authorization for requesters and agents.
 //!
-//! A requester has their conversations by their account, or by the token in the link that a guest got. Support helps with all of them;
-//! an organizer with those about orders of their own events. Conversations are kept by shard, so a list of all that wait asks
-//! every group, and says how many gave no answer.
+//! Requesters access their conversations through their account or, as guests, through the token in their
+//! link. Support staff can handle all conversations, and organizers those about orders for their own events.
+//! Conversations are sharded, so listing the queue queries every group and reports how many did not respond.
 
 pub mod letters;
 pub mod waiting;
@@ -27,25 +27,25 @@ use marquee_state::support::{Author, Conversation, Line, Place, Requester, State
 
 use crate::selling::rights::Asker;
 
-/// How long a group is waited for when all are asked.
+/// The timeout per group when querying all groups.
 const GROUP_MAX: Duration = Duration::from_secs(2);
 
-/// Why something was not done.
+/// The reason a support operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// There is no such conversation, or it is somebody else's.
+    /// The conversation does not exist, or the caller may not see it.
     #[error("there is no such conversation")]
     Unknown,
-    /// There is no such order.
+    /// The order does not exist.
     #[error("there is no such order")]
     UnknownOrder,
-    /// The account does not help others.
+    /// The caller lacks the required role.
     #[error("this takes the role support, or an event of one's own")]
     Forbidden,
-    /// The conversations refuse.
+    /// The state machine rejected the command.
     #[error(transparent)]
     Refused(Refusal),
-    /// There is no answer.
+    /// The group failed or did not respond.
     #[error(transparent)]
     Failed(#[from] Failure),
 }
@@ -63,17 +63,17 @@ impl From<Refusal> for Error {
     }
 }
 
-/// With which conversations somebody may help.
+/// The conversations that an agent may handle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// With all.
+    /// All conversations.
     All,
-    /// With those about this account's events.
+    /// The conversations about this account's events.
     Own(AccountId),
 }
 
 impl Reach {
-    /// What these roles reach; none if they help nobody.
+    /// Returns the scope that these roles grant, or `None` if the account is not an agent.
     #[must_use]
     pub fn of(account: AccountId, roles: Roles) -> Option<Self> {
         if roles.may_act_as(Role::Support) {
@@ -90,7 +90,8 @@ impl Reach {
         event.is_some_and(|event| event.stamp.owner == seller)
     }
 
-    /// Whether a line is for them: what support notes may be about the organizer.
+    /// Returns whether the agent may read a message. Organizers see only their own internal notes, because
+    /// others may be about them.
     fn reads(self, line: &Line) -> bool {
         match (self, line.by) {
             (Self::Own(account), Author::Note(by)) => by == account,
@@ -99,7 +100,7 @@ impl Reach {
     }
 }
 
-/// Begins a conversation. If it is about an order, that order's organizer can help, too.
+/// Opens a conversation. If it is about an order, that order's organizer can handle it too.
 ///
 /// # Errors
 /// [`Error::UnknownOrder`]; [`Refusal::Unfit`], [`Refusal::TooMany`], [`Refusal::WrittenEnough`].
@@ -115,7 +116,7 @@ pub async fn open(
                 let (order, _receipt) = found.first().ok_or(Error::UnknownOrder)?;
                 opening.event = Some(order.event);
             }
-            // Whoever needs help gets it also while the venue is cut off.
+            // Support must stay available while the venue's group is unreachable.
             Err(failure) => tracing::warn!(%failure, "it is not known of which event an order is"),
         }
     }
@@ -131,10 +132,10 @@ async fn read(replica: &Replica, id: ConversationId) -> Result<Said, Error> {
     said.map(|said| *said).ok_or(Error::Unknown)
 }
 
-/// A conversation as its requester sees it: without notes.
+/// Returns a conversation for its requester, without internal notes.
 ///
 /// # Errors
-/// [`Error::Unknown`], also for who may not know of it.
+/// [`Error::Unknown`], also if the caller may not see it.
 pub async fn read_own(replica: &Replica, id: ConversationId, asker: &Asker) -> Result<Said, Error> {
     let mut said = read(replica, id).await?;
     let conversation = &said.conversation;
@@ -149,10 +150,10 @@ pub async fn read_own(replica: &Replica, id: ConversationId, asker: &Asker) -> R
     Ok(said)
 }
 
-/// A conversation as those see it who help: organizers without the notes of others.
+/// Returns a conversation for an agent. Organizers do not see other people's internal notes.
 ///
 /// # Errors
-/// [`Error::Forbidden`]; [`Error::Unknown`], also where their help does not reach.
+/// [`Error::Forbidden`]; [`Error::Unknown`], also if the conversation is outside the agent's scope.
 pub async fn read_to_help(replica: &Replica, id: ConversationId, by: &Claims) -> Result<Said, Error> {
     let reach = Reach::of(by.account, by.roles).ok_or(Error::Forbidden)?;
     let mut said = read(replica, id).await?;
@@ -164,19 +165,21 @@ pub async fn read_to_help(replica: &Replica, id: ConversationId, by: &Claims) ->
     Ok(said)
 }
 
-/// Where a requester is written to: who has an account, at the address that it has now. None if the account is gone.
+/// Returns a requester's e-mail address, which for an account is its current one. Returns `None` if the
+/// account was deleted.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the account's group does not respond.
 pub async fn address_of(replica: &Replica, requester: &Requester) -> Result<Option<EmailAddress>, Failure> {
     let Some(account) = requester.account else { return Ok(Some(requester.email.clone())) };
     Ok(replica.context().account(replica.id(), account).await?.map(|account| account.email))
 }
 
-/// Says something in a conversation that one may read; tells the number of the line.
+/// Adds a message to a conversation and returns its number. The caller must have checked access.
 ///
 /// # Errors
-/// [`Refusal::Unfit`], [`Refusal::Full`], [`Refusal::WrittenEnough`]; [`Refusal::Asked`] when somebody else has answered what this answers.
+/// [`Refusal::Unfit`], [`Refusal::Full`], [`Refusal::WrittenEnough`]; [`Refusal::Asked`] if someone else has
+/// already replied.
 pub async fn say(
     replica: &Replica,
     key: Option<Key>,
@@ -190,29 +193,29 @@ pub async fn say(
     }
 }
 
-/// What is to be said.
+/// A message to add to a conversation.
 #[derive(Debug, Clone)]
 pub struct Saying {
-    /// Who says it.
+    /// The message's author.
     pub by: Author,
-    /// What.
+    /// The message's text.
     pub text: String,
-    /// Up to which line they have read.
+    /// The number of the last message that the author has read.
     pub seen: u16,
-    /// Whether the others are written to: the requester, or who helps.
+    /// Whether to e-mail the other party: the requester or the agent.
     pub is_mailed: bool,
 }
 
-/// Has somebody see to a conversation, or nobody.
+/// Assigns a conversation to an agent, or unassigns it.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn assign(replica: &Replica, id: ConversationId, to: Option<AccountId>) -> Result<(), Error> {
     replica.support(None, Command::Assign { conversation: id, to }).await??;
     Ok(())
 }
 
-/// Says where a conversation stands, for who has read it up to a line.
+/// Sets a conversation's state. `seen` is the number of the last message that the caller has read.
 ///
 /// # Errors
 /// [`Refusal::Asked`].
@@ -221,10 +224,10 @@ pub async fn mark(replica: &Replica, id: ConversationId, state: State, seen: u16
     Ok(())
 }
 
-/// Removes a conversation, as a guest may demand who has no account to delete.
+/// Deletes a conversation, for example at the request of a guest, who has no account to delete.
 ///
 /// # Errors
-/// [`Error::Forbidden`] for all but operators.
+/// [`Error::Forbidden`] unless the caller is an operator.
 pub async fn remove(replica: &Replica, id: ConversationId, by: &Claims) -> Result<(), Error> {
     if !by.roles.contains(Role::Operator) {
         return Err(Error::Forbidden);
@@ -233,10 +236,10 @@ pub async fn remove(replica: &Replica, id: ConversationId, by: &Claims) -> Resul
     Ok(())
 }
 
-/// At most `limit` of an account's conversations, the latest first, before one of them.
+/// Returns up to `limit` of an account's conversations before the cursor `before`, newest first.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn list_own(
     replica: &Replica,
     account: AccountId,
@@ -247,18 +250,18 @@ pub async fn list_own(
     Ok(replica.context().query(group, ConversationsOf { account, before, limit }).await?.conversations)
 }
 
-/// Conversations of all groups.
+/// A page of conversations from all groups.
 #[derive(Debug, Default)]
 pub struct Listed {
-    /// As they stand in their queue.
+    /// The conversations, in queue order.
     pub conversations: Vec<Conversation>,
-    /// After which place there may be more.
+    /// The cursor of the next page, if there may be more.
     pub next: Option<Place>,
-    /// How many groups gave no answer: theirs are missing.
+    /// The number of groups that did not respond, whose conversations are missing.
     pub silent: usize,
 }
 
-/// Conversations that stand somewhere, of all groups; only those with which `by` may help.
+/// Lists the conversations in one state across all groups, limited to those that `by` may handle.
 ///
 /// # Errors
 /// [`Error::Forbidden`].
@@ -291,8 +294,8 @@ pub async fn list_to_help(
     Ok(Listed { silent, ..merged(wish.state, wish.limit, found) })
 }
 
-/// Puts the queues of several groups into one. What comes after a place up to which not every group has looked waits for the next
-/// page.
+/// Merges the queues of several groups. Conversations beyond the earliest of the groups' cursors are left for
+/// the next page.
 fn merged(state: State, limit: usize, found: Vec<ConversationsFound>) -> Listed {
     let rank = |(since_ms, id): Place| match state {
         State::Open => (Some((since_ms, id)), None),
@@ -311,7 +314,7 @@ fn merged(state: State, limit: usize, found: Vec<ConversationsFound>) -> Listed 
     Listed { conversations, next, silent: 0 }
 }
 
-/// An order's number as somebody writes it, or that of one of its tickets.
+/// Parses user input as an order id or a ticket id, and returns the order's id.
 #[must_use]
 pub fn order_named(text: &str) -> Option<OrderId> {
     let text = text.trim().to_ascii_lowercase();
@@ -375,7 +378,7 @@ mod tests {
         let open = |limit, found| times(&merged(State::Open, limit, found));
         assert_eq!(open(9, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3, 4], None));
         assert_eq!(open(3, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3], Some(3)));
-        // The first group may have others before 4.
+        // The first group may have more conversations before 4.
         assert_eq!(open(9, vec![group(&[1, 3], true), group(&[2, 4], false)]), (vec![1, 2, 3], Some(3)));
         let closed = merged(State::Closed, 9, vec![group(&[5, 3], true), group(&[4, 2], false)]);
         assert_eq!(times(&closed), (vec![5, 4, 3], Some(3)));

@@ -1,4 +1,5 @@
-//! How many wait for an answer: a number beside a link on every page, so it is counted now and then, not for each of them.
+//! A cached count of open support conversations. Every page shows it as a badge, so it is not computed per
+//! request.
 
 use std::time::Duration;
 
@@ -12,14 +13,14 @@ use moka::future::Cache;
 
 use super::{Error, Reach, list_to_help};
 
-/// How many are counted at the most.
+/// The cap on the count.
 pub const COUNTED_MAX: usize = 100;
-/// How long a number is good.
+/// How long a count is cached.
 const KEPT: Duration = Duration::from_secs(10);
-/// For how many who help it is kept.
+/// The maximum number of cached counts.
 const KEPT_MAX: u64 = 10_000;
 
-/// The numbers of those who help. Support has one together. Clones are the same.
+/// The cached count per organizer, and one shared by all support staff. Clones share the cache.
 #[derive(Clone)]
 pub struct Waiting(Cache<Option<AccountId>, usize>);
 
@@ -30,10 +31,11 @@ impl Default for Waiting {
 }
 
 impl Waiting {
-    /// How many wait for an answer that somebody can give, up to [`COUNTED_MAX`]: none for who can give none.
+    /// Returns the number of open conversations that the caller may handle, up to [`COUNTED_MAX`]. It is 0
+    /// for a caller who is not an agent.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the conversations cannot be listed.
     pub async fn count(&self, replica: &Replica, by: &Claims) -> Result<usize, Error> {
         let own = match Reach::of(by.account, by.roles) {
             Some(Reach::All) => None,

@@ -1,7 +1,7 @@
-//! Passes in the wallets of phones: what proves a right to one, which code it shows, and [`updating`].
+//! Apple Wallet and Google Wallet passes: their authentication tokens, their ticket codes, and [`updating`].
 //!
-//! A pass is given to who may bear its ticket, and is bound to the serial that the ticket has then. Every change of hands
-//! raises the serial, so that the pass is void from then on, whoever asks for it.
+//! A pass is issued to someone who may use its ticket, and is bound to the ticket's serial at that time.
+//! Every transfer increases the serial, which voids the pass for everyone.
 
 pub mod updating;
 
@@ -19,28 +19,30 @@ use marquee_wallets::Pass;
 use crate::selling::Selling;
 use crate::selling::rights::Asker;
 
-/// Puts passes into words.
+/// Renders the contents of wallet passes.
 pub trait Composer: Send + Sync {
-    /// What a pass shows; none if its ticket or performance is unknown.
+    /// Returns a pass's contents, or `None` if its ticket or performance is unknown.
     ///
     /// # Errors
-    /// When the seat map cannot be read.
+    /// If the seat map cannot be read.
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure>;
 }
 
-/// What a phone proves its right to a pass by. It is made of the cluster's secret, since a buyer knows the order's.
+/// Returns the token with which a phone authenticates for a pass. It is derived from the cluster's secret,
+/// because the buyer knows the order's secret.
 #[must_use]
 pub fn token(secret: &SecretKey, pass: &PassId) -> String {
     let key = blake3::derive_key("marquee 2026 pass in a wallet", secret.as_slice());
     blake3::keyed_hash(&key, pass.to_string().as_bytes()).to_string()
 }
 
-/// The code that a pass shows: the one that its holder sees, while the ticket has not changed hands.
+/// Returns the ticket code for a pass, which is the one that the holder sees. Returns `None` once the ticket
+/// has been transferred or canceled.
 #[must_use]
 pub fn code(selling: &Selling, order: &Order, performance: &Performance, pass: &PassId) -> Option<String> {
     let index = pass.ticket.index()?;
     let ticket = order.tickets.get(usize::from(index))?;
-    // The tickets of a date that is called off are cancelled one after the other; its passes do not wait for that.
+    // A canceled performance's tickets are canceled gradually, but its passes become void immediately.
     if ticket.serial != pass.serial || performance.status == PerformanceStatus::Cancelled {
         return None;
     }
@@ -52,17 +54,17 @@ pub fn code(selling: &Selling, order: &Order, performance: &Performance, pass: &
     selling.code(order, index, performance, &holder)
 }
 
-/// Orders of one venue, as its home has them; unknown ones are left out.
+/// Fetches orders of one venue from its leader. Unknown orders are omitted.
 ///
 /// # Errors
-/// When the home does not answer.
+/// If the venue's group does not respond.
 pub async fn orders(replica: &Replica, ids: Vec<OrderId>) -> Result<Vec<Order>, Failure> {
     let Some(venue) = ids.first().map(|id| id.partition()) else { return Ok(Vec::new()) };
     let found = replica.context().query_venue(replica.id(), venue, &Orders(ids)).await?;
     Ok(found.into_iter().map(|(order, _receipt)| order).collect())
 }
 
-/// Milliseconds since 1970, as the providers take them.
+/// Converts Unix milliseconds to the timestamp type of the wallet providers.
 #[must_use]
 pub fn timestamp(at_ms: u64) -> Timestamp {
     crate::webhooks::delivering::instant(at_ms)

@@ -1,8 +1,9 @@
-//! Keeps passes true to their tickets, at the home of the registrations.
+//! Keeps wallet passes in sync with their tickets. Runs on the leader of the group that stores the pass
+//! registrations.
 //!
-//! No event is waited for, so none can be lost: a performance's passes are composed anew and compared with their fingerprints
-//! when the catalog changes it, when this node becomes home, and every `recheck`. A code names its start, so a date that moves
-//! changes every single pass, at Google too.
+//! It polls instead of waiting for events, so no change can be missed. A performance's passes are rebuilt and
+//! compared by fingerprint when the catalog changes the performance, when this node becomes leader, and every
+//! `recheck`. A ticket's code includes the start time, so rescheduling changes every pass, at Google too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,19 +21,21 @@ use tokio::time::Instant;
 
 use super::{Composer, orders, timestamp};
 
-/// How often the catalog is looked at, and the first pause after a failure, which doubles up to `recheck`.
+/// The interval for polling the catalog. Also the first retry delay, which doubles up to `recheck`.
 const LOOK: Duration = Duration::from_secs(1);
-/// How many registrations are read, and written by one command.
+/// The number of registrations per read and per command.
 const PAGE: usize = 100;
 const VENUES_AT_ONCE: usize = 4;
 const CALLS_AT_ONCE: usize = 4;
 const DAY_MS: u64 = 24 * 3_600_000;
-/// How long after the start registrations are kept: a date may be made up for after it has passed.
+/// How long registrations are kept after the start time, because a performance may be rescheduled after it
+/// has passed.
 const KEPT_MS: u64 = 7 * DAY_MS;
-/// How long before its end the log speaks of Apple's certificate, once a day.
+/// How long before Apple's certificate expires a daily warning is logged.
 const RENEWAL_MS: u64 = 30 * DAY_MS;
 
-/// Updates passes whenever this node is the home of the registrations. Ends only where no wallet is set up.
+/// Updates passes whenever this node leads the registrations' group. Returns only if no wallet provider is
+/// configured.
 pub async fn update_all(replica: Replica, providers: Arc<Providers>, composer: Arc<dyn Composer>) {
     if providers.apple.is_none() && providers.google.is_none() {
         return;
@@ -75,12 +78,12 @@ async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers
     }
 }
 
-/// How a performance stands in the catalog.
+/// A performance's catalog state, used to detect changes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Listing {
     id: PerformanceId,
     starts_at_ms: u64,
-    /// Of the performance, its event, its venue and its hall.
+    /// The versions of the performance, its event, its venue and its hall.
     versions: [u64; 4],
 }
 
@@ -91,7 +94,7 @@ struct Visit {
     failures: u32,
 }
 
-/// A pass that is owed an update.
+/// A pass that needs an update.
 struct Update {
     registration: Registration,
     pass: Pass,
@@ -104,7 +107,7 @@ impl Update {
     }
 }
 
-/// One look at all performances.
+/// One check of all performances.
 struct Round<'r> {
     worker: &'r Worker,
     replica: &'r Replica,
@@ -155,7 +158,8 @@ impl Round<'_> {
         })
     }
 
-    /// Says of each performance whether nothing is owed any more. A venue that is cut off is waited for once, not for each.
+    /// Updates a venue's performances, and returns for each whether all passes are up to date. Stops at the
+    /// first failure, so that an unreachable venue costs only one timeout.
     async fn venue(&self, listings: Vec<Listing>) -> Vec<(Listing, bool)> {
         let mut visited: Vec<_> = listings.into_iter().map(|listing| (listing, false)).collect();
         for (listing, is_done) in &mut visited {
@@ -194,7 +198,8 @@ impl Round<'_> {
         }
     }
 
-    /// The passes that are owed an update. The log has their revision first: a phone that is woken asks for it at once.
+    /// Returns the passes that need an update. Their new revision is committed first, because a notified
+    /// phone requests it immediately.
     async fn revise(&self, page: Vec<Registration>) -> Result<Vec<Update>, Failure> {
         let ids: BTreeSet<_> = page.iter().map(|known| known.key.pass.ticket.order()).collect();
         let orders = orders(self.replica, ids.into_iter().collect()).await?;
@@ -215,7 +220,7 @@ impl Round<'_> {
         Ok(owed)
     }
 
-    /// Wakes each of Apple's devices once for all of its passes; says whether every push was answered.
+    /// Sends one push to each Apple device for all of its passes. Returns whether every push got a response.
     async fn push(&self, updates: &[Update]) -> Result<bool, Failure> {
         let Some(apple) = &self.providers.apple else { return Ok(true) };
         let tokens: BTreeSet<_> = updates.iter().map(|update| &update.registration.push_token).collect();
@@ -235,7 +240,7 @@ impl Round<'_> {
         Ok(answers.values().all(Option::is_some))
     }
 
-    /// Writes the class and its objects at Google; says whether all were taken.
+    /// Writes the pass class and its objects to Google Wallet. Returns whether all writes succeeded.
     async fn write(&self, updates: &[Update]) -> Result<bool, Failure> {
         let (Some(google), Some(first)) = (&self.providers.google, updates.first()) else { return Ok(true) };
         let now = timestamp(self.replica.clock_ms());
@@ -253,7 +258,7 @@ impl Round<'_> {
         Ok(answers.iter().all(Option::is_some))
     }
 
-    /// For commands that are never refused.
+    /// Proposes a command that cannot be rejected, unless `items` is empty.
     async fn note<T>(&self, command: fn(Vec<T>) -> Command, items: Vec<T>) -> Result<(), Failure> {
         if items.is_empty() {
             return Ok(());

@@ -1,8 +1,8 @@
-//! Delivering: organizers' programs are told what waits for them, by the home of each account's shard.
+//! Webhook delivery. The leader of each account's shard sends the queued events to the organizer's endpoints.
 //!
-//! Each endpoint has places of its own, so one that is slow or down keeps up only itself; while it fails, it has a single one. What came of
-//! an attempt is noted in the same group. A home that is lost in between leaves a delivery that waits, which the next one sends again
-//! under the same id.
+//! Each endpoint has its own concurrency limit, so a slow or failing endpoint delays only itself. While it is
+//! failing, the limit is one. Each attempt is recorded in the same group. If the leader fails before
+//! recording it, the delivery stays queued and the next leader sends it again with the same id.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,13 +25,13 @@ use marquee_webhooks::{Amount, Answer, Data, Notice, Receiver, Sender, Unanswere
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
-/// How many deliveries to one endpoint are on their way at a time.
+/// The maximum number of concurrent deliveries per endpoint.
 const PER_ENDPOINT: usize = 8;
-/// How many to all.
+/// The maximum number of concurrent deliveries in total.
 const AT_ONCE: usize = 512;
-/// The longest sleep: a clock that was set forward is noticed by then.
+/// The maximum sleep, which bounds how late a forward clock jump is noticed.
 const LONGEST: Duration = Duration::from_secs(30);
-/// The pauses after each failure: three days in all.
+/// The retry delays, about three days in total.
 const PAUSES: [Duration; 10] = [
     Duration::from_secs(5),
     Duration::from_mins(1),
@@ -45,7 +45,7 @@ const PAUSES: [Duration; 10] = [
     Duration::from_hours(22),
 ];
 
-/// Tells when something waits that did not.
+/// Wakes the delivery loop when new deliveries are queued.
 #[derive(Default)]
 pub struct Slot(Notify);
 
@@ -57,11 +57,11 @@ impl Listener for Slot {
     }
 }
 
-/// What is on its way to an endpoint.
+/// The deliveries in flight to one endpoint.
 #[derive(Default)]
 struct Line {
     under_way: BTreeSet<DeliveryId>,
-    /// Whether it did not take the last delivery.
+    /// Whether the endpoint's last delivery failed.
     is_failing: bool,
 }
 
@@ -72,7 +72,7 @@ impl Line {
     }
 }
 
-/// Sends what waits in a group, as long as this node is its home. Never ends.
+/// Sends a group's queued webhooks whenever this node is its leader. Runs until the replica closes.
 pub async fn deliver_all(replica: Replica, sender: Arc<Sender>, slot: Arc<Slot>) {
     let worker = replica.worker("webhooks");
     let start = || deliver(&worker, Round::new(replica.clone(), Arc::clone(&sender)), &slot);
@@ -101,7 +101,7 @@ async fn deliver(worker: &Worker, mut round: Round, slot: &Slot) {
                 let results = std::iter::once(first).chain(more).take(AT_ONCE_MAX);
                 // A lost attempt would stay marked as in flight. Exiting restarts the worker, which sends it again.
                 let Ok(results) = results.collect::<Result<Vec<_>, _>>() else { return };
-                // Nothing else is sent before: what is not noted would be sent again.
+                // Record the results before sending more, because an unrecorded delivery would be sent again.
                 while let Err(failure) = worker.record(round.settle(&results).await) {
                     tracing::warn!(%failure, "failed to commit webhook delivery results; will retry");
                     tokio::time::sleep(Duration::from_secs(1)).await;
@@ -123,7 +123,7 @@ impl Round {
         Self { replica, sender, lines: BTreeMap::new(), attempts: JoinSet::new() }
     }
 
-    /// Begins to send what is due and has a place; gives when the next thing is due.
+    /// Starts the due deliveries that fit the concurrency limits. Returns when the next one is due.
     fn begin(&mut self, worker: &Worker) -> Result<Option<u64>, Failure> {
         let (state, now_ms) = (self.replica.snapshot()?, self.replica.now_ms());
         let waiting = state.webhooks().waiting()?;
@@ -139,7 +139,7 @@ impl Round {
             }
             let line = self.lines.entry(endpoint.id).or_default();
             let places = line.places().min(AT_ONCE.saturating_sub(self.attempts.len()));
-            // What is on its way is among what is due.
+            // Deliveries in flight are still listed as due, so read that many more.
             let (due, later_ms) = state.webhooks().due(endpoint.id, now_ms, line.under_way.len() + places)?;
             if let Some(later_ms) = later_ms.filter(|later_ms| *later_ms > now_ms) {
                 note(later_ms);
@@ -160,7 +160,7 @@ impl Round {
         Ok(next_ms)
     }
 
-    /// Notes what came of attempts.
+    /// Records the results of attempts.
     async fn settle(&mut self, results: &[Settled]) -> Result<(), Failure> {
         let mut by_shard: BTreeMap<u32, Vec<Settled>> = BTreeMap::new();
         for result in results {
@@ -197,7 +197,7 @@ async fn attempt(
     let is_gone = matches!(&answer, Ok(answer) if answer.status == StatusCode::GONE);
     let state = match &answer {
         Ok(answer) if answer.status.is_success() => State::Delivered,
-        // It goes on when the endpoint is switched on again.
+        // The delivery resumes when the endpoint is enabled again.
         Ok(_gone) if is_gone => State::Waiting(now_ms),
         Ok(_) | Err(_) => later(delivery, now_ms + u64::from(took_ms)),
     };
@@ -229,7 +229,8 @@ fn after_panic(delivery: &Delivery, now_ms: u64, panicked: &Panicked) -> Settled
     }
 }
 
-/// Where a delivery stands that was not taken. Those that failed together are not all tried again at once.
+/// Returns the next state of a failed delivery. Jitter keeps deliveries that failed together from being
+/// retried together.
 fn later(delivery: &Delivery, now_ms: u64) -> State {
     if usize::from(delivery.failures) >= PAUSES.len() {
         return State::GivenUp;
@@ -238,7 +239,7 @@ fn later(delivery: &Delivery, now_ms: u64) -> State {
     State::Waiting(now_ms + u64::try_from(pause.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// What is kept of an answer.
+/// Returns the status and truncated text to store for an attempt.
 fn words(answer: Result<Answer, Unanswered>) -> (Option<u16>, String) {
     let (status, said) = match answer {
         Ok(answer) if answer.status.is_redirection() => {
@@ -251,7 +252,7 @@ fn words(answer: Result<Answer, Unanswered>) -> (Option<u16>, String) {
     (status, said[..said.floor_char_boundary(SAID_BYTES_MAX)].to_owned())
 }
 
-/// What a program reads.
+/// Builds the webhook payload.
 fn notice(id: DeliveryId, happening: &Happening) -> Notice {
     let Happening { kind, at_ms, event, performance, order, ticket, amount } = happening;
     Notice {

@@ -1,7 +1,7 @@
-//! Webhooks: organizers name programs of their own, which hear of what happens to their events.
+//! Management of the webhook endpoints at which organizers receive notifications about their events.
 //!
-//! What they hear comes from the [outbox](crate::outbox) of each venue's group. [`delivering`] sends it, from the home of the
-//! organizer's account.
+//! Webhook events originate in the [outbox](crate::outbox) of each venue's group. [`delivering`] sends them
+//! from the leader of the group that owns the organizer's account.
 
 pub mod delivering;
 
@@ -13,29 +13,29 @@ use marquee_state::webhooks::{
     Replayed, Secret,
 };
 
-/// Why something was not done.
+/// The reason a webhook operation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// It was refused.
+    /// The request was rejected.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// There is no answer.
+    /// The group failed or did not respond.
     #[error(transparent)]
     Replica(#[from] Failure),
 }
 
-/// What changes of an endpoint; nothing where there is none.
+/// Changes to an endpoint. A `None` field is left unchanged.
 #[derive(Debug, Clone, Default)]
 pub struct Changes {
-    /// Where it is.
+    /// The endpoint's URL.
     pub url: Option<String>,
-    /// What it hears of.
+    /// The subscribed event types.
     pub kinds: Option<Kinds>,
-    /// Whether anything is sent there.
+    /// Whether the endpoint is enabled.
     pub is_on: Option<bool>,
 }
 
-/// An account's webhooks, at the home of its shard.
+/// An account's webhook endpoints, accessed on the leader of its shard.
 #[derive(Clone, Copy)]
 pub struct Webhooks<'r> {
     replica: &'r Replica,
@@ -43,22 +43,22 @@ pub struct Webhooks<'r> {
 }
 
 impl<'r> Webhooks<'r> {
-    /// Those of an account.
+    /// Returns a handle to the endpoints of `account`.
     #[must_use]
     pub const fn of(replica: &'r Replica, account: AccountId) -> Self {
         Self { replica, account }
     }
 
-    /// All endpoints, the first added first.
+    /// Returns all endpoints, oldest first.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn list(self) -> Result<Vec<Endpoint>, Error> {
         let state = self.replica.snapshot()?;
         Ok(state.webhooks().endpoints(self.account).map_err(Failure::from)?)
     }
 
-    /// One of them.
+    /// Returns one endpoint.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
@@ -68,7 +68,7 @@ impl<'r> Webhooks<'r> {
         found.ok_or_else(|| Refusal::UnknownEndpoint.into())
     }
 
-    /// What one was told before a place in its log, the latest first, at most so many.
+    /// Returns up to `limit` of an endpoint's deliveries before the cursor `before`, newest first.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
@@ -78,7 +78,7 @@ impl<'r> Webhooks<'r> {
         Ok(state.webhooks().log(id, before, limit).map_err(Failure::from)?)
     }
 
-    /// Adds an endpoint. With the same id, it is added once and keeps its first secret.
+    /// Adds an endpoint. A retry with the same id returns the existing endpoint with its original secret.
     ///
     /// # Errors
     /// [`Refusal::TooManyEndpoints`].
@@ -104,7 +104,7 @@ impl<'r> Webhooks<'r> {
         endpoint(self.ask(Command::Change { account: self.account, id, url, kinds, is_on }).await?)
     }
 
-    /// Gives an endpoint another secret.
+    /// Rotates an endpoint's signing secret.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
@@ -112,15 +112,15 @@ impl<'r> Webhooks<'r> {
         endpoint(self.ask(Command::Roll { account: self.account, id, secret }).await?)
     }
 
-    /// Removes an endpoint with its log.
+    /// Removes an endpoint and its delivery log.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// If the group does not respond.
     pub async fn remove(self, id: EndpointId) -> Result<(), Error> {
         self.ask(Command::Remove { account: self.account, id }).await.map(drop)
     }
 
-    /// Has an endpoint told something that means nothing; gives its id.
+    /// Queues a test event for an endpoint and returns the delivery's id.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
@@ -139,7 +139,7 @@ impl<'r> Webhooks<'r> {
         Ok(delivery)
     }
 
-    /// Has something sent again.
+    /// Queues a delivery again.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`] and [`Refusal::UnknownDelivery`].
@@ -147,7 +147,7 @@ impl<'r> Webhooks<'r> {
         self.ask(Command::Replay { account: self.account, id, delivery }).await.map(drop)
     }
 
-    /// Has everything sent again that was told since an instant, in milliseconds since 1970; gives how much that is.
+    /// Queues again all deliveries created since `since_ms` (Unix milliseconds), and returns their number.
     ///
     /// # Errors
     /// [`Refusal::UnknownEndpoint`].
@@ -180,13 +180,13 @@ fn unexpected() -> Error {
     Error::Replica(Failure::Broken(Broken::Contradiction { what }))
 }
 
-/// Forgets an account's endpoints.
+/// Deletes all of an account's endpoints.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the group does not respond.
 pub async fn forget(replica: &Replica, account: AccountId) -> Result<(), Failure> {
     match replica.webhooks(Command::Forget { account }).await {
-        // Its group goes by earlier rules, and has none.
+        // A group at an older feature level has no endpoints.
         Err(Failure::TooNew { .. }) => Ok(()),
         Ok(Ok(_forgotten)) => Ok(()),
         Ok(Err(refusal)) => Err(Failure::Broken(Broken::Contradiction { what: refusal.to_string() })),

@@ -1,5 +1,5 @@
-//! A gateway that fails in every way at every call, whose webhooks come twice and in the wrong order, and homes that stop in the middle:
-//! nobody is charged or refunded twice, and the books say what the gateway did.
+//! Injects every fault at every gateway call, with duplicated and reordered webhooks and leader changes.
+//! Checks that nobody is charged or refunded twice and that the ledger matches the gateway.
 
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -10,42 +10,42 @@ use super::*;
 
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
-/// When the adapter gives a call up.
+/// The adapter's call timeout.
 const DEADLINE: Duration = Duration::from_secs(30);
-/// How long a step may take in truth.
+/// The real-time limit for one step.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How many calls a purchase and a refund take together when one fails, with room.
+/// An upper bound on the calls for a purchase and a refund when one call fails.
 const CALLS_MAX: usize = 6;
-/// How long a payment is not found after it was asked for.
+/// The gateway's search lag.
 const FOUND_AFTER: Duration = Duration::from_secs(40);
 
-/// What happens to one call.
+/// The fault injected into one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
-    /// It is answered just before it is given up.
+    /// The response arrives just before the timeout.
     Late,
-    /// It is carried out, and the answer is a 500.
+    /// The call is executed but returns a 500.
     FailsAfterwards,
-    /// It is not carried out, and the answer is a 500.
+    /// The call is not executed and returns a 500.
     FailsBefore,
-    /// It is carried out, and there is no answer.
+    /// The call is executed but times out.
     SilentAfterwards,
-    /// It is not carried out, and there is no answer.
+    /// The call is not executed and times out.
     SilentBefore,
 }
 
 const FAULTS: [Fault; 5] =
     [Fault::Late, Fault::FailsAfterwards, Fault::FailsBefore, Fault::SilentAfterwards, Fault::SilentBefore];
 
-/// What a home does once the call with the fault has begun.
+/// The leader's behavior once the faulty call has started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Home {
     Stays,
-    /// It stops, and another begins this much later.
+    /// The leader stops, and a new one starts this many milliseconds later.
     Passes(u64),
 }
 
-/// A gateway that forgets keys after a day, takes two looks to settle anything, and finds payments late.
+/// A gateway that expires keys after a day, settles an object on its second read, and has a lagging search.
 #[derive(Default)]
 struct Faulty {
     clock: OnceLock<Arc<AtomicU64>>,
@@ -60,7 +60,7 @@ struct Accounts {
     refunds: Vec<Made<Refund>>,
 }
 
-/// Something that moves money, by the key that it was asked with.
+/// A charge or refund with its idempotency key.
 struct Made<T> {
     key: String,
     at_ms: u64,
@@ -74,7 +74,7 @@ impl<T> Made<T> {
         Self { key, at_ms, at: tokio::time::Instant::now(), looks: 0, what }
     }
 
-    /// Whether it has settled by this look.
+    /// Counts a read and returns whether the object has settled.
     fn look(&mut self) -> bool {
         self.looks += 1;
         self.looks > 1
@@ -128,7 +128,7 @@ impl Faulty {
         .boxed()
     }
 
-    /// What happened, the latest first.
+    /// Returns all events, newest first.
     fn events(&self) -> Vec<GatewayEvent> {
         let accounts = self.accounts.lock();
         let event = |id: String, intent: &IntentId, order: &str, kind| GatewayEvent {
@@ -243,21 +243,21 @@ impl PaymentGateway for Faulty {
     }
 }
 
-/// One way in which it can go.
+/// One test scenario.
 #[derive(Debug, Clone, Copy)]
 struct Case {
     fault: Fault,
-    /// The call that it happens to, from 1.
+    /// The number of the faulty call, starting at 1.
     at: usize,
     home: Home,
-    /// Whether webhooks come while the home asks; else only when all is over.
+    /// Whether webhooks arrive while the leader is polling, or only at the end.
     tells: bool,
 }
 
 impl Case {
-    /// The order once it is as wanted, whatever happens meanwhile.
+    /// Runs the scenario until the order satisfies `is_wanted`.
     async fn until(&self, stage: &Stage<Faulty>, id: OrderId, is_wanted: impl Fn(&Order) -> bool) -> Order {
-        // Virtual time runs ahead while a commit is under way: it is no measure of patience.
+        // Virtual time runs ahead during a commit, so the timeout must use real time.
         let begun = std::time::Instant::now();
         while begun.elapsed() < PATIENCE {
             let has_begun = stage.gateway.accounts.lock().calls >= self.at;
@@ -279,21 +279,21 @@ impl Case {
     }
 }
 
-/// Everything that happened is told twice, the latest first.
+/// Delivers every event twice, newest first.
 async fn tell_all(stage: &Stage<Faulty>) {
     for event in stage.gateway.events().into_iter().flat_map(|event| [event.clone(), event]) {
-        // One that is not taken is told again with the next round.
+        // An event that fails is delivered again in the next round.
         _ = stage.outbox.event("forgetful", event).await;
     }
 }
 
-/// Buys two seats and gives one back.
+/// Buys two seats and cancels one. Returns whether the faulty call was reached.
 async fn play(case: Case) -> bool {
     let stage = Stage::<Faulty>::new().await;
     stage.gateway.clock.set(Arc::clone(&stage.now_ms)).unwrap();
     stage.gateway.accounts.lock().fault = Some((case.at, case.fault));
     stage.outbox.begin();
-    // It looks into the table, where nothing is yet.
+    // Let the outbox finish scanning the empty task table.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let id = stage.buy_both_seats().await;
     stage.tell_of_tasks();

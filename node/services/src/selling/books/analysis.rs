@@ -1,7 +1,7 @@
-//! How sales went: what the homes of performances have counted, put together by event and by kind of ticket.
+//! Sales analytics: combines the totals counted by the performances' groups, by event and by ticket type.
 //!
-//! No order is read. Homes add up what they have, so that what travels and what is put together here grows with events and
-//! days, not with performances.
+//! No orders are read. Each group aggregates its own data, so the data transferred and merged here grows with
+//! the number of events and days, not performances.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -21,23 +21,23 @@ use marquee_state::partition::Partition;
 
 use crate::selling::Selling;
 
-/// How many performances a home is asked for at once.
+/// The maximum number of performances per query to a group.
 const ASKED_MAX: usize = 5_000;
 
 const FIRST_DAY: Date = jiff::civil::date(1970, 1, 1);
 
-/// How sales of some performances went.
+/// The sales analytics of a set of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Analysis {
-    /// All together.
+    /// The totals over all performances.
     pub total: SalesSum,
-    /// What events sold in the period, those first that sold most, by currency.
+    /// Sales per event in the period, by currency, highest revenue first.
     pub events: BTreeMap<Currency, Vec<(EventId, DaySales)>>,
-    /// Tickets that are valid, whenever they were sold, by currency.
+    /// Valid tickets per ticket type regardless of the period, by currency.
     pub types: BTreeMap<Currency, Vec<(TicketType, TypeSales)>>,
 }
 
-/// A kind of ticket, as people call it.
+/// A ticket type: a price category and a concession.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TicketType {
     /// The price category's name.
@@ -46,15 +46,15 @@ pub struct TicketType {
     pub concession: String,
 }
 
-/// Performances that sell the same kinds of tickets under the same numbers.
+/// Identifies the performances of an event whose category and concession indexes mean the same ticket types.
 type Set<'p> = (EventId, HallId, u32, &'p [String]);
 
-/// What a home is asked for at once: sets, or parts of them.
+/// One query to a group, covering whole or partial sets of performances.
 struct Inquiry {
     group: GroupId,
-    /// How many performances it is about.
+    /// The total number of performances in the query.
     performances: usize,
-    /// Which of all sets each is.
+    /// For each entry of `sets`, its index in the overall list of sets.
     places: Vec<usize>,
     sets: Vec<Vec<PerformanceId>>,
 }
@@ -72,10 +72,11 @@ impl Inquiry {
 }
 
 impl Selling {
-    /// How sales of performances went. Those of homes that do not answer count as uncounted.
+    /// Returns the sales analytics of `performances`. Performances whose group does not respond are reported
+    /// as uncounted.
     ///
     /// # Errors
-    /// When no home answers, or the storage failed.
+    /// If no group responds, or storage fails.
     pub async fn analysis(
         &self,
         performances: &[Arc<Performance>],
@@ -121,10 +122,10 @@ impl Selling {
         Ok(analysis)
     }
 
-    /// What each performance sold by now, in the order asked for.
+    /// Returns each performance's sales to date, in the given order.
     ///
     /// # Errors
-    /// When no home answers.
+    /// If no group responds.
     pub async fn sales_of_each(&self, performances: &[Arc<Performance>]) -> Result<Vec<SalesSum>, Failure> {
         let each: Vec<[&Arc<Performance>; 1]> =
             performances.iter().map(|performance| [performance]).collect();
@@ -132,17 +133,17 @@ impl Selling {
         self.sums(sets, Period::ALWAYS).await
     }
 
-    /// How often the places were sold at performances that have the same seat map.
+    /// Returns how often each seat was sold across performances that share a seat map.
     ///
     /// # Errors
-    /// When their home does not answer.
+    /// If their group does not respond.
     pub async fn sold_places(&self, performances: Vec<PerformanceId>) -> Result<SoldPlaces, Failure> {
         let Some(first) = performances.first().copied() else { return Ok(SoldPlaces::default()) };
         let replica = &self.0.replica;
         replica.context().query_performances(replica.id(), first, &SoldPlacesOf(performances)).await
     }
 
-    /// What sets of performances sold, in their order. The homes are asked at the same time.
+    /// Returns the sales of each set of performances, in order. The groups are queried concurrently.
     async fn sums<'p>(
         &self,
         sets: impl Iterator<Item = (GroupId, &'p [&'p Arc<Performance>])>,
@@ -210,7 +211,7 @@ impl Selling {
     }
 }
 
-/// Adds days up.
+/// Adds daily sales to the total `all`.
 pub fn add_days<'d>(all: &mut DaySales, days: impl Iterator<Item = &'d DaySales>) {
     for day in days {
         all.tickets += day.tickets;
@@ -220,14 +221,14 @@ pub fn add_days<'d>(all: &mut DaySales, days: impl Iterator<Item = &'d DaySales>
     }
 }
 
-/// The number of a date; the first one for what was before 1970.
+/// Converts a date to days since 1970. Earlier dates become 0.
 #[must_use]
 pub fn day_of(date: Date) -> Day {
     let days = FIRST_DAY.until(date).map_or(0, |span| span.get_days());
     Day::try_from(days).unwrap_or(0)
 }
 
-/// The date that a day is; the last there is for a day that is none.
+/// Converts days since 1970 to a date. An out-of-range day becomes the maximum date.
 #[must_use]
 pub fn date_of(day: Day) -> Date {
     let span = Span::new().try_days(day).ok();

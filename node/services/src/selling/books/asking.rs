@@ -1,4 +1,4 @@
-//! Asking the homes of performances for their books.
+//! Queries the performances' groups for seat counts, orders and revenue.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,26 +16,26 @@ use super::finding::{FROM_FIRST, OrderCursor, OrderWish, OrdersFound, Words};
 use super::takings::Takings;
 use crate::selling::Selling;
 
-/// How many performances a home is asked for at once.
+/// The maximum number of performances per query to a group.
 const ASKED_MAX: usize = 500;
 
-/// How many places of a performance are in which state.
+/// A performance's seat counts by status, including general admission areas.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PlaceCounts {
-    /// All places.
+    /// The total capacity.
     pub capacity: u32,
-    /// For sale.
+    /// Seats available for sale.
     pub free: u32,
-    /// Kept for somebody.
+    /// Seats in holds.
     pub held: u32,
-    /// Sold. Where only what is free is known, everything that is not.
+    /// Seats sold. If only the available count is known, all other seats count as sold.
     pub booked: u32,
-    /// Taken out of sale.
+    /// Seats taken off sale.
     pub killed: u32,
 }
 
 impl PlaceCounts {
-    /// By the ledger's header.
+    /// Computes the counts from the ledger's performance summary.
     #[must_use]
     pub fn of(sold: &read::Performance) -> Self {
         let seats = sold.seats;
@@ -55,22 +55,23 @@ impl PlaceCounts {
         counts
     }
 
-    /// How many of a thousand places are sold.
+    /// Returns the share of the capacity that is sold, in thousandths.
     #[must_use]
     pub fn sold_permille(&self) -> u32 {
         if self.capacity == 0 {
             return 0;
         }
-        // At most 1,000.
+        // The result is at most 1,000, so the cast cannot truncate.
         (u64::from(self.booked) * 1_000 / u64::from(self.capacity)) as u32
     }
 }
 
 impl Selling {
-    /// How many places of performances are in which state, in the order asked for; nothing for what nobody has told yet.
+    /// Returns the seat counts of performances, in the given order. An entry is `None` if this node has no
+    /// data for it yet.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn place_counts(&self, ids: &[PerformanceId]) -> Result<Vec<Option<PlaceCounts>>, Failure> {
         let replica = &self.0.replica;
         let context = replica.context();
@@ -96,10 +97,10 @@ impl Selling {
         Ok(all)
     }
 
-    /// Orders of a performance.
+    /// Returns a page of a performance's orders that match `words`.
     ///
     /// # Errors
-    /// When its home does not answer.
+    /// If the performance's group does not respond.
     pub async fn orders_of_performance(
         &self,
         performance: PerformanceId,
@@ -112,11 +113,11 @@ impl Selling {
         ask_orders(&self.0.replica, wish).await
     }
 
-    /// Orders of an event's performances by their start. Some performances at a time: a page may be short and there may
-    /// be more all the same.
+    /// Returns a page of an event's orders that match `words`, ordered by performance start. Each call scans
+    /// a limited number of performances, so a short page does not mean that it is the last.
     ///
     /// # Errors
-    /// When a home does not answer.
+    /// If a group does not respond.
     pub async fn orders_of_event(
         &self,
         event: EventId,
@@ -166,7 +167,7 @@ impl Selling {
         Ok(found)
     }
 
-    /// What a performance or an event brought, if that is counted within `wait` or was counted before.
+    /// Returns the revenue of a performance or event, if it is cached or can be computed within `wait`.
     pub async fn takings(&self, of: Of, wait: Duration) -> Option<Arc<Takings>> {
         let replica = self.0.replica.clone();
         let count = async move {
@@ -182,18 +183,18 @@ impl Selling {
         self.0.counts.get(of, wait, count).await
     }
 
-    /// Counts what a performance brought, now.
+    /// Computes a performance's revenue, bypassing the cache.
     ///
     /// # Errors
-    /// When its home does not answer.
+    /// If the performance's group does not respond.
     pub async fn takings_now(&self, performance: PerformanceId) -> Result<Takings, Failure> {
         count(self.0.replica.clone(), vec![performance]).await
     }
 
-    /// Whether nobody ever ordered something of a performance, so that it can be removed.
+    /// Returns whether a performance is scheduled and has never had an order, so that it can be deleted.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// If storage fails.
     pub fn is_removable(&self, performance: PerformanceId) -> Result<bool, Failure> {
         let sold = self.sold(performance)?;
         Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled))

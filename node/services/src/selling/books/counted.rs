@@ -1,8 +1,9 @@
-//! Takings, counted on the side and kept for a while.
+//! A cache of revenue totals, computed in the background.
 //!
-//! Counting reads every order, which takes seconds when there are a million. So one count of a thing is under way at a
-//! time, whoever asks; who asks waits a moment for it and is then told what was counted last, if anything was; and a
-//! count is kept for a multiple of the time that it took, so that counting never takes more than a small share of a core.
+//! Computing a total reads every order, which takes seconds for a million. Only one computation per key
+//! therefore runs at a time. A caller waits briefly for it and otherwise gets the previous result, if any. A
+//! result is cached for a multiple of its computation time, so recomputing it takes only a small share of a
+//! core.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,36 +17,37 @@ use tokio::time::Instant;
 
 use super::takings::Takings;
 
-/// How long a count is kept at least.
+/// The minimum time that a result is cached.
 const KEPT_MIN: Duration = Duration::from_secs(1);
-/// How long who has a count waits for a fresh one.
+/// How long a caller waits for a fresh result when a stale one is available.
 const FRESH_WAIT: Duration = Duration::from_millis(100);
-/// How many times longer a count is kept than it took.
+/// The ratio of a result's cache lifetime to its computation time.
 const KEPT_TIMES: u32 = 20;
-/// How many counts are kept.
+/// The maximum number of cached results.
 const COUNTS_MAX: usize = 2_000;
 
-/// What is counted.
+/// The scope of a revenue total.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Of {
-    /// A performance.
+    /// One performance.
     Performance(PerformanceId),
     /// All performances of an event.
     Event(EventId),
 }
 
-/// Counts that were made.
+/// The cache of revenue totals.
 #[derive(Default)]
 pub struct Counts(Mutex<HashMap<Of, Count>>);
 
 struct Count {
     told: watch::Receiver<Option<Arc<Takings>>>,
-    /// None while it is under way.
+    /// The result's expiry time; `None` while it is being computed.
     good_until: Arc<Mutex<Option<Instant>>>,
 }
 
 impl Counts {
-    /// What something brought: counted within `wait`, or else before; none if neither.
+    /// Returns the total computed within `wait`, or else the previous total. Returns `None` if there is
+    /// neither.
     pub async fn get(
         &self,
         of: Of,
@@ -56,14 +58,14 @@ impl Counts {
         if told.borrow().is_none() {
             _ = tokio::time::timeout(wait, told.wait_for(Option::is_some)).await;
         } else if is_under_way {
-            // A fresh count is better, if it comes soon.
+            // Prefer the fresh result if it arrives soon.
             _ = tokio::time::timeout(wait.min(FRESH_WAIT), told.changed()).await;
         }
         told.borrow().clone()
     }
 
-    /// Begins to count, unless somebody does or did not long ago; tells whether a count is under way. Who gets the
-    /// receiver sees as changed only what is counted from then on.
+    /// Starts a computation unless one is running or the result is still valid. Returns a receiver that
+    /// reports only later results as changes, and whether a computation is running.
     fn begin(
         &self,
         of: Of,
@@ -82,7 +84,7 @@ impl Counts {
             None => None,
         };
         if counts.len() >= COUNTS_MAX {
-            // What is under way stays: others wait for it.
+            // Keep the running computations, because callers are waiting for them.
             counts.retain(|_of, count| count.good_until.lock().is_none());
         }
         let (tell, mut told) = watch::channel(before);
@@ -125,7 +127,7 @@ mod tests {
         assert_eq!(none, None, "it takes longer than anybody waits");
         let first = counts.get(EVENT, Duration::from_secs(2), async { panic!("one is under way") }).await;
         assert_eq!(first.as_deref(), Some(&of(1)));
-        // It took a second, so it is kept for twenty.
+        // It took one second, so it is cached for twenty.
         tokio::time::sleep(Duration::from_secs(19)).await;
         let kept = counts.get(EVENT, wait, async { panic!("it is good still") }).await;
         assert_eq!(kept.as_deref(), Some(&of(1)));

@@ -1,9 +1,10 @@
-//! The organizer's books: orders found, and what they brought.
+//! Organizers' sales reports: order search and revenue.
 //!
-//! They are [read](marquee_cluster::books) at the home of whoever sells. The ledger counts what is sold as it is sold
-//! ([`counting`](crate::counting)), and [`analysis`] puts that together. What all orders brought is kept for a moment; while the
-//! ledger has not counted a performance, it is added up by its orders, on the side ([`counted`]). Who helps finds
-//! orders without their number ([`seeking`]).
+//! The data is [read](marquee_cluster::books) on the leader of the group that sells each performance. The
+//! ledger counts sales as they happen ([`counting`](crate::counting)), and [`analysis`] combines those
+//! counts. Revenue totals are cached briefly; for a performance that the ledger has not counted yet, they are
+//! computed from its orders in the background ([`counted`]). [`seeking`] lets support staff find orders
+//! without a booking number.
 
 pub mod analysis;
 pub mod asking;

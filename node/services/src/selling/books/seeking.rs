@@ -1,7 +1,8 @@
-//! Orders that somebody who helps looks for without a number: by an address, a name or a seat.
+//! Order search for support staff, by e-mail address, name or seat instead of a booking number.
 //!
-//! An address is known in its own shard by what was written to it, whenever that was. All other words are looked for among the orders of
-//! dates that are near: those to come, and those of the last weeks. Both are bounded, and the answer says when it may not be all.
+//! An e-mail address is looked up in its own shard, through the messages sent to it at any time. Other terms
+//! are searched in the orders of upcoming and recent performances. Both searches are bounded, and the result
+//! indicates when it may be incomplete.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,29 +20,31 @@ use marquee_state::partition::Partition;
 use super::finding::{FROM_FIRST, OrderWish, Words};
 use crate::selling::Selling;
 
-/// How many orders are told at the most.
+/// The maximum number of orders returned.
 pub const FOUND_MAX: usize = 30;
-/// How many of an address are read: some may be of others, who gave a ticket to it.
+/// The maximum number of orders read per e-mail address. Some may belong to other buyers who transferred a
+/// ticket to it.
 const READ_MAX: usize = 200;
-/// Among how many dates to come is looked, and among how many that were.
+/// The maximum numbers of upcoming and of past performances searched.
 const AHEAD_MAX: usize = 400;
 const BEHIND_MAX: usize = 100;
-/// How long ago those were at the most, in milliseconds.
+/// The maximum age of the past performances searched, in milliseconds.
 const BEHIND_MS: u64 = 30 * 24 * 3_600_000;
-/// How long a home is waited for.
+/// The timeout for a group's response.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
 
-/// Orders that were looked for.
+/// The result of an order search.
 #[derive(Debug, Default)]
 pub struct Sought {
-    /// The latest first.
+    /// The matching orders, newest first.
     pub orders: Vec<Order>,
-    /// Whether there may be more: homes were silent, or had too much to look at.
+    /// Whether matches may be missing, because a group did not respond or a limit was reached.
     pub is_partial: bool,
 }
 
 impl Selling {
-    /// Orders that have all of some words in a name, an address or a seat; of one organizer's events only, if one is named.
+    /// Finds the orders whose name, e-mail address or seats contain all words of `text`. `seller` restricts
+    /// the search to one organizer's events.
     pub async fn seek(&self, text: &str, seller: Option<AccountId>) -> Sought {
         let words = Words::new(text);
         if words.are_none() {
@@ -60,7 +63,8 @@ impl Selling {
         found.cut()
     }
 
-    /// What was bought with an address; of one organizer's events only, if one is named.
+    /// Finds the orders placed with an e-mail address. `seller` restricts the search to one organizer's
+    /// events.
     pub async fn bought_at(&self, address: &EmailAddress, seller: Option<AccountId>) -> Sought {
         let (replica, to) = (&self.0.replica, address.clone());
         let context = replica.context();
@@ -91,7 +95,7 @@ impl Selling {
         found.cut()
     }
 
-    /// Orders of near dates that have all of some words.
+    /// Finds the orders of upcoming and recent performances that contain all of `words`.
     async fn near(&self, words: &Words, seller: Option<AccountId>) -> Sought {
         let replica = &self.0.replica;
         let mut by_group: BTreeMap<GroupId, Vec<PerformanceId>> = BTreeMap::new();
@@ -136,7 +140,7 @@ impl Selling {
 }
 
 impl Sought {
-    /// What a home answered; without an answer, something may be missing.
+    /// Returns a group's response. On an error, marks the result as partial.
     fn of<T>(&mut self, answer: Result<T, Failure>) -> Option<T> {
         answer
             .inspect_err(|failure| {
@@ -146,7 +150,7 @@ impl Sought {
             .ok()
     }
 
-    /// The latest first, and not too many.
+    /// Sorts the orders newest first and truncates them to `FOUND_MAX`.
     fn cut(mut self) -> Self {
         self.orders.sort_by_key(|order| std::cmp::Reverse(order.id));
         self.is_partial |= self.orders.len() > FOUND_MAX;

@@ -1,10 +1,11 @@
-//! Where the thread that commits leaves what a task picks up.
+//! A bounded queue from the commit thread to an async task.
 
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// A bounded pile of news. Leaving something costs a short lock, and a wake-up only when the pile was empty; it never
-/// waits for who takes it. What does not fit is dropped, and who takes the pile is told so.
+/// A queue of changes, bounded by total weight. Pushing takes a short lock, wakes the consumer only if the
+/// queue was empty, and never waits for it. On overflow, items are dropped and the consumer is notified of
+/// the loss.
 pub(super) struct Door<T> {
     pile: Mutex<Pile<T>>,
     bell: Notify,
@@ -17,10 +18,10 @@ struct Pile<T> {
     lost: bool,
 }
 
-/// What was left since the last time.
+/// The items queued since the last take.
 pub(super) struct Taken<T> {
     pub(super) news: Vec<T>,
-    /// Whether something did not fit.
+    /// Whether items were dropped.
     pub(super) lost: bool,
 }
 
@@ -30,7 +31,7 @@ impl<T> Door<T> {
         Self { pile: Mutex::new(pile), bell: Notify::new(), weight_max }
     }
 
-    /// Leaves news, each with its weight.
+    /// Queues items, each with its weight.
     pub(super) fn leave(&self, news: impl Iterator<Item = (T, usize)>) {
         let mut news = news.peekable();
         if news.peek().is_none() {
@@ -59,7 +60,7 @@ impl<T> Door<T> {
         self.pile.lock().lost = true;
     }
 
-    /// Waits until there is something, and takes all of it. Nothing is lost when the future is dropped early.
+    /// Waits until the queue has items or has overflowed, then takes everything. It is cancel safe.
     pub(super) async fn take(&self) -> Taken<T> {
         loop {
             {

@@ -1,11 +1,11 @@
-//! What is live: seats for those who look at a map, orders for those who wait for their payment.
+//! Live updates: seat changes for open seat maps, and order changes for buyers waiting on a payment.
 //!
-//! The thread that commits tells of every change ([`Live::publish`]) and pays for those that somebody wants to hear of:
-//! a look at a counter for all others. What it leaves, a task each for orders and seats picks up, so that neither the
-//! fan-out to thousands of browsers nor their slowness is ever felt by a sale.
+//! The commit thread publishes every change ([`Live::publish`]). It copies only the changes that someone is
+//! watching; for the rest it just reads a counter. One task for orders and one for seats do the fan-out, so
+//! neither thousands of browsers nor slow ones delay a sale.
 //!
-//! Nothing here is kept: after a restart browsers come back and begin with a snapshot, and who waits for an order reads
-//! it.
+//! Nothing is persisted. After a restart, browsers reconnect and start from a snapshot, and waiting buyers
+//! reread their order.
 
 mod door;
 mod orders;
@@ -26,7 +26,8 @@ use seats::Seats;
 pub use seats::{Base, News, SeatEvent, SeatWatch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// What is live. Its two tasks begin with the first who watches, on the runtime that they are on, and end with it.
+/// The hub for live updates. Its two tasks start with the first watcher, on that watcher's runtime, and stop
+/// when it is dropped.
 pub struct Live {
     orders: Arc<Orders>,
     seats: Arc<Seats>,
@@ -55,35 +56,36 @@ impl Live {
         }
     }
 
-    /// Tells what was committed, in order. Never waits.
+    /// Publishes committed changes, in order. Never blocks.
     pub fn publish(&self, changes: &[Change]) {
         self.orders.publish(changes);
         self.seats.publish(changes);
     }
 
-    /// Tells what was committed elsewhere: `change` has everything from `first_seq` on. Never waits.
+    /// Publishes a change committed on another node. `change` covers all sequence numbers from `first_seq`
+    /// on. Never blocks.
     pub fn publish_seats(&self, first_seq: u64, change: SeatChange) {
         self.seats.publish_from(first_seq, change);
     }
 
-    /// Lets everybody who watches a performance begin anew.
+    /// Resets all watchers of a performance, so that they restart from a snapshot.
     pub fn begin_anew(&self, performance: PerformanceId) {
         self.seats.begin_anew(performance);
     }
 
-    /// Whether somebody watches a performance's seats, or did a moment ago.
+    /// Returns whether a performance's seats are being watched or were watched recently.
     #[must_use]
     pub fn is_watched(&self, performance: PerformanceId) -> bool {
         self.seats.has_channel(performance)
     }
 
-    /// Watches an order. Watch first, then read the order, then wait: so no change is missed.
+    /// Watches an order. To miss no change, call this first, then read the order, then wait.
     pub fn watch_order(&self, order: OrderId) -> OrderWatch {
         self.begin();
         self.orders.watch(order)
     }
 
-    /// Watches the seats of a performance. None if `max` watch seats already.
+    /// Watches a performance's seats. Returns `None` if there are already `max` seat watchers.
     pub fn watch_seats(&self, performance: PerformanceId, max: usize) -> Option<SeatWatch> {
         self.begin();
         self.seats.watch(performance, max)

@@ -1,4 +1,4 @@
-//! Orders that somebody waits for.
+//! Wakes requests that are waiting for an order to change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,20 +10,20 @@ use tokio::sync::oneshot;
 
 use super::door::Door;
 
-/// How many changed orders may wait to be told; beyond that, everyone who waits looks again.
+/// The maximum number of queued order changes. On overflow, all watchers are woken.
 const CHANGES_WAITING_MAX: usize = 65_536;
 
-/// Orders that somebody waits for.
+/// The registry of order watchers.
 pub(super) struct Orders {
     door: Door<Left>,
     watches: Mutex<Watches>,
-    // How many watches there are: the thread that commits looks at nothing else while it is 0.
+    // The number of watchers. While it is 0, the commit thread reads nothing else.
     count: AtomicUsize,
 }
 
 enum Left {
     Changed(OrderId),
-    /// A venue is sold elsewhere.
+    /// The venue is no longer sold by this group.
     Departed(u32),
 }
 
@@ -46,8 +46,8 @@ impl Orders {
     }
 
     pub(super) fn publish(&self, changes: &[Change]) {
-        // A watch is counted before its owner reads the order. So either it is seen here, or the commit that is being
-        // published was seen by that read.
+        // A watcher is counted before it reads the order. So either it is seen here, or its read has seen the
+        // commit being published.
         if self.count.load(Ordering::SeqCst) == 0 {
             return;
         }
@@ -62,7 +62,7 @@ impl Orders {
         }));
     }
 
-    /// Tells those who wait, for ever.
+    /// Wakes watchers as changes arrive. Never returns.
     pub(super) async fn dispatch(&self, is_restart: bool) {
         if is_restart {
             // The crashed dispatcher may have dropped changes.
@@ -91,7 +91,7 @@ impl Orders {
                 for key in told {
                     if let Some(watch) = watches.by_order.remove(&key) {
                         self.count.fetch_sub(1, Ordering::SeqCst);
-                        // Who does not wait any more need not be told.
+                        // The watcher may already be gone.
                         _ = watch.send(());
                     }
                 }
@@ -118,10 +118,10 @@ impl Orders {
 }
 
 impl OrderWatch {
-    /// Resolves when a change was committed after the watch began; at once if that was earlier. It may also resolve
-    /// without one, when more happens than can be told or the order's venue is sold elsewhere: look at the order.
+    /// Resolves once a change has been committed since the watch began. It may also resolve without one, if
+    /// the queue overflowed or the venue moved to another group, so always reread the order.
     pub async fn changed(mut self) {
-        // The other half is only dropped with the whole, and then there is nothing to wait for.
+        // The sender is dropped only with the whole registry, and then there is nothing to wait for.
         _ = (&mut self.told).await;
     }
 }

@@ -1,13 +1,13 @@
-//! Seats that somebody looks at.
+//! Streams seat changes to open seat maps.
 //!
-//! A performance has a *channel* while somebody watches it and for a minute after. The channel keeps the last events,
-//! so that a browser that was cut off for a moment goes on where it was, and hands every event to all watches as one
-//! shared object, encoded once. A lone change goes out at once; in a rush the changes of [`PACE`] become one event, since
-//! what counts is how a seat is, not what became of it in between.
+//! A performance has a *channel* while it is watched and for a minute afterwards. The channel buffers recent
+//! events, so a briefly disconnected browser can resume. All watchers share each event, which is encoded
+//! once. An isolated change is sent immediately. Under load, the changes within [`PACE`] are merged into one
+//! event, because only a seat's latest status matters.
 //!
-//! Whoever cannot be told everything is told to begin anew ([`News::Reset`]), and their stream ends: a watch that is
-//! too slow; everyone, when more happens than can be told, when a performance is sold on other terms, or when its venue
-//! is sold by another group.
+//! A watcher that would miss a change gets [`News::Reset`], and its stream ends. This happens to a watcher
+//! that is too slow, and to all watchers when the change queue overflows, a performance's terms change or its
+//! venue moves to another group.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
@@ -26,34 +26,35 @@ use tokio::time::Instant;
 
 use super::door::Door;
 
-/// At most one event of a performance goes out in so long.
+/// The minimum interval between two events of a performance.
 pub(super) const PACE: Duration = Duration::from_millis(50);
-/// How long a channel stays when nobody watches.
+/// How long a channel is kept without watchers.
 const LINGER: Duration = Duration::from_secs(60);
-/// How many seats' changes may wait for the task that tells them; beyond that everyone begins anew.
+/// The maximum number of seat changes queued for the dispatcher. On overflow, all watchers are reset.
 const CHANGES_WAITING_MAX: usize = 1_000_000;
-/// How many events a channel keeps, and how many seats they may name together.
+/// The maximum number of events that a channel buffers, and of seats in them.
 const KEPT_EVENTS_MAX: usize = 256;
 const KEPT_SEATS_MAX: usize = 100_000;
-/// How many events a watch may be behind.
+/// The maximum number of events that a watcher may lag behind.
 pub(super) const BEHIND_EVENTS_MAX: usize = 64;
-/// Performances share counters of who watches them: a collision costs a copy of a change that nobody takes.
+/// The number of channel counters, shared among performances by hash. A collision only costs an unneeded copy
+/// of a change.
 const COUNTERS: usize = 1_024;
 
-/// Seats that somebody looks at.
+/// The registry of seat channels.
 pub(super) struct Seats {
     door: Door<Left>,
-    // By hash of the performance, how many channels there are: all that the thread that commits looks at.
+    // The number of channels per performance hash. This is all that the commit thread reads.
     channels_by_hash: Box<[AtomicU32]>,
     channels: Mutex<HashMap<PerformanceId, Arc<Channel>>>,
     watches: AtomicUsize,
 }
 
 enum Left {
-    /// Everything from this sequence number on.
+    /// A change that covers all sequence numbers from this one on.
     Changed(u64, SeatChange),
     OtherTerms(PerformanceId),
-    /// A venue is sold elsewhere.
+    /// The venue is no longer sold by this group.
     Departed(u32),
 }
 
@@ -61,51 +62,51 @@ struct Channel {
     performance: PerformanceId,
     state: Mutex<State>,
     sender: broadcast::Sender<Arc<SeatEvent>>,
-    /// One snapshot is built at a time.
+    /// Ensures that only one snapshot is built at a time.
     building: tokio::sync::Mutex<()>,
 }
 
 struct State {
-    /// Every change after this sequence number is among the kept events or is yet to come. None until the first
-    /// snapshot tells where the channel began.
+    /// Every change after this sequence number is buffered or still to come. `None` until the first snapshot
+    /// establishes where the channel began.
     complete_after: Option<u64>,
     kept: VecDeque<Arc<SeatEvent>>,
     kept_seats: usize,
     base: Option<Arc<Base>>,
     watches: usize,
     unwatched_since: Instant,
-    /// Of the last event, for pacing.
+    /// The time of the last event, for rate limiting.
     sent_at: Option<Instant>,
 }
 
-/// All seats at one moment, for those who begin.
+/// A snapshot of all seats, from which new watchers start.
 pub struct Base {
-    /// The seats.
+    /// The status of every seat and area.
     pub availability: Availability,
     encoded: OnceLock<Bytes>,
 }
 
-/// Seats and areas that changed.
+/// A batch of seat and area changes.
 #[derive(Debug, Default)]
 pub struct SeatEvent {
-    /// The sequence number of the first change in it.
+    /// The sequence number of the first change in the batch.
     pub first_seq: u64,
-    /// The sequence number after it.
+    /// The sequence number of the last change in the batch.
     pub seq: u64,
-    /// How these seats are.
+    /// The new status of each changed seat.
     pub seats: Vec<(SeatIndex, SeatStatus)>,
-    /// How many places are free in these areas.
+    /// The new available count of each changed area.
     pub areas: Vec<(u16, u32)>,
     is_reset: bool,
     encoded: OnceLock<Bytes>,
 }
 
-/// What a watch tells.
+/// An item in a seat watcher's stream.
 #[derive(Debug, Clone)]
 pub enum News {
     /// Seats changed.
     Seats(Arc<SeatEvent>),
-    /// Not everything can be told: begin anew. The last news.
+    /// Changes were missed, so the watcher must restart from a snapshot. This ends the stream.
     Reset,
 }
 
@@ -120,20 +121,20 @@ pub struct SeatWatch {
 }
 
 impl Base {
-    /// All seats of a performance.
+    /// Wraps a snapshot of a performance's seats.
     #[must_use]
     pub const fn new(availability: Availability) -> Self {
         Self { availability, encoded: OnceLock::new() }
     }
 
-    /// The seats as bytes: encoded by whoever asks first.
+    /// Returns the encoded snapshot. Only the first caller runs `encode`.
     pub fn encoded(&self, encode: impl FnOnce(&Availability) -> Bytes) -> Bytes {
         self.encoded.get_or_init(|| encode(&self.availability)).clone()
     }
 }
 
 impl SeatEvent {
-    /// What changed from the first to the last of these sequence numbers.
+    /// Creates an event for the changes in the sequence number range `seqs`.
     #[must_use]
     pub fn new(
         seqs: std::ops::RangeInclusive<u64>,
@@ -144,7 +145,7 @@ impl SeatEvent {
         Self { first_seq, seq, seats, areas, is_reset: false, encoded: OnceLock::new() }
     }
 
-    /// The event as bytes: encoded by whoever asks first.
+    /// Returns the encoded event. Only the first caller runs `encode`.
     pub fn encoded(&self, encode: impl FnOnce(&Self) -> Bytes) -> Bytes {
         self.encoded.get_or_init(|| encode(self)).clone()
     }
@@ -166,8 +167,8 @@ impl Seats {
 
     pub(super) fn publish(&self, changes: &[Change]) {
         self.door.leave(changes.iter().filter_map(|change| match change {
-            // A channel is counted before anyone reads a snapshot for it. So either it is seen here, or the commit that
-            // is being published is in that snapshot.
+            // A channel is counted before its snapshot is read. So either it is seen here, or the snapshot
+            // includes the commit being published.
             Change::Seats(change) if self.is_watched(change.performance) => {
                 Some((Left::Changed(change.seq, change.clone()), weight(change)))
             }
@@ -210,7 +211,7 @@ impl Seats {
     }
 
     fn counter(&self, performance: PerformanceId) -> &AtomicU32 {
-        // The bits that differ between performances: time and counter.
+        // Hash the bits that differ between performances: the timestamp and the counter.
         let mixed = (performance.0 >> 8) as u64 ^ (performance.0 >> 80) as u64;
         &self.channels_by_hash[(mixed.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 54) as usize]
     }
@@ -236,7 +237,7 @@ impl Seats {
         })
     }
 
-    /// Tells the watches, for ever.
+    /// Sends changes to the watchers. Never returns.
     pub(super) async fn dispatch(&self, is_restart: bool) {
         if is_restart {
             // The crashed dispatcher may have dropped changes.
@@ -309,14 +310,15 @@ impl Seats {
         channels.into_values().for_each(|channel| self.end(&channel));
     }
 
-    /// Ends a channel that was taken out: who comes next begins another.
+    /// Ends a channel that was removed from the registry. The next watcher creates a new one.
     fn end(&self, channel: &Channel) {
         self.counter(channel.performance).fetch_sub(1, Ordering::SeqCst);
-        // Without watches nobody is told.
+        // Sending fails if there are no watchers, which is fine.
         _ = channel.sender.send(Arc::new(SeatEvent { is_reset: true, ..SeatEvent::default() }));
     }
 
-    /// A channel with changes that are not told yet stays: those that follow are merged with them.
+    /// Removes idle channels. A channel with pending changes is kept, because later changes are merged into
+    /// them.
     fn forget_unwatched(&self, pending: &BTreeMap<PerformanceId, Pending>) {
         let now = Instant::now();
         self.channels.lock().retain(|performance, channel| {
@@ -342,7 +344,7 @@ fn weight(change: &SeatChange) -> usize {
     change.seats.len() + change.areas.len() + 1
 }
 
-/// Changes of one performance that are not told yet.
+/// A performance's merged changes that have not been sent yet.
 struct Pending {
     channel: Arc<Channel>,
     due: Instant,
@@ -378,8 +380,8 @@ impl Pending {
         let mut state = self.channel.state.lock();
         state.sent_at = Some(now);
         state.keep(Arc::clone(&event));
-        // Under the lock, so that a watch that begins finds every event either kept or in its receiver. Without
-        // watches nobody is told.
+        // Send under the lock, so that a new watcher finds every event either in the buffer or in its
+        // receiver. Sending fails if there are no watchers, which is fine.
         _ = self.channel.sender.send(event);
     }
 }
@@ -424,8 +426,8 @@ impl State {
 }
 
 impl SeatWatch {
-    /// Goes on after a sequence number, if everything since is known. `current` is the performance's number, read after
-    /// the watch began.
+    /// Resumes after the sequence number `after`. Returns `false` unless all later changes are available.
+    /// `current` is the performance's sequence number, read after the watch began.
     pub fn resume(&mut self, after: u64, current: u64) -> bool {
         let state = self.channel.state.lock();
         if after > current || !state.is_complete_after(after) {
@@ -436,11 +438,11 @@ impl SeatWatch {
         true
     }
 
-    /// A snapshot to begin with: one that another watch built, if what happened since is known, else the one that
-    /// `build` reads. The watch tells what happened after it.
+    /// Returns the snapshot to start from, after which the watch streams the changes. Reuses another
+    /// watcher's snapshot if all later changes are buffered, and otherwise calls `build`.
     ///
     /// # Errors
-    /// When `build` fails.
+    /// If `build` fails.
     pub async fn begin<E>(
         &mut self,
         build: impl AsyncFnOnce() -> Result<Option<Availability>, E>,
@@ -456,7 +458,7 @@ impl SeatWatch {
         let Some(availability) = build().await? else { return Ok(None) };
         let base = Arc::new(Base::new(availability));
         let mut state = channel.state.lock();
-        // The channel was there before the snapshot was read.
+        // The channel existed before the snapshot was read, so it receives all later changes.
         state.complete_after.get_or_insert(base.availability.seq);
         state.base = Some(Arc::clone(&base));
         self.seen = base.availability.seq;
@@ -464,13 +466,13 @@ impl SeatWatch {
         Ok(Some(base))
     }
 
-    /// The sequence number up to which everything was told.
+    /// Returns the sequence number up to which all changes have been delivered.
     #[must_use]
     pub const fn seen(&self) -> u64 {
         self.seen
     }
 
-    /// The next news; none after a [`News::Reset`].
+    /// Returns the next item, or `None` after a [`News::Reset`].
     pub async fn next(&mut self) -> Option<News> {
         if self.is_over {
             return None;
@@ -486,7 +488,7 @@ impl SeatWatch {
                     self.seen = event.seq;
                     return Some(News::Seats(event));
                 }
-                // A gap, or more than the channel holds, or its end.
+                // There is a gap, the watcher lagged, or the channel ended.
                 Ok(_) | Err(RecvError::Lagged(_) | RecvError::Closed) => {
                     self.is_over = true;
                     return Some(News::Reset);

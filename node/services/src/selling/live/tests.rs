@@ -1,4 +1,4 @@
-//! Resuming, slowness and wake-ups, in virtual time.
+//! Tests of resuming, slow watchers and wake-ups, in virtual time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn availability(seq: u64) -> Availability {
     Availability { seq, statuses: vec![SeatStatus::Free; 10], areas: vec![5] }
 }
 
-/// A watch that begins with a snapshot at this sequence number.
+/// Returns a watch that starts from a snapshot at sequence number `seq`.
 async fn watching(live: &Live, seq: u64) -> SeatWatch {
     let mut watch = live.watch_seats(SHOWN, 1_000).unwrap();
     let read = async || Ok::<_, ()>(Some(availability(seq)));
@@ -85,15 +85,15 @@ async fn who_comes_back_goes_on_where_they_were() {
         assert_eq!(event(&mut watch).await.seq, seq);
     }
     drop(watch);
-    // Nobody watches, and yet the channel listens for a while.
+    // The channel keeps buffering for a while without watchers.
     live.publish(&[seat(SHOWN, 8, 8, SeatStatus::Held)]);
     tokio::time::sleep(PACE * 2).await;
     let mut back = live.watch_seats(SHOWN, 10).unwrap();
     assert!(back.resume(6, 8));
     assert_eq!((event(&mut back).await.seq, event(&mut back).await.seq), (7, 8));
-    // What was before the channel, and what has not been yet, cannot be gone on from.
+    // A watcher cannot resume from before the channel began, or from the future.
     assert!(!back.resume(3, 8) && !back.resume(9, 8) && back.resume(4, 8) && back.resume(8, 8));
-    // Who begins anew is given the snapshot that is there, and what happened since.
+    // A new watcher gets the existing snapshot and the changes since.
     let mut fresh = live.watch_seats(SHOWN, 10).unwrap();
     let read = async || panic!("the snapshot is there");
     let base = fresh.begin::<()>(read).await.unwrap().unwrap();
