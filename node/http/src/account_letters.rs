@@ -1,4 +1,5 @@
-//! Letters about an account itself: that it proves its address, and that somebody signed in. Nobody waits for them.
+//! Account e-mails: address confirmation and new-device alerts. They are queued in the background, so that
+//! requests do not wait.
 
 use axum::http::HeaderMap;
 use marquee_services::accounts::SignedIn;
@@ -12,14 +13,14 @@ use super::App;
 use super::extract::Client;
 use super::sessions::agent;
 
-/// The language as such letters have it; empty where nobody is written to.
+/// Returns the language tag for account e-mails, or an empty string if these e-mails are disabled.
 #[must_use]
 pub fn language(app: &App, language: Language) -> String {
     let writes = app.settings.cluster.mail.is_sent() && app.replica.group().level() >= levels::ADDRESSES;
     if writes { language.tag().to_owned() } else { String::new() }
 }
 
-/// Writes to the address that an account is to prove, if there is one.
+/// Queues a confirmation e-mail if the account has an unconfirmed e-mail address.
 pub fn ask_for_proof(app: &App, account: Account, read_in: Language) {
     let (replica, language) = (app.replica.clone(), language(app, read_in));
     if language.is_empty() {
@@ -32,7 +33,7 @@ pub fn ask_for_proof(app: &App, account: Account, read_in: Language) {
     });
 }
 
-/// Writes to an account that somebody signed in with a device that is not known for theirs.
+/// Queues an e-mail about a sign-in from an unrecognized device.
 pub fn tell_of_sign_in(
     app: &App,
     signed_in: &SignedIn,

@@ -1,4 +1,4 @@
-//! Accounts: sign up, and what is known of a person.
+//! Account routes: sign-up, profile, deletion and roles.
 
 use std::str::FromStr;
 
@@ -39,67 +39,67 @@ pub(crate) struct AccountBody {
     id: String,
     #[schema(example = "ann@example.com")]
     email: String,
-    /// Whether a letter that went there was read by who has the account.
+    /// Whether the e-mail address is confirmed.
     email_proved: bool,
-    /// The address that it gets once that is proved.
+    /// A new e-mail address that is awaiting confirmation.
     next_email: Option<String>,
     #[schema(example = "Ann Archer")]
     name: String,
-    /// Where the person looks for events.
+    /// Postal code used to find nearby events.
     #[schema(example = "94612")]
     zip: Option<String>,
-    /// What the account may do.
+    /// The account's roles.
     roles: Vec<RoleName>,
     #[schema(example = "2026-12-05T19:30:00Z")]
     created_at: String,
 }
 
-/// What an account may do.
+/// A role of an account.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = Role)]
 enum RoleName {
-    /// Buys tickets. Everyone does.
+    /// Buys tickets. Every account has this role.
     Customer,
-    /// Lists events of their own and sells them.
+    /// Creates and sells their own events.
     Organizer,
-    /// Sells and scans at a venue's counter.
+    /// Sells and scans tickets at a venue's box office.
     BoxOffice,
-    /// Helps customers.
+    /// Provides customer support.
     Support,
-    /// May do everything.
+    /// Has every permission.
     Operator,
 }
 
-/// Who signs up.
+/// Details of a new account.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SignUp {
     #[schema(example = "ann@example.com")]
     email: String,
-    /// Anything but the e-mail address.
+    /// Must differ from the e-mail address.
     #[serde(deserialize_with = "typed")]
     #[schema(value_type = String, format = Password, example = "correct horse battery staple")]
     password: Password,
-    /// As it stands on tickets.
+    /// Name printed on tickets.
     #[schema(example = "Ann Archer")]
     name: String,
-    /// Where the person looks for events.
+    /// Postal code used to find nearby events.
     #[schema(example = "94612")]
     zip: Option<String>,
 }
 
-/// What changes. What is left out stays as it is; a `zip` of null is removed.
+/// Account fields to update. Omitted fields are unchanged; a null `zip` removes the postal code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct AccountPatch {
-    /// Takes `current_password`. It stands as `next_email` until it is proved, if people are written to.
+    /// Requires `current_password`. If e-mail is enabled, it is stored as `next_email` until confirmed.
     email: Option<String>,
     name: Option<String>,
     #[serde(default, deserialize_with = "given")]
     #[schema(value_type = Option<String>)]
     zip: Option<Option<String>>,
-    /// Takes `current_password`, and ends the account's other sessions.
+    /// Requires `current_password`, and ends the account's other sessions.
     #[serde(default, deserialize_with = "typed_if_given")]
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Password>,
@@ -108,24 +108,24 @@ struct AccountPatch {
     current_password: Option<Password>,
 }
 
-/// What deletes an account.
+/// Confirmation for deleting an account.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Deletion {
-    /// For one's own account.
+    /// Required to delete your own account.
     #[serde(default, deserialize_with = "typed_if_given")]
     #[schema(value_type = Option<String>, format = Password)]
     current_password: Option<Password>,
 }
 
-/// What an account may do from then on.
+/// The account's new set of roles.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RolesBody {
     roles: Vec<RoleName>,
 }
 
-/// Which account the path names: `me` is who asks.
+/// The account in the path, where `me` means the caller.
 struct Subject {
     by: Signed,
     account: AccountId,
@@ -148,7 +148,8 @@ impl FromRequestParts<App> for Subject {
 
 /// Sign up
 ///
-/// Makes a customer's account, and sends a link to its address by which that is proved. Sign in afterwards with `POST /v1/sessions`.
+/// Creates a customer account and sends a confirmation link to its e-mail address. Then sign in with
+/// `POST /v1/sessions`.
 #[utoipa::path(
     post, path = routes::ACCOUNTS.path, tag = "accounts",
     request_body = SignUp,
@@ -177,14 +178,14 @@ async fn sign_up(
     let account = app.accounts().sign_up(idempotency.key(), account).await?;
     account_letters::ask_for_proof(&app, account.clone(), Language::of_visit(&headers, None));
     let location = HeaderValue::try_from(format!("{}/{}", routes::ACCOUNTS.path, account.id));
-    // Ids are letters and digits.
+    // Ids are ASCII, so the header value is valid.
     let location = (header::LOCATION, location.unwrap_or(HeaderValue::from_static(routes::ACCOUNTS.path)));
     Ok((StatusCode::CREATED, [location, tag(&account)], axum::Json(wire(&account))).into_response())
 }
 
-/// Read an account
+/// Get an account
 ///
-/// Your own, as `me` or by its id; support reads every one.
+/// Returns your own account, by id or as `me`. Support can read any account.
 #[utoipa::path(
     operation_id = "read_account",
     get, path = routes::ACCOUNT.path, tag = "accounts",
@@ -200,12 +201,12 @@ async fn read(State(app): State<App>, subject: Subject, has: IfNoneMatch) -> Res
     Ok(has.answer(&ETag::version(account.version), || axum::Json(wire(&account))))
 }
 
-/// Change an account
+/// Update an account
 ///
-/// All that is asked, or nothing. Changing the e-mail address or the password of your own account takes
-/// `current_password`; a changed password ends your other sessions. Where people are written to, your own account gets another address once
-/// the link that goes there is followed, and the present address gets one that stops it. Support changes names and postal codes of customers,
-/// operators everything.
+/// The update is atomic. Changing your own e-mail address or password requires `current_password`, and a new
+/// password ends your other sessions. If e-mail is enabled, your new e-mail address takes effect once you
+/// open the link sent to it, and the current e-mail address receives a link that cancels the change. Support
+/// can change the names and postal codes of customers; operators can change every field.
 #[utoipa::path(
     patch, path = routes::ACCOUNT_PATCH.path, tag = "accounts",
     params(
@@ -246,9 +247,9 @@ async fn update(
 
 /// Delete an account
 ///
-/// Removes everything that is known of the person and ends all sessions. What was bought is kept without a name, as the
-/// books need it. Deleting your own account takes `current_password`; support, for customers, and operators send no body. An account
-/// with performances on sale or ahead stays: `still-selling`.
+/// Deletes all personal data and ends all sessions. Orders are anonymized and retained for accounting.
+/// Deleting your own account requires `current_password`. Support (for customer accounts) and operators send
+/// no body. Fails with `still-selling` if the account has performances that are on sale or upcoming.
 #[utoipa::path(
     operation_id = "delete_account",
     delete, path = routes::ACCOUNT_DELETE.path, tag = "accounts",
@@ -276,10 +277,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Give roles
+/// Set an account's roles
 ///
-/// For operators. The account's sessions end if it loses a role; a role that it gains counts from the next exchange of
-/// its refresh token. With `If-Match`, only that version is changed.
+/// For operators. Removing a role ends the account's sessions. An added role takes effect at the next token
+/// refresh. With `If-Match`, the update applies only to that version.
 #[utoipa::path(
     put, path = routes::ACCOUNT_ROLES.path, tag = "accounts",
     params(("id" = String, Path, description = "An account's id")),
@@ -299,15 +300,16 @@ async fn set_roles(
     Ok(([tag(&account)], axum::Json(wire(&account))).into_response())
 }
 
-/// Whoever found an access token or an open browser must not guess the password with it. To be called wherever it is asked for.
+/// Counts a password attempt by a signed-in account, so that a stolen token or an unattended browser cannot
+/// be used to guess the password. Call it wherever the current password is checked.
 ///
 /// # Errors
-/// `rate-limited`, after some wrong tries.
+/// `rate-limited` after several failed attempts.
 pub fn guess(app: &App, by: AccountId, address: std::net::IpAddr) -> Result<Attempt<'_>, Problem> {
     app.limits.attempt(&by.to_string(), address, false)
 }
 
-/// What came of a change that may have taken the password.
+/// Records the result with the password attempt, if the request made one.
 fn judged<T>(guess: Option<Attempt<'_>>, result: Result<T, service::Error>) -> Result<T, Problem> {
     match guess {
         Some(guess) => guess.judge(result),
@@ -356,7 +358,7 @@ impl From<RoleName> for Role {
     }
 }
 
-/// Gathers what is wrong with the fields of a body, so that all of it is told at once.
+/// Collects field errors, so that one response reports all of them.
 #[derive(Default)]
 struct Fields(Option<Problem>);
 
@@ -381,7 +383,7 @@ impl Fields {
     }
 }
 
-/// A password as it was typed.
+/// Deserializes a password, zeroizing the intermediate string.
 pub fn typed<'de, D: Deserializer<'de>>(source: D) -> Result<Password, D::Error> {
     let text = Zeroizing::new(String::deserialize(source)?);
     Ok(Password::new(&text))
@@ -392,7 +394,7 @@ fn typed_if_given<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Passwor
     Ok(text.map(|text| Password::new(&text)))
 }
 
-/// Tells a null from a field that is left out.
+/// Distinguishes an explicit null from an omitted field.
 fn given<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Option<String>>, D::Error> {
     Option::deserialize(source).map(Some)
 }

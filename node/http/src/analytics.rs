@@ -1,4 +1,4 @@
-//! How sales went, for organizers.
+//! Sales analytics for organizers.
 
 use std::sync::Arc;
 
@@ -22,64 +22,65 @@ use super::routing::Routes;
 use super::venues::{said, strange};
 use super::{App, kinds, routes};
 
-/// How many events are told; those that sold most.
+/// Maximum number of events reported, best-selling first.
 const EVENTS_MAX: usize = 200;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api(&routes::ANALYTICS, routes!(read))
 }
 
-/// How sales went. All amounts are minor units, such as cents; days are those of the venue.
+/// Sales figures. Amounts are in minor units, such as cents; days are in the venue's time zone.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Analytics)]
 struct AnalyticsBody {
-    /// The first day that was asked for.
+    /// First day of the requested period.
     from: Option<String>,
-    /// The last day that was asked for.
+    /// Last day of the requested period.
     to: Option<String>,
-    /// What was sold in each currency.
+    /// Sales by currency.
     currencies: Vec<CurrencyBody>,
-    /// What became of holds, whenever they were made.
+    /// Conversion counts for all time, regardless of the period.
     conversion: ConversionBody,
-    /// How many performances' sales are missing here: for a while after an update they are counted, or their venue cannot be reached.
+    /// Number of performances missing from these figures.
+    /// Their sales are still being counted after an upgrade, or their venue is unreachable.
     uncounted_performances: u64,
 }
 
-/// What was sold in a currency.
+/// Sales in one currency.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = CurrencyAnalytics)]
 struct CurrencyBody {
     /// ISO 4217 code.
     #[schema(value_type = String, example = "USD")]
     currency: Currency,
-    /// All days together.
+    /// Totals for the whole period.
     #[serde(flatten)]
     total: SalesBody,
-    /// The days on which something was sold or given back.
+    /// Days with at least one sale or refund.
     days: Vec<DayBody>,
-    /// By event: the 200 that sold most.
+    /// Sales of the 200 best-selling events.
     events: Vec<EventSalesBody>,
-    /// Tickets that are valid now, whenever they were sold, by price category and concession.
+    /// Currently valid tickets by price category and concession, regardless of the period.
     types: Vec<TypeBody>,
 }
 
-/// What was sold.
+/// Ticket counts and revenue.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SalesFigures)]
 struct SalesBody {
-    /// Tickets that were sold.
+    /// Number of tickets sold.
     tickets: i64,
-    /// Those of them that were cancelled, then or later.
+    /// Number of those tickets that were cancelled, at any time.
     tickets_cancelled: i64,
-    /// What was paid.
+    /// Amount paid.
     sold: i64,
-    /// What was given back, for tickets of whatever day.
+    /// Amount refunded, regardless of when the tickets were sold.
     refunded: i64,
-    /// What was paid less what was given back.
+    /// Amount paid minus amount refunded.
     net: i64,
 }
 
-/// What was sold on a day.
+/// Sales on one day.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DaySales)]
 struct DayBody {
@@ -90,19 +91,19 @@ struct DayBody {
     sales: SalesBody,
 }
 
-/// What was sold of an event.
+/// Sales of one event.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = EventSales)]
 struct EventSalesBody {
     /// The event's id.
     id: String,
-    /// Its title.
+    /// Title of the event.
     title: String,
     #[serde(flatten)]
     sales: SalesBody,
 }
 
-/// Valid tickets of a kind.
+/// Valid tickets of one price category and concession.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TicketTypeSales)]
 struct TypeBody {
@@ -111,51 +112,51 @@ struct TypeBody {
     /// The concession's key.
     #[schema(example = "adult")]
     concession: String,
-    /// How many there are.
+    /// Number of tickets.
     tickets: i64,
-    /// Their prices.
+    /// Sum of their prices.
     amount: i64,
 }
 
-/// From seen to held to bought, whenever that was.
+/// The conversion funnel from views to holds to purchases, for all time.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Conversion)]
 struct ConversionBody {
-    /// How often the page with a seat map was opened in a browser, since that is counted.
+    /// Number of seat map page views since counting began.
     views: u64,
-    /// How often somebody had places held, since that is counted.
+    /// Number of holds since counting began.
     holds: u64,
-    /// How often they bought them.
+    /// Number of holds that became purchases.
     bought: u64,
 }
 
-/// Which sales.
+/// Filters for the sales figures.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct AnalyticsQuery {
     /// Only this event.
     event: Option<String>,
-    /// From this day on, such as `2026-12-01`.
+    /// First day, such as `2026-12-01`.
     from: Option<String>,
-    /// Until this day, with it.
+    /// Last day, inclusive.
     to: Option<String>,
     /// Only this currency.
     currency: Option<String>,
-    /// For operators: only what this account organizes. Without it, they see all.
+    /// For operators: only the events of this account. Defaults to all organizers.
     organizer: Option<String>,
 }
 
-/// Whose sales somebody may see.
+/// The organizers whose sales are included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Whose {
-    /// Everybody's.
+    /// All organizers.
     All,
-    /// Those of the events that an account has.
+    /// Only the events owned by this account.
     Of(AccountId),
 }
 
 impl Whose {
-    /// The performances of these events, in the order of the events; all of them, or one event's.
+    /// Returns the performances in scope, ordered by event, optionally for one event only.
     #[must_use]
     pub fn performances(self, catalog: &CatalogIndex, event: Option<EventId>) -> Vec<Arc<Performance>> {
         let is_theirs = |owner| self == Self::All || self == Self::Of(owner);
@@ -168,9 +169,10 @@ impl Whose {
     }
 }
 
-/// Read how sales went
+/// Get sales analytics
 ///
-/// For organizers, of their own events. Totals by currency, by day, by event and by kind of ticket. What was sold a moment ago is in it.
+/// For organizers, covering their own events. Returns totals by currency, day, event and ticket type,
+/// including the most recent sales.
 #[utoipa::path(
     operation_id = "read_analytics",
     get, path = routes::ANALYTICS.path, tag = "organizing", params(AnalyticsQuery),

@@ -1,4 +1,5 @@
-//! What organizers write to who has tickets. Answered at the home of the organizer's account, where it is kept.
+//! Announcements from organizers to ticket holders. They are stored with the organizer's account, whose
+//! leader handles these requests.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -27,7 +28,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::EVENT_ANNOUNCEMENTS_POST, routes!(write_for_event))
 }
 
-/// What you want to say to who has tickets.
+/// An announcement to send to ticket holders.
 #[derive(Debug, Clone, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = AnnouncementForm)]
@@ -35,26 +36,26 @@ pub struct AnnouncementForm {
     /// Plain text.
     #[schema(example = "Doors open at 18:30.")]
     pub text: String,
-    /// Where answers go: your account's address unless you name another.
+    /// Reply-to e-mail address. Defaults to your account's.
     pub reply_to: Option<String>,
-    /// Whether it goes to who has tickets for any coming date of the event, not only for this one.
+    /// Whether to send it to the ticket holders of all upcoming performances of the event.
     #[serde(default)]
     pub all_dates: bool,
 }
 
-/// Something that you wrote.
+/// An announcement that you sent.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Announcement)]
 pub(crate) struct AnnouncementBody {
-    /// The time at which you wrote it.
+    /// Time at which it was submitted.
     at: String,
-    /// What it says.
+    /// Text of the announcement.
     text: String,
-    /// Where answers go.
+    /// Reply-to e-mail address.
     reply_to: String,
-    /// For how many dates people have tickets who get it.
+    /// Number of performances whose ticket holders receive it.
     dates: usize,
-    /// To how many people it went; null while it is on its way.
+    /// Number of recipients; null while it is being sent.
     recipients: Option<u32>,
 }
 
@@ -70,20 +71,20 @@ impl From<Announcement> for AnnouncementBody {
     }
 }
 
-/// Refuses where nobody is written to.
+/// Checks that sending e-mail is configured.
 ///
 /// # Errors
-/// `not-found`.
+/// `not-found` if it is not.
 pub fn sends(app: &App) -> Result<(), Problem> {
     let nobody =
         || Problem::new(kinds::NOT_FOUND).detail("nobody is written to: the settings name no mail server");
     app.settings.cluster.mail.is_sent().then_some(()).ok_or_else(nobody)
 }
 
-/// What somebody who sells a performance wants to say, as it will be written.
+/// Checks that the caller owns the performance's event, and validates the announcement.
 ///
 /// # Errors
-/// `forbidden` for other organizers; `invalid` with the place of what is wrong; as [`sends`].
+/// `forbidden` for other organizers; `invalid` with a pointer to the field; the errors of [`sends`].
 pub fn announced(
     app: &App,
     by: &Signed,
@@ -114,10 +115,10 @@ pub fn announced(
     Ok(Announced { event: event.id, performances, text, reply_to })
 }
 
-/// Has it written. With the same id, it is written once.
+/// Queues the announcement. Repeating the call with the same id sends it only once.
 ///
 /// # Errors
-/// `announced-enough` if so much was written today.
+/// `announced-enough` if the daily limit is reached.
 pub async fn announce(app: &App, by: &Signed, id: u128, announced: Announced) -> Result<(), Problem> {
     announcing::announce(&app.replica, by.account, id, announced).await?.map_err(|refusal| match refusal {
         Refusal::EnoughToday => Problem::new(kinds::ANNOUNCED_ENOUGH).detail(refusal.to_string()),
@@ -130,17 +131,17 @@ pub async fn announce(app: &App, by: &Signed, id: u128, announced: Announced) ->
     })
 }
 
-/// What somebody wrote to who has tickets of a performance, the latest first.
+/// Returns the caller's announcements for a performance, newest first.
 ///
 /// # Errors
-/// When the storage failed.
+/// If the storage fails.
 pub fn written(app: &App, by: &Signed, performance: PerformanceId) -> Result<Vec<Announcement>, Failure> {
     let mut written = app.replica.snapshot()?.messages().announcements(by.account)?;
     written.retain(|announcement| announcement.announced.performances.contains(&performance));
     Ok(written)
 }
 
-/// List what you wrote to ticket holders
+/// List your announcements for a performance
 #[utoipa::path(
     operation_id = "list_announcements",
     get, path = routes::PERFORMANCE_ANNOUNCEMENTS.path, tag = "organizing",
@@ -157,10 +158,10 @@ async fn list(
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Write to ticket holders
+/// Send an announcement to ticket holders
 ///
-/// Everybody who has valid tickets gets it by e-mail, and finds it among their notifications. Three a day go to who has tickets of the
-/// same performance, 20 in all.
+/// Everyone with a valid ticket receives it by e-mail and as a notification. You can send three announcements
+/// per performance per day, and 20 per day in total.
 #[utoipa::path(
     operation_id = "send_performance_announcement",
     post, path = routes::PERFORMANCE_ANNOUNCEMENTS_POST.path, tag = "organizing",
@@ -183,9 +184,10 @@ async fn write(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Write to ticket holders of all coming dates
+/// Send an announcement for all upcoming performances
 ///
-/// The same as for the event's next performance with `all_dates`, whatever that field says here.
+/// Equivalent to an announcement for the event's next performance with `all_dates` set. The value of
+/// `all_dates` in the body is ignored.
 #[utoipa::path(
     post, path = routes::EVENT_ANNOUNCEMENTS_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The event")),
@@ -204,7 +206,7 @@ async fn write_for_event(
     write(State(app), Id(next), caller, idempotency, Json(AnnouncementForm { all_dates: true, ..form })).await
 }
 
-/// An event's dates that will take place, the next first.
+/// Returns an event's upcoming scheduled performances, earliest first.
 fn coming(app: &App, event: EventId) -> Vec<PerformanceId> {
     let catalog = app.replica.catalog_copy().read();
     let ahead = catalog.ahead_of(event, app.now_ms());

@@ -1,8 +1,8 @@
-//! In which codings a client takes an answer.
+//! `Accept-Encoding` negotiation.
 
 use axum::http::{HeaderMap, header};
 
-/// Whether a client takes `gzip` or `br`. `q=0` says that it does not.
+/// Returns whether the client accepts `coding`, such as `gzip` or `br`. `q=0` means that it does not.
 pub fn takes(headers: &HeaderMap, coding: &str) -> bool {
     let lists = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|list| list.to_str().ok());
     lists.flat_map(|list| list.split(',')).any(|named| {

@@ -1,4 +1,4 @@
-//! Cookies of the pages: who is signed in, and which guest it is.
+//! Cookies used by the web pages: session tokens, guest identity and language.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use data_encoding::BASE64URL_NOPAD;
@@ -6,27 +6,27 @@ use marquee_services::accounts::SignedIn;
 
 use super::App;
 
-/// The cookie of a browser, signed in or not: seats that a guest holds are the visitor's.
+/// Cookie that identifies a browser, signed in or not. A guest's holds belong to this identity.
 pub(crate) const VISITOR: &str = "marquee_guest";
 /// The cookie with the access token.
 pub(crate) const ACCESS: &str = "marquee_access";
 /// The cookie with the refresh token.
 pub(crate) const REFRESH: &str = "marquee_refresh";
 
-/// The cookie with the language that a browser chose.
+/// The cookie with the visitor's chosen language.
 pub const LANGUAGE: &str = "marquee_lang";
 
-/// The cookie with whom a browser is known for: marks of those who signed in with it last.
+/// Cookie that marks the accounts most recently signed in with this browser.
 const KNOWN: &str = "marquee_known";
-/// How many people share a browser and are known by it.
+/// Maximum number of accounts that one browser is remembered for.
 const KNOWN_MAX: usize = 4;
-/// How many letters a mark has.
+/// Length of a mark, in characters.
 const MARK_LETTERS: usize = 22;
 
-/// A guest stays the same for a year.
+/// Lifetime of the guest cookie: one year.
 const VISITOR_SECONDS: u64 = 365 * 24 * 60 * 60;
 
-/// A browser that has not signed in; a hash of its cookie.
+/// The identity of a guest's browser: a hash of its cookie.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Visitor(pub u128);
 
@@ -38,14 +38,14 @@ impl Visitor {
         Self(u128::from_be_bytes(half))
     }
 
-    /// A browser that comes for the first time, and the cookie that makes it known.
+    /// Creates an identity for a first-time visitor, and the `Set-Cookie` header that stores it.
     pub(crate) fn newcomer(app: &App) -> (Self, Option<HeaderValue>) {
         let cookie = BASE64URL_NOPAD.encode(&marquee_state::keys::random::<16>());
         (Self::of(&cookie), set(app, VISITOR, &cookie, VISITOR_SECONDS))
     }
 }
 
-/// The value of a cookie of the request.
+/// Returns the value of a request cookie.
 pub fn get<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
     let mut cookies =
@@ -53,30 +53,30 @@ pub fn get<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     cookies.find(|cookie| cookie.0 == name).map(|cookie| cookie.1)
 }
 
-/// Which guest it is, if its browser has our cookie.
+/// Returns the guest's identity, if the request has the guest cookie.
 pub fn visitor(headers: &HeaderMap) -> Option<Visitor> {
     get(headers, VISITOR).filter(|cookie| !cookie.is_empty()).map(Visitor::of)
 }
 
-/// The `Set-Cookie` headers of an answer to who signs in, or whose session went on.
+/// Returns the `Set-Cookie` headers for a sign-in or a token refresh.
 pub fn sign_in_cookies(app: &App, signed_in: &SignedIn) -> [Option<HeaderValue>; 2] {
-    // Both live as long as the refresh token: an access token that has expired asks for an exchange.
+    // Both cookies live as long as the refresh token, because an expired access token triggers a refresh.
     let seconds = signed_in.refresh_until_ms.saturating_sub(app.now_ms()) / 1_000;
     [set(app, ACCESS, &signed_in.access_token, seconds), set(app, REFRESH, &signed_in.refresh_token, seconds)]
 }
 
-/// The `Set-Cookie` headers of an answer to who signs out.
+/// Returns the `Set-Cookie` headers for a sign-out.
 pub fn sign_out_cookies(app: &App) -> [Option<HeaderValue>; 2] {
     [set(app, ACCESS, "", 0), set(app, REFRESH, "", 0)]
 }
 
-/// Whether somebody signed in with this browser before, by their folded e-mail address.
+/// Returns whether the account with this normalized e-mail address has signed in with this browser before.
 pub fn knows(app: &App, headers: &HeaderMap, folded_email: &str) -> bool {
     let mark = mark(&app.request_secret, folded_email);
     get(headers, KNOWN).is_some_and(|marks| marks.split('.').any(|known| known == mark))
 }
 
-/// The `Set-Cookie` header by which a browser is known for somebody's from then on.
+/// Returns the `Set-Cookie` header that marks this browser as known for the account.
 pub fn known(app: &App, headers: &HeaderMap, folded_email: &str) -> Option<HeaderValue> {
     let mark = mark(&app.request_secret, folded_email);
     let others = get(headers, KNOWN).unwrap_or_default().split('.');
@@ -85,26 +85,28 @@ pub fn known(app: &App, headers: &HeaderMap, folded_email: &str) -> Option<Heade
     set(app, KNOWN, &marks.join("."), VISITOR_SECONDS)
 }
 
-/// Nobody can make it who does not have the cluster's secret, and nobody reads the address from it.
+/// Returns a keyed hash of the e-mail address. It cannot be forged without the cluster secret, and does not
+/// reveal the e-mail address.
 fn mark(secret: &[u8; 32], folded_email: &str) -> String {
     let mut hasher = blake3::Hasher::new_keyed(secret);
     hasher.update(b"known browser\0").update(folded_email.as_bytes());
     BASE64URL_NOPAD.encode(&hasher.finalize().as_bytes()[..16])
 }
 
-/// The `Set-Cookie` header of an answer to who chose a language.
+/// Returns the `Set-Cookie` header that stores the chosen language.
 pub fn language(app: &App, tag: &str) -> Option<HeaderValue> {
     set(app, LANGUAGE, tag, VISITOR_SECONDS)
 }
 
-/// The name of the cookie that a `Set-Cookie` header sets.
+/// Returns the name of the cookie that a `Set-Cookie` header sets.
 pub(crate) fn name_of(header: &HeaderValue) -> Option<&str> {
     header.to_str().ok()?.split_once('=').map(|(name, _value)| name)
 }
 
-/// For our pages only, out of reach of scripts, and not sent along from other sites' forms.
+/// Builds a `Set-Cookie` header. The cookie is hidden from scripts and is not sent with cross-site form
+/// posts.
 fn set(app: &App, name: &str, value: &str, max_age_s: u64) -> Option<HeaderValue> {
-    // Sent to the nodes that share the domain, so that a session goes on at another node when this one dies.
+    // A shared domain sends the cookie to every node, so that the session survives the failure of this one.
     let domain = app.settings.cluster.accounts.cookie_domain.as_ref();
     let domain = domain.map(|domain| format!("; Domain={domain}")).unwrap_or_default();
     let secure = if app.settings.http.is_https() { "; Secure" } else { "" };
@@ -114,7 +116,7 @@ fn set(app: &App, name: &str, value: &str, max_age_s: u64) -> Option<HeaderValue
     .ok()
 }
 
-/// Takes a cookie out of a request.
+/// Removes a cookie from a request.
 pub(crate) fn remove(headers: &mut HeaderMap, name: &str) {
     let lists = headers.get_all(header::COOKIE).iter().filter_map(|list| list.to_str().ok());
     let cookies = lists.flat_map(|list| list.split(';')).map(str::trim);

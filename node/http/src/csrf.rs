@@ -1,8 +1,8 @@
-//! Forms that only our own pages can send.
+//! Protection against cross-site request forgery (CSRF).
 //!
-//! A page's forms carry a token: a hash, keyed with the node's secret, of the session, or of the guest's cookie. Another
-//! site can make a browser send its cookies, but cannot read the token. It is masked anew for every page, so that a
-//! compressed page does not give it away piece by piece (BREACH).
+//! Every form carries a token: a hash of the session id or the guest cookie, keyed with the node's secret.
+//! Another site can make a browser send its cookies, but cannot read the token. The token gets a new random
+//! mask on every page, so that response compression does not leak it (BREACH).
 
 use axum::http::HeaderMap;
 use data_encoding::BASE64URL_NOPAD;
@@ -12,12 +12,12 @@ use super::extract::{Caller, PageCaller};
 use super::problem::Problem;
 use super::{App, kinds};
 
-/// The header in which scripts of our pages send the token.
+/// The header in which page scripts send the token.
 pub const HEADER: &str = "x-csrf-token";
 
 const HALF: usize = 16;
 
-/// A token for the forms of a page that is shown to this caller.
+/// Returns a newly masked token for this caller's forms.
 pub fn token(app: &App, caller: &PageCaller) -> String {
     let mask: [u8; HALF] = marquee_state::keys::random();
     let mut bytes = mask.to_vec();
@@ -25,10 +25,10 @@ pub fn token(app: &App, caller: &PageCaller) -> String {
     BASE64URL_NOPAD.encode(&bytes)
 }
 
-/// Checks the token that came with a form.
+/// Verifies the token submitted with a form.
 ///
 /// # Errors
-/// `csrf-token-wrong` when it was not made for this caller.
+/// `csrf-token-wrong` if it was not issued to this caller.
 pub fn check(app: &App, caller: &PageCaller, token: &str) -> Result<(), Problem> {
     let wrong = || Problem::new(kinds::CSRF_TOKEN_WRONG);
     let bytes = BASE64URL_NOPAD.decode(token.as_bytes()).map_err(|_garbage| wrong())?;
@@ -39,18 +39,18 @@ pub fn check(app: &App, caller: &PageCaller, token: &str) -> Result<(), Problem>
     if is_right { Ok(()) } else { Err(wrong()) }
 }
 
-/// Checks the token in the request's [`HEADER`].
+/// Verifies the token in the request's [`HEADER`].
 ///
 /// # Errors
-/// `csrf-token-wrong` when there is none, or another's.
+/// `csrf-token-wrong` if it is missing or was not issued to this caller.
 pub fn check_header(app: &App, caller: &PageCaller, headers: &HeaderMap) -> Result<(), Problem> {
     let token = headers.get(HEADER).and_then(|token| token.to_str().ok());
     check(app, caller, token.unwrap_or_default())
 }
 
-/// What a token proves once its mask is off. It is a secret of the caller's and this node's.
+/// Returns the unmasked token, a secret shared by the caller and this node.
 pub fn proof(app: &App, caller: &PageCaller) -> [u8; HALF] {
-    // Nodes of earlier versions do not know the form secret, and live with no confined box office.
+    // Older versions do not know the form secret, but they never share a cluster with a confined box office.
     let has_offices = app.is_confined() || !app.replica.context().views.now().offices().is_empty();
     let secret = if has_offices { &app.form_secret } else { &app.request_secret };
     proof_by(secret, caller)
@@ -59,10 +59,10 @@ pub fn proof(app: &App, caller: &PageCaller) -> [u8; HALF] {
 fn proof_by(secret: &[u8; 32], caller: &PageCaller) -> [u8; HALF] {
     let mut hasher = blake3::Hasher::new_keyed(secret);
     match caller.caller() {
-        // The session stays the same while its tokens are exchanged.
+        // The session id does not change when its tokens are refreshed.
         Caller::Account(signed) => hasher.update(b"session's form\0").update(&signed.session.0.to_be_bytes()),
         Caller::Guest(Some(visitor)) => hasher.update(b"guest's form\0").update(&visitor.0.to_be_bytes()),
-        // A page's guest always has a cookie; what nothing is known of must not pass for anything.
+        // A guest on a page always has a cookie. Without one, use a random value that no token matches.
         Caller::Guest(None) => hasher.update(&marquee_state::keys::random::<32>()),
     };
     let mut half = [0; HALF];

@@ -1,12 +1,12 @@
-//! Brings a request to where it can be answered: to a handler here, or to another node and back.
+//! Sends a request to a local handler, or forwards it to the leader on another node.
 //!
-//! A request that changes something travels with a key, its client's or one made here, so that it can be sent again to a
-//! new home when the old one is lost on the way: it is carried out once. When nobody is home, what only reads is answered
-//! from this node's own replica, if it has one, and says that it is stale.
+//! A forwarded `POST` or `DELETE` carries an idempotency key, either the client's or a generated one. It can
+//! therefore be resent to a new leader after a failure and is still applied only once. If no leader is
+//! reachable, a read is served from the local replica, if there is one, and marked as stale.
 //!
-//! An answer says beside its body what became of what its handler asked for ([`Fate`]). One from a node that is not home
-//! (any more) is thrown away, and the request goes on to the next home. So does one for a venue that moves: it waits until
-//! the venue is sold again.
+//! A response carries the outcome of the handler's command ([`Fate`]). A response from a node that is not, or
+//! no longer, the leader is discarded, and the request is resent to the next leader. A request for a venue
+//! that is being moved is retried until the venue is on sale again.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -37,29 +37,30 @@ use super::routing::{self, Found};
 use super::{cookies, extract, page_session, routes};
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// RFC 9111 took the field away; its number is still the shortest way to say it.
+/// RFC 9111 made this header obsolete, but its code 110 is still the simplest way to flag a stale response.
 pub(super) const WARNING: HeaderName = HeaderName::from_static("warning");
 pub(super) const STALE: HeaderValue = HeaderValue::from_static("110 - \"Response is Stale\"");
-/// What is left of the deadline for telling the client that there is no answer.
+/// Time reserved before the deadline for sending an error response.
 const LAST_WORDS: Duration = Duration::from_millis(500);
-/// How long a request goes to one group before its owner's group is looked up again: it may have moved.
+/// How long a request is sent to one group before the partition's group is looked up again, in case it has
+/// moved.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
-/// How long a request waits for a home that a quorum follows. A lost one is replaced much sooner; where that cannot be, people
-/// are not kept waiting for nothing.
+/// How long a request waits for a leader with a quorum. Failover is much faster than this; if it is
+/// impossible, clients should not wait for the full request timeout.
 const HOMELESS_MAX: Duration = Duration::from_secs(6);
-/// How long a read waits for a home before it is answered from a replica here.
+/// How long a read waits for a leader before it is served from the local replica.
 const STALE_AFTER: Duration = Duration::from_secs(2);
 
 tokio::task_local! {
     static IS_STALE: ();
 }
 
-/// Whether the request at hand is answered from a replica that may be behind.
+/// Returns whether the current request is served from a replica that may be behind.
 pub(crate) fn is_stale() -> bool {
     IS_STALE.try_with(|&()| ()).is_ok()
 }
 
-/// Answers a request that came to this node.
+/// Handles a request received by this node, locally or by forwarding it.
 pub(super) async fn dispatch(front: &GroupServer, servers: &Arc<GroupServers>, request: Request) -> Response {
     if front.app.replica.context().home_client.is_lone() {
         return here(front, request).await;
@@ -106,16 +107,17 @@ pub(super) async fn dispatch(front: &GroupServer, servers: &Arc<GroupServers>, r
     }
 }
 
-/// Who decides about the account that has an address: not always the address's own shard, since accounts get other addresses, and each
-/// form of one has another shard.
+/// Finds the shard of the account that has one of these e-mail addresses. It can differ from the shard that
+/// the e-mail address hashes to, because accounts change e-mail addresses and each spelling of one hashes
+/// differently.
 async fn whoever_has(front: &GroupServer, forms: &[EmailAddress]) -> Option<Partition> {
     let here = &front.app.replica;
     let account = here.context().account_known_as(here.id(), forms).await.ok()??;
     Some(Partition::Shard(account.id.partition()))
 }
 
-/// Answers what its owner's home decides about. Seats are watched here, whoever sells them; their maps are asked for once for
-/// many.
+/// Handles a request that belongs to the leader of `owner`. Seat streams are always served locally, and
+/// concurrent requests for a remote seat map are coalesced.
 async fn at_home(
     front: &GroupServer,
     servers: &Arc<GroupServers>,
@@ -148,8 +150,9 @@ async fn at_home(
     travel(front, servers, owner, parts, body).await
 }
 
-/// The server of an owner's group, if this node has a replica of it. The replica may know that the venue has left it before
-/// this node knows where it went: that is waited for.
+/// Returns the local server of the group that owns the partition, if this node has a replica. If the replica
+/// knows that the venue has moved but the directory view does not show its new group yet, this waits for the
+/// view.
 async fn server_that_sells(
     front: &GroupServer,
     servers: &Arc<GroupServers>,
@@ -175,7 +178,7 @@ async fn here(server: &GroupServer, request: Request) -> Response {
     }
 }
 
-/// Brings a request to its owner's home, wherever that is and however often it moves meanwhile.
+/// Delivers a request to the leader of `owner`, following leader changes and venue moves.
 async fn travel(
     front: &GroupServer,
     servers: &Arc<GroupServers>,
@@ -202,7 +205,7 @@ async fn travel(
     follow(&front.app.replica.context().views, deadline, || trip.ask()).await
 }
 
-/// A request on its way to its owner's home.
+/// A request being delivered to the leader of its partition.
 struct Trip<'s> {
     front: &'s GroupServer,
     servers: &'s Arc<GroupServers>,
@@ -210,16 +213,16 @@ struct Trip<'s> {
     parts: Parts,
     body: Bytes,
     reads: bool,
-    /// Whether it may be sent more than once.
+    /// Whether the request is safe to send more than once.
     again: bool,
     started: Instant,
     deadline: Instant,
-    /// Whether somebody may have acted on it.
+    /// Whether an earlier attempt may have been applied.
     in_doubt: AtomicBool,
 }
 
 impl Trip<'_> {
-    /// Asks the home of the owner's group, as it is known now.
+    /// Makes one attempt, at the currently known leader of the partition's group.
     async fn ask(&self) -> Asked<Response> {
         let here = &self.front.app.replica;
         let group = here.context().group(self.owner, here.id());
@@ -235,7 +238,8 @@ impl Trip<'_> {
             }
         }
         let request = RpcRequest::Http(if self.front.app.is_office_elsewhere(group) {
-            // A refresh token would be good for weeks in the hands of whoever steals the machine.
+            // Do not forward the refresh token: a thief who stole the box office machine could use it for
+            // weeks.
             let mut parts = self.parts.clone();
             cookies::remove(&mut parts.headers, cookies::REFRESH);
             to_rpc(&parts, &self.body)
@@ -259,7 +263,7 @@ impl Trip<'_> {
                 if Instant::now() < self.deadline && !is_homeless {
                     return Asked::Again;
                 }
-                // An entry that nobody confirmed may be carried out yet, also when the last try found nobody.
+                // An unacknowledged entry may still commit, even if the last attempt found no leader.
                 Asked::Answered(match self.in_doubt.load(Ordering::Relaxed) {
                     true => unknown(),
                     false => Problem::from(Failure::from(lost)).into_response(),
@@ -268,7 +272,8 @@ impl Trip<'_> {
         }
     }
 
-    /// Whether a group may answer yet. One that is slow is waited for; one that has lost its nodes is just as silent.
+    /// Returns whether the group may still respond. This distinguishes a slow group, which is worth waiting
+    /// for, from one that has lost its nodes.
     fn is_alive(&self, group: GroupId) -> bool {
         let app = &self.front.app;
         match self.servers.server(group) {
@@ -291,7 +296,7 @@ impl Trip<'_> {
     }
 }
 
-/// What a group's home answered.
+/// Converts a leader's reply into an HTTP response.
 fn answered(group: GroupId, response: RpcResponse) -> Asked<Response> {
     Asked::Answered(match response.reply {
         Reply::Http(reply) => to_response(reply, response.rest),
@@ -311,7 +316,7 @@ fn answered(group: GroupId, response: RpcResponse) -> Asked<Response> {
     })
 }
 
-/// What to answer when a venue has moved for longer than there is time.
+/// Returns the response for a venue move that outlasts the request's deadline.
 fn moving(group: GroupId) -> Response {
     Problem::from(Failure::Moved { group }).into_response()
 }
@@ -320,8 +325,9 @@ fn unknown() -> Response {
     Problem::new(kinds::OUTCOME_UNKNOWN).into_response()
 }
 
-/// Whether the request may be sent more than once. One that changes something gets a key for it, unless it has one; but
-/// those that name a version or replace something whole are not repeated: their second answer would be another.
+/// Returns whether the request may be sent more than once, and adds an idempotency key to a `POST` or
+/// `DELETE` that has none. `PUT` and `PATCH` are never resent, because a second attempt could get a different
+/// response.
 fn may_repeat(parts: &mut Parts, reads: bool) -> bool {
     if reads {
         return true;
@@ -331,7 +337,7 @@ fn may_repeat(parts: &mut Parts, reads: bool) -> bool {
     }
     if !parts.headers.contains_key(&IDEMPOTENCY_KEY) {
         let key = u128::from_be_bytes(marquee_state::keys::random());
-        // Letters and digits are fit for a header.
+        // Alphanumeric text is always a valid header value.
         if let Ok(key) = HeaderValue::try_from(format!("node-{key:032x}")) {
             parts.headers.insert(IDEMPOTENCY_KEY, key);
         }
@@ -339,7 +345,7 @@ fn may_repeat(parts: &mut Parts, reads: bool) -> bool {
     true
 }
 
-/// Answers a read from a replica that may be behind.
+/// Serves a read from a replica that may be behind, and marks the response as stale.
 async fn stale(server: &GroupServer, request: Request) -> Response {
     let mut response = IS_STALE.scope((), here(server, request)).await;
     response.headers_mut().insert(WARNING, STALE);

@@ -1,9 +1,10 @@
-//! Seat maps of homes elsewhere, asked for once for many.
+//! Coalesces requests for seat maps whose leader is on another node.
 //!
-//! In a rush thousands ask one node for the same map. Each gets one that was asked for after they came, so it has
-//! everything that they were answered before; but who comes while a map is on its way waits for the next one together with
-//! all others. So a home answers one node's customers at the pace of its answers, however many they are. When the home
-//! cannot be reached, the last map is shown, and says how old it is.
+//! During an on-sale, thousands of clients request the same map from one node. Each client gets a map that
+//! was fetched after its request arrived, so the map includes the client's own earlier changes. Clients that
+//! arrive during a fetch all share the next fetch. The leader therefore serves one request at a time per map
+//! and node, whatever the number of clients. If the leader is unreachable, the last map is returned with an
+//! `Age` header.
 
 use std::sync::Arc;
 
@@ -20,22 +21,22 @@ use tokio::time::Instant;
 use super::dispatch::{STALE, WARNING};
 use super::extract::OwnDraft;
 
-/// Of the maps that are kept.
+/// Maximum total size of the cached maps.
 const BYTES_MAX: u64 = 64 << 20;
-/// How many performances are asked for at a time, about.
+/// Approximate maximum number of performances being fetched at a time.
 const TURNS_MAX: u64 = 10_000;
-/// A longer map is passed on and not kept.
+/// Maximum size of one map. A larger response fails with 502.
 const MAP_BYTES_MAX: usize = 32 << 20;
 
 type Key = (PerformanceId, bool);
 
-/// See the module.
+/// Cache and request coalescing for seat maps from remote leaders.
 pub struct DistantMaps {
     turns: Cache<Key, Arc<Mutex<()>>>,
     latest: Cache<Key, Arc<Kept>>,
 }
 
-/// A map as its home answered it.
+/// A cached seat map response from the leader.
 struct Kept {
     asked_at: Instant,
     headers: HeaderMap,
@@ -52,9 +53,9 @@ impl Default for DistantMaps {
     }
 }
 
-/// The performance whose map a request asks for.
 impl DistantMaps {
-    /// A map that was asked for after the call, by `ask`; or the last one, if that finds nobody.
+    /// Returns a map that `ask` fetched after this call began, or the last cached map if the leader is
+    /// unavailable.
     pub(super) async fn get<F>(
         &self,
         performance: PerformanceId,
@@ -138,7 +139,7 @@ mod tests {
 
     use super::*;
 
-    /// A home that takes its time, and numbers its answers.
+    /// Simulates a slow leader that numbers its responses.
     async fn slow(asked: &AtomicU32) -> Response {
         tokio::time::sleep(Duration::from_millis(100)).await;
         let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
@@ -159,7 +160,7 @@ mod tests {
         let none = HeaderMap::new();
         let first = async { text(maps.get(id, &none, |_| slow(&asked)).await).await };
         let later = (0..50).map(|_| async {
-            // The first answer is on its way: it may lack what these were told meanwhile.
+            // The first fetch is in flight and may miss these clients' latest changes.
             tokio::time::sleep(Duration::from_millis(50)).await;
             text(maps.get(id, &none, |_| slow(&asked)).await).await
         });

@@ -1,4 +1,5 @@
-//! `/docs`: the OpenAPI document for people, and the list of problems. One page, no scripts, nothing from elsewhere.
+//! `/docs`: the OpenAPI document and the problem codes as one HTML page, without scripts or external
+//! resources.
 
 use std::fmt::Write;
 
@@ -9,7 +10,7 @@ use super::kinds;
 /// The page's style sheet.
 pub(crate) const STYLE: &str = include_str!("docs.css");
 
-/// Writes the page.
+/// Renders the page.
 pub(crate) fn page(document: &Value) -> String {
     let mut page = Page(String::new());
     page.0.push_str(concat!(
@@ -40,7 +41,7 @@ struct Group<'d> {
 
 const METHODS: [&str; 5] = ["get", "post", "put", "patch", "delete"];
 
-/// The operations by tag, in the order of the tags.
+/// Groups the operations by tag, in tag order.
 fn groups(document: &Value) -> Vec<Group<'_>> {
     let tags = document["tags"].as_array().into_iter().flatten();
     let mut groups: Vec<_> = tags
@@ -63,7 +64,7 @@ fn groups(document: &Value) -> Vec<Group<'_>> {
     groups
 }
 
-/// HTML in the making. Text from the document is escaped.
+/// An HTML buffer. Text from the document is escaped.
 struct Page(String);
 
 impl Page {
@@ -134,7 +135,7 @@ impl Page {
             if !title.is_empty() {
                 self.html(format_args!("<h4>{title} <small>{}</small></h4>", Escaped(media)));
             }
-            // A file has no shape.
+            // A file body has no schema.
             if body["schema"]["format"] == "binary" {
                 continue;
             }
@@ -160,7 +161,7 @@ impl Page {
         self.0.push_str("</dl></section>");
     }
 
-    /// Paragraphs; `**strong**` and `` `code` `` are all the markup there is.
+    /// Renders paragraphs. The only supported markup is `**strong**` and `` `code` ``.
     fn prose(&mut self, prose: &str) {
         for paragraph in prose.split("\n\n").filter(|paragraph| !paragraph.trim().is_empty()) {
             self.0.push_str("<p>");
@@ -179,12 +180,12 @@ impl Page {
     }
 
     fn html(&mut self, html: std::fmt::Arguments<'_>) {
-        // Writing to a String does not fail.
+        // Writing to a `String` cannot fail.
         let _written = self.0.write_fmt(html);
     }
 }
 
-/// The shape of a value, as JSON with the types in place of values.
+/// Renders a schema as JSON with types in place of values.
 fn shape(document: &Value, schema: &Value, depth: usize) -> String {
     const DEPTH_MAX: usize = 8;
     let schema = resolve(document, schema);
@@ -235,7 +236,7 @@ fn shape(document: &Value, schema: &Value, depth: usize) -> String {
     format!("{}{values}{length}", kinds.join(" | "))
 }
 
-/// What a schema says of the least and the most; empty if it says nothing.
+/// Describes a schema's lower and upper bounds; empty if it has neither.
 fn range(schema: &Value, least: &str, most: &str) -> String {
     match (&schema[least], &schema[most]) {
         (Value::Null, Value::Null) => String::new(),

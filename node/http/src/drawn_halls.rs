@@ -1,7 +1,8 @@
-//! Halls written down seat by seat, kept while they are asked for.
+//! Cache of serialized hall layouts.
 //!
-//! A version of a hall's seat map never changes, so what the client has is known by its tag before anything is read. A stadium
-//! takes a quarter of a second and many megabytes to write: few are written at a time, and each once for all who wait for it.
+//! A seat map version is immutable, so the `ETag` can be checked before anything is read. Serializing a
+//! stadium takes a quarter of a second and many megabytes, so concurrency is limited and waiting requests
+//! share the result.
 
 use std::sync::Arc;
 
@@ -19,26 +20,26 @@ use super::shared_cache::FOR_A_MOMENT;
 use super::written::Written;
 use super::{App, kinds};
 
-/// How many are written at a time.
+/// Maximum number of halls serialized concurrently.
 const AT_ONCE: usize = 2;
-/// How many bytes are kept; the largest hall that there can be has a third of them.
+/// Cache size. The largest possible hall takes a third of it.
 const KEPT_BYTES_MAX: u64 = 64 << 20;
 
-/// How a hall is written.
+/// The output format of a hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Form {
-    /// As it was drawn, if it was.
+    /// The author's original drawing, if it was stored.
     Drawn,
-    /// Seat by seat.
+    /// Every seat listed individually.
     Traced,
-    /// As a plan of pretix.
+    /// A pretix seating plan.
     Pretix,
 }
 
-/// A hall that was written down just now.
+/// A newly serialized hall.
 pub(crate) struct Draft {
     pub(crate) json: Vec<u8>,
-    /// A header that goes with it.
+    /// An additional response header.
     pub(crate) said: Option<(HeaderName, HeaderValue)>,
 }
 
@@ -48,10 +49,10 @@ impl From<Vec<u8>> for Draft {
     }
 }
 
-/// A hall at a version of its own, its seat map's version, and how it is written.
+/// Hall id, hall version, seat map version and output format.
 type Key = (HallId, u64, u32, Form);
 
-/// See the module.
+/// Cache of serialized hall layouts.
 pub struct DrawnHalls {
     permits: Semaphore,
     written: Cache<Key, Arc<Written>>,
@@ -68,8 +69,8 @@ impl Default for DrawnHalls {
 }
 
 impl DrawnHalls {
-    /// The seat map of a hall as `write` makes it of the map and the hall's name; the latest unless a version is said. Its tag
-    /// is that of the hall.
+    /// Returns a hall's seat map, serialized by `write` from the map and the hall's name. Uses the latest
+    /// seat map unless a version is given. The `ETag` carries the hall's version.
     pub(crate) async fn answer(
         app: App,
         id: HallId,
@@ -82,19 +83,19 @@ impl DrawnHalls {
         if !(1..=hall.seat_map_version).contains(&version) {
             return Err(Problem::new(kinds::UNKNOWN_SEAT_MAP));
         }
-        // Another version of this program may write something else.
+        // Another software version may serialize the hall differently.
         let tag = format!("{form:?} {version} {}", env!("CARGO_PKG_VERSION"));
         let tag = ETag::of_version(hall.version, tag.as_bytes());
         if has.has(&tag) {
             return Ok(([(header::CACHE_CONTROL, FOR_A_MOMENT)], has.answer(&tag, || ())).into_response());
         }
         let (replica, key) = (app.replica.clone(), (id, hall.version, version, form));
-        // Not on the threads that answer everyone.
+        // Keep this off the async worker threads.
         let write = blocking(move || {
             let map = replica.seat_map(id, version)?.ok_or_else(|| Problem::new(kinds::UNKNOWN_SEAT_MAP))?;
             write(&map, &hall.name).map_err(|error| Problem::internal(&error))
         });
-        // Whoever asked may be gone before it is written; it is done all the same, in its turn, and kept.
+        // Spawn a task, so that the result is still computed and cached if the client disconnects.
         let halls = app.clone();
         let written = tokio::spawn(async move { halls.drawn_halls.written(key, tag, write).await });
         let written = written.await.map_err(|error| Problem::internal(&error))??;
@@ -111,7 +112,7 @@ impl DrawnHalls {
             return Ok(known);
         }
         let _permit = self.permits.acquire().await.map_err(|closed| Problem::internal(&closed))?;
-        // Who was before may have written it.
+        // An earlier request may have filled the cache while this one waited.
         if let Some(known) = self.written.get(&key) {
             return Ok(known);
         }

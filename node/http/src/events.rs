@@ -1,4 +1,4 @@
-//! Events, of which movies are one kind.
+//! Event routes. A movie is an event of kind `movie`.
 
 use axum::Extension;
 use axum::extract::State;
@@ -56,35 +56,35 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Event)]
 pub(crate) struct EventBody {
-    /// Its id.
+    /// Unique id of the event.
     id: String,
-    /// What is told of it.
+    /// The event's editable fields.
     #[serde(flatten)]
     told: EventForm,
-    /// Counts its changes.
+    /// Version number, incremented by every change.
     pub(crate) version: u64,
-    /// Whether its organizer promotes it. Say so where you list it.
+    /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
     is_promoted: bool,
-    /// Until it is published; only its owner is answered then.
+    /// Present until the event is published. Only its owner and operators can read a draft.
     #[serde(skip_serializing_if = "Option::is_none")]
     draft: Option<DraftBody>,
-    /// The next performance; in a list, the next of those that fit.
+    /// The next performance; in a list, the next one that matches the filters.
     next_performance: Option<NextPerformance>,
-    /// What reviews say of it; none without a review.
+    /// Aggregate rating; null if there are no reviews.
     rating: Option<RatingBody>,
-    /// Its pictures, in the order of the gallery; left out if it has none.
+    /// Images in gallery order. Omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pictures: Vec<PictureBody>,
 }
 
-/// When an event is shown next.
+/// The next performance of an event.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct NextPerformance {
-    /// Its id.
+    /// Unique id of the performance.
     id: String,
-    /// When it starts.
+    /// Start time.
     starts_at: String,
-    /// The same by the clock of the venue.
+    /// Start time in the venue's time zone.
     local_starts_at: String,
     /// The venue's time zone.
     time_zone: String,
@@ -96,47 +96,46 @@ pub(crate) struct NextPerformance {
     from_price: Option<MoneyBody>,
 }
 
-/// Which events.
+/// Filters for the event list.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct EventQuery {
-    /// Only of this kind, such as `concert`.
+    /// Only events of this kind, such as `concert`.
     kind: Option<String>,
-    /// Only those that have these words, or words that begin with them, in title, performers, genres, host, venue or
-    /// city.
+    /// Words to find in the title, performers, genres, host, venue or city. Word prefixes also match.
     q: Option<String>,
-    /// Only what is shown in this city: `Portland`, `Portland, ME`.
+    /// Only events in this city: `Portland`, `Portland, ME`.
     city: Option<String>,
-    /// Only what is shown under this zip code, or near it.
+    /// Only events in or near this postal code.
     zip: Option<String>,
-    /// How far from the zip code, in kilometres; 50 unless it is said.
+    /// Radius around the postal code, in kilometers. Defaults to 50.
     radius_km: Option<String>,
-    /// Only what is shown from then on: a day by the calendar of the venue, or an instant.
+    /// Earliest start, as a date in the venue's time zone or a timestamp.
     #[param(example = "2026-12-01")]
     from: Option<String>,
-    /// Only what is shown until then: a day, included, or an instant.
+    /// Latest start, as a date (inclusive) or a timestamp.
     to: Option<String>,
 }
 
-/// Which performances.
+/// Time filters for a list of performances.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct TimeQuery {
-    /// From then on: a day by the calendar of the venue, or an instant.
+    /// Earliest start, as a date in the venue's time zone or a timestamp.
     from: Option<String>,
-    /// Until then: a day, included, or an instant.
+    /// Latest start, as a date (inclusive) or a timestamp.
     to: Option<String>,
 }
 
-/// Several events.
+/// A batch of events.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EventBatch {
-    /// What is made, in this order.
+    /// The events to create, in order.
     events: Vec<EventForm>,
 }
 
-/// Where a list of events goes on.
+/// Pagination cursor of the event list.
 #[derive(Debug, Serialize, Deserialize)]
 enum Cursor {
     Performance { from_ms: u64, start_ms: u64, id: PerformanceId },
@@ -157,13 +156,14 @@ impl EventBody {
         }
     }
 
-    /// An event for a reader: a draft only if it is theirs.
+    /// Loads an event for the caller. A draft is reported as unknown unless the caller may edit it.
     fn seen(app: &App, id: EventId, kind: Option<EventKind>, own: OwnDraft) -> Result<Self, Problem> {
         let body = Self::of(app, id, kind)?;
         if body.draft.is_none() || own.0 { Ok(body) } else { Err(Problem::new(kinds::UNKNOWN_EVENT)) }
     }
 
-    /// An event, published or not, with its next performance; none if it is of another kind than asked for.
+    /// Loads an event or draft with its next performance. An event of another kind than `kind` is reported as
+    /// unknown.
     pub(crate) fn of(app: &App, id: EventId, kind: Option<EventKind>) -> Result<Self, Problem> {
         let copy = app.replica.catalog_copy();
         if !copy.may_have(id.0) {
@@ -192,7 +192,7 @@ impl NextPerformance {
     }
 }
 
-/// A page of events.
+/// Returns a page of events that match the query.
 pub(crate) fn list_events(
     app: &App,
     query: &EventQuery,
@@ -249,20 +249,21 @@ fn moment(parameter: &str, text: &Option<String>) -> Result<Option<Moment>, Prob
     let wrong =
         || strange(parameter, "write a day such as 2026-12-01, or an instant such as 2026-12-01T19:30:00Z");
     if let Ok(at) = text.parse::<Timestamp>() {
-        // Nothing was shown here before 1970.
+        // No performance predates 1970, so clamp earlier times.
         return Ok(Some(Moment::Instant(u64::try_from(at.as_millisecond()).unwrap_or(0))));
     }
     match moments::read_day(text, None) {
         Ok(day) => Ok(Some(Moment::Day(day))),
-        // Also an instant that lacks its offset.
+        // This includes a timestamp without an offset.
         Err(Unclear::NoDay(_)) => Err(wrong()),
         Err(unclear) => Err(strange(parameter, &unclear.to_string())),
     }
 }
 
-/// List what is on
+/// List events
 ///
-/// Events by their next performance that fits; then, unless a place or a time was asked for, those without one.
+/// Sorted by the next matching performance. Events without an upcoming performance come last, unless you
+/// filter by location or time.
 #[utoipa::path(
     operation_id = "list_events",
     get, path = routes::EVENTS.path, tag = "catalog", params(EventQuery, Page),
@@ -279,7 +280,7 @@ async fn list(
     lists.answer(&app, &uri, &has, || list_events(&app, &query, None, None, &page))
 }
 
-/// List the movies that are on
+/// List movies
 #[utoipa::path(
     get, path = routes::MOVIES.path, tag = "catalog", params(EventQuery, Page),
     responses((status = 200, description = "A page of movies", body = List<EventBody>)),
@@ -295,7 +296,7 @@ async fn list_movies(
     lists.answer(&app, &uri, &has, || list_events(&app, &query, Some(EventKind::Movie), None, &page))
 }
 
-/// Read an event
+/// Get an event
 #[utoipa::path(
     operation_id = "read_event",
     get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
@@ -311,9 +312,9 @@ async fn read(
     entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
-/// Read an event
+/// Get event details
 ///
-/// The same as `GET /v1/events/{id}`.
+/// Alias of `GET /v1/events/{id}`.
 #[utoipa::path(
     get, path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The event", body = EventBody)),
@@ -327,7 +328,7 @@ async fn details(
     read(app, id, own, has).await
 }
 
-/// Read a movie
+/// Get a movie
 #[utoipa::path(
     get, path = routes::MOVIE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The movie", body = EventBody)),
@@ -342,9 +343,9 @@ async fn read_movie(
     entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
-/// Read a movie
+/// Get movie details
 ///
-/// The same as `GET /v1/movies/{id}`.
+/// Alias of `GET /v1/movies/{id}`.
 #[utoipa::path(
     get, path = routes::MOVIE_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The movie", body = EventBody)),
@@ -358,9 +359,9 @@ async fn movie_details(
     read_movie(app, id, own, has).await
 }
 
-/// List the performances of an event
+/// List an event's performances
 ///
-/// By their start, those that were called off included.
+/// Sorted by start time. Includes cancelled performances.
 #[utoipa::path(
     get, path = routes::EVENT_PERFORMANCES.path, tag = "catalog",
     params(("id" = String, Path, description = "The event's id"), TimeQuery, Page),
@@ -382,7 +383,7 @@ async fn performances(
     plain(&has, &List::new(items, found.next)).map(|answer| own.guard(answer))
 }
 
-/// List the performances of a movie
+/// List a movie's performances
 #[utoipa::path(
     get, path = routes::MOVIE_PERFORMANCES.path, tag = "catalog",
     params(("id" = String, Path, description = "The movie's id"), TimeQuery, Page),
@@ -400,9 +401,9 @@ async fn movie_performances(
     performances(State(app), Id(id), own, has, query, page).await
 }
 
-/// Make an event
+/// Create an event
 ///
-/// For organizers; the event is yours.
+/// Requires the organizer role. You become the event's owner.
 #[utoipa::path(
     operation_id = "create_event",
     post, path = routes::EVENTS_POST.path, tag = "organizing", request_body = EventForm,
@@ -417,9 +418,9 @@ async fn create(
     create_one(&app, &caller, &key, form, None).await
 }
 
-/// Make a movie
+/// Create a movie
 ///
-/// An event whose kind is `movie`.
+/// Creates an event of kind `movie`.
 #[utoipa::path(
     post, path = routes::MOVIES_POST.path, tag = "organizing", request_body = EventForm,
     responses((status = 201, description = "It is made", body = EventBody)),
@@ -454,9 +455,9 @@ async fn create_one(
     Ok(made(&format!("{path}/{id}"), body.version, body))
 }
 
-/// Make several events
+/// Create several events
 ///
-/// All or none; what is wrong is told for all of them.
+/// Creates all the events or none. Validation errors are reported for all of them at once.
 #[utoipa::path(
     post, path = routes::EVENTS_BATCH.path, tag = "organizing", request_body = EventBatch,
     responses((status = 201, description = "All are made, in the order of the request", body = List<EventBody>)),
@@ -477,7 +478,7 @@ async fn create_batch(
             let facts = faults.within(&format!("/events/{nth}"), |faults| form.facts(None, faults));
             Some((form.key, facts?))
         });
-        // Every form is read, so that all faults are told.
+        // Collect first, so that every form is validated and all errors are reported.
         read.collect::<Vec<_>>().into_iter().collect::<Option<Vec<_>>>()
     })?;
     let outcome = writer.write(key.key(), Action::CreateEvents { events }).await?;
@@ -487,7 +488,7 @@ async fn create_batch(
     Ok((StatusCode::CREATED, axum::Json(List::new(items, None::<()>))).into_response())
 }
 
-/// Write an event anew
+/// Update an event
 #[utoipa::path(
     operation_id = "update_event",
     put, path = routes::EVENT_PUT.path, tag = "organizing", request_body = EventForm,
@@ -515,7 +516,7 @@ async fn put(
     Ok(changed(body.version, body))
 }
 
-/// Write a movie anew
+/// Update a movie
 #[utoipa::path(
     put, path = routes::MOVIE_PUT.path, tag = "organizing", request_body = EventForm,
     params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
@@ -533,9 +534,9 @@ async fn put_movie(
     put(State(app), Id(id), caller, if_match, key, form).await
 }
 
-/// Remove an event
+/// Delete an event
 ///
-/// Refused while it has performances.
+/// Fails while the event has performances.
 #[utoipa::path(
     operation_id = "delete_event",
     delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
@@ -553,9 +554,9 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Remove a movie
+/// Delete a movie
 ///
-/// Refused while it has performances.
+/// Fails while the movie has performances.
 #[utoipa::path(
     delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is gone")),

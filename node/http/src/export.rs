@@ -1,4 +1,4 @@
-//! Everything that is kept about a person, for that person. Who bought a lot gets it while it is read.
+//! Export of an account's personal data. Long histories are streamed.
 
 use axum::extract::State;
 use axum::http::header;
@@ -35,50 +35,50 @@ use super::timed_messages::TimedMessageBody;
 use super::webhook_endpoints::EndpointBody;
 use super::{App, routes};
 
-/// How many orders are read at a time.
+/// Number of orders read per batch.
 const ORDERS: usize = 100;
-/// The most reviews that are told; an account that has more has written one a day for years.
+/// Maximum number of reviews exported. Exceeding it would take one review a day for years.
 const REVIEWS_MAX: usize = 2_000;
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api(&routes::ACCOUNT_EXPORT, routes!(export))
 }
 
-/// Everything that is kept about a person.
+/// All personal data stored for an account.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Everything {
-    /// When it was written.
+    /// Time of the export.
     exported_at: String,
     /// The account.
     account: AccountBody,
-    /// Where the person is signed in, or was until lately.
+    /// Current and recently ended sessions.
     sessions: Vec<StayBody>,
-    /// What the person wrote about events.
+    /// Reviews written by the account.
     reviews: Vec<OwnReview>,
-    /// What the person follows.
+    /// Followed events, venues and performers.
     follows: Vec<FollowBody>,
-    /// The person's watchlist and other lists.
+    /// The watchlist and other lists.
     lists: Vec<ListBody>,
-    /// What the person was told lately.
+    /// Recent notifications.
     notifications: Vec<NotificationBody>,
-    /// What the person wrote to ticket holders lately.
+    /// Recent announcements sent to ticket holders.
     announcements: Vec<AnnouncementBody>,
-    /// What the person has written to them at set times.
+    /// Scheduled messages to ticket holders.
     timed_messages: Vec<TimedMessageBody>,
-    /// The person's own programs that hear of sales.
+    /// Registered webhook endpoints.
     webhook_endpoints: Vec<EndpointBody>,
-    /// What the person wants to be written about.
+    /// E-mail preferences.
     letters: ChoicesBody,
-    /// What the person wants beside e-mail.
+    /// SMS, push and reminder preferences.
     preferences: PreferencesBody,
-    /// The person's mobile number, and what was sent to the phone lately.
+    /// The mobile number and recent SMS and push messages.
     phone: PhoneBody,
-    /// What the person bought, with the tickets and what was paid. They and what follows stand last, so that they can be
-    /// written while they are sent.
+    /// Orders with their tickets and payments.
+    /// This field and the following ones come last so that they can be streamed.
     bookings: Vec<OrderBody>,
-    /// Tickets that the person was given.
+    /// Tickets transferred to the account.
     tickets: Vec<LoneTicketBody>,
-    /// What the person and support wrote to each other, the latest conversation first.
+    /// Support conversations, newest first.
     conversations: Vec<OwnConversation>,
 }
 
@@ -87,17 +87,17 @@ pub(crate) struct Everything {
 struct OwnReview {
     /// The event.
     event_id: String,
-    /// Its title, if it is still in the catalog.
+    /// Title of the event, if it is still in the catalog.
     event_title: Option<String>,
     #[serde(flatten)]
     review: ReviewBody,
 }
 
-/// Download everything that is kept about you
+/// Export your personal data
 ///
-/// The account, its sessions, reviews, what you follow, what you were told, what you wrote to ticket holders, conversations with support, bookings with tickets and
-/// payments, and tickets that you were given. A password is kept only as a hash
-/// that says nothing.
+/// Includes your account, sessions, reviews, follows, notifications, messages to ticket holders, support
+/// conversations, bookings with tickets and payments, and tickets transferred to you. Your password is stored
+/// only as a hash and is not included.
 #[utoipa::path(
     get, path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
     responses((status = 200, description = "All of it", body = Everything)),
@@ -106,10 +106,10 @@ async fn export(State(app): State<App>, caller: Caller) -> Result<Response, Prob
     answer(&app, caller.account()?).await
 }
 
-/// All of it, to be kept as a file.
+/// Returns the export as a streamed file download.
 ///
 /// # Errors
-/// When a home does not answer at first.
+/// If a leader is unavailable before the response begins.
 pub async fn answer(app: &App, by: &Signed) -> Result<Response, Problem> {
     let headers = [
         (header::CONTENT_TYPE, "application/json"),
@@ -136,23 +136,23 @@ pub async fn answer(app: &App, by: &Signed) -> Result<Response, Problem> {
     Ok((headers, long::body(ends, rows, write)).into_response())
 }
 
-/// The end of the bookings, and a list of no tickets but for its end.
+/// JSON that closes the bookings array and opens the tickets array.
 const NO_TICKETS: &str = "],\"tickets\":[";
-/// The same for conversations, after the tickets.
+/// JSON that closes the tickets array and opens the conversations array.
 const NO_CONVERSATIONS: &str = "],\"conversations\":[";
-/// The end of the list of conversations, and of everything.
+/// JSON that closes the conversations array and the document.
 const END: &str = "]}";
 
 fn text(value: &impl Serialize) -> Result<String, Problem> {
     serde_json::to_string(value).map_err(|error| Problem::internal(&error))
 }
 
-/// What is written while it is sent.
+/// An item in the streamed part of the export.
 enum Row {
-    /// An order that is not the first one.
+    /// An order after the first batch; it needs a leading comma.
     Bought(Proved),
     BeginsTickets,
-    /// An order with tickets that the person was given, and whether it is the first one.
+    /// An order with tickets transferred to the account, and whether it is the first such order.
     Given(Proved, bool),
     BeginsConversations,
     /// A conversation, and whether it is the first one.
@@ -241,7 +241,7 @@ fn booking(app: &App, by: &Signed, proved: &Proved) -> Result<OrderBody, Problem
     Ok(Frame::of(app, proved.order.performance)?.order(proved, &Asker::signed(by), false))
 }
 
-/// The orders that the person placed, after those that were read first.
+/// Streams the account's orders that follow the first batch.
 fn later_orders(
     app: App,
     account: AccountId,
@@ -256,7 +256,7 @@ fn later_orders(
     })
 }
 
-/// The orders of which the person was given tickets.
+/// Streams the orders that contain tickets transferred to the account.
 fn given_orders(
     app: App,
     account: AccountId,
@@ -272,7 +272,7 @@ fn given_orders(
     })
 }
 
-/// What the person and support wrote to each other, one conversation at a time: each may be long.
+/// Streams the account's support conversations one at a time, because each can be long.
 fn conversations(
     app: App,
     account: AccountId,
@@ -288,7 +288,7 @@ fn conversations(
     })
 }
 
-/// After which order there may be more.
+/// Returns the cursor for the next batch, or `None` if this batch was not full.
 fn goes_on(orders: &[Proved]) -> Option<OrderId> {
     orders.last().filter(|_last| orders.len() == ORDERS).map(|last| last.order.id)
 }

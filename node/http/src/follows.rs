@@ -1,4 +1,4 @@
-//! What an account follows. It is answered at the account's home.
+//! Following events, venues and performers. The account's leader handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -29,7 +29,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::MOVIE_NOTIFY_DELETE, routes!(notify_of_movie_no_more))
 }
 
-/// Something that is followed.
+/// A followed event, venue or performer.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Follow)]
 pub(crate) struct FollowBody {
@@ -38,9 +38,9 @@ pub(crate) struct FollowBody {
     kind: &'static str,
     /// The event's or venue's id, or the performer's name.
     id: String,
-    /// What people read; none of what is gone from the catalog.
+    /// Display name; null if the item is no longer in the catalog.
     name: Option<String>,
-    /// The time from which on it is followed.
+    /// Time at which you started following it.
     since: String,
 }
 
@@ -61,7 +61,7 @@ impl FollowBody {
     }
 }
 
-/// List what you follow
+/// List your follows
 #[utoipa::path(
     operation_id = "list_follows",
     get, path = routes::FOLLOWS.path, tag = "accounts",
@@ -75,9 +75,9 @@ async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Follow an event, a venue or a performer
+/// Follow an event, venue or performer
 ///
-/// What you follow comes first in your feed. At most 500.
+/// Followed items come first in your feed. You can follow up to 500.
 #[utoipa::path(
     put, path = routes::FOLLOW_PUT.path, tag = "accounts",
     params(
@@ -96,7 +96,7 @@ async fn follow(
     begin(&app, caller.account()?, what, Language::of_visit(&headers, None)).await
 }
 
-/// Lets somebody follow something, and hear of its dates in their language.
+/// Adds a follow. Notifications about new performances use `language`.
 async fn begin(app: &App, by: &Signed, what: Followed, language: Language) -> Result<StatusCode, Problem> {
     {
         let index = app.replica.catalog_copy().read();
@@ -115,16 +115,17 @@ async fn begin(app: &App, by: &Signed, what: Followed, language: Language) -> Re
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The language in which news of what somebody follows are written to them; none if nobody writes any.
+/// Returns the language tag for follower e-mails, or an empty string if these e-mails are disabled.
 #[must_use]
 pub fn news_language(app: &App, language: Language) -> String {
     let writes = app.settings.cluster.mail.is_sent() && app.replica.group().level() >= levels::REMINDERS;
     if writes { language.tag().to_owned() } else { String::new() }
 }
 
-/// Be told of an event's dates
+/// Subscribe to an event's new performances
 ///
-/// The same as to follow it: you are written to when dates near you are announced, once a day at the most.
+/// Equivalent to following the event. You get an e-mail when performances near you are announced, at most
+/// once a day.
 #[utoipa::path(
     post, path = routes::EVENT_NOTIFY.path, tag = "accounts",
     params(("id" = String, Path, description = "The event")),
@@ -135,13 +136,13 @@ async fn notify(
     Id(event): Id<EventId>,
     caller: Caller,
     headers: HeaderMap,
-    // To follow twice is to follow once, with a key or without.
+    // Following is idempotent, with or without a key.
     _key: Idempotency,
 ) -> Result<StatusCode, Problem> {
     begin(&app, caller.account()?, Followed::Event(event), Language::of_visit(&headers, None)).await
 }
 
-/// Be told of an event's dates no more
+/// Unsubscribe from an event's new performances
 #[utoipa::path(
     delete, path = routes::EVENT_NOTIFY_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "The event")),
@@ -157,9 +158,10 @@ async fn notify_no_more(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Be told of a movie's dates
+/// Subscribe to a movie's new performances
 ///
-/// The same as to follow it: you are written to when dates near you are announced, once a day at the most.
+/// Equivalent to following the movie. You get an e-mail when performances near you are announced, at most
+/// once a day.
 #[utoipa::path(
     post, path = routes::MOVIE_NOTIFY.path, tag = "accounts",
     params(("id" = String, Path, description = "The movie")),
@@ -175,7 +177,7 @@ async fn notify_of_movie(
     notify(app, movie, caller, headers, key).await
 }
 
-/// Be told of a movie's dates no more
+/// Unsubscribe from a movie's new performances
 #[utoipa::path(
     delete, path = routes::MOVIE_NOTIFY_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "The movie")),
@@ -189,7 +191,7 @@ async fn notify_of_movie_no_more(
     notify_no_more(app, movie, caller).await
 }
 
-/// Follow something no more
+/// Unfollow an event, venue or performer
 #[utoipa::path(
     delete, path = routes::FOLLOW_DELETE.path, tag = "accounts",
     params(

@@ -1,7 +1,8 @@
-//! What every request passes once, before the router and after it.
+//! Processing common to every request: request ids, rate limits, the deadline, security headers and
+//! compression.
 //!
-//! These are plain steps in one future instead of a tower of layers: the hot path pays for one boxed future (the
-//! router's), one map of extensions and one request id.
+//! These are plain steps in one future rather than a stack of tower layers. The hot path therefore costs one
+//! boxed future (the router's), one extension map and one request id.
 
 use std::any::Any;
 use std::convert::Infallible;
@@ -30,12 +31,12 @@ use super::problem::Problem;
 use super::routing::{self, Who};
 use super::{App, kinds, pictures, siblings};
 
-/// Bodies below this many bytes fit a packet anyway.
+/// Smaller bodies are not compressed, because they fit in one packet anyway.
 const COMPRESS_BYTES_MIN: u64 = 1_024;
-/// Pages have their style with them: at this level most of them fit into what a server sends before it waits for the
-/// client, and it takes a few tenths of a millisecond.
+/// Pages inline their CSS. At this level most pages fit in the initial TCP congestion window, and compression
+/// takes a few tenths of a millisecond.
 const COMPRESSION: CompressionLevel = CompressionLevel::Precise(6);
-/// A request id that a client sends is taken over up to this length.
+/// Maximum length of a client-supplied request id.
 const REQUEST_ID_BYTES_MAX: usize = 64;
 
 const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -43,17 +44,17 @@ const OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-p
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
 const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 
-/// For everything but pages, should a browser show it as a page.
+/// Content security policy for non-HTML responses, in case a browser renders one as a page.
 const DATA_POLICY: HeaderValue = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
 
-/// The address that a request counts for; found in its extensions.
+/// Request extension with the IP address that limits are counted against.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Peer(pub(crate) IpAddr);
 
-/// The body of an answer.
+/// The response body type.
 pub(crate) type AnswerBody = CompressionBody<Body>;
 
-/// What answers requests: the front with the router behind it.
+/// The complete HTTP service: common processing followed by the router.
 pub(crate) trait Answers:
     Service<Request, Response = Response<AnswerBody>, Error = Infallible, Future: Send + 'static>
     + Clone
@@ -70,8 +71,8 @@ impl<S> Answers for S where
 {
 }
 
-/// The servers behind the front. The request's [`Peer`] is the other end of its connection; the front corrects it if
-/// that is a trusted proxy.
+/// Builds the HTTP service. The request's [`Peer`] must be the TCP peer; it is replaced by the forwarded
+/// client IP address if the peer is a trusted proxy.
 pub(crate) fn service(front: GroupServer, servers: Arc<GroupServers>) -> impl Answers {
     let worth_it =
         SizeAbove::new(COMPRESS_BYTES_MIN).and(NotForContentType::SSE).and(NotForContentType::IMAGES);
@@ -131,7 +132,7 @@ async fn answer(front: &GroupServer, servers: &Arc<GroupServers>, mut request: R
     let is_kept = response.status() == StatusCode::NOT_MODIFIED;
     finish(app, response.headers_mut(), is_kept, id);
     if !is_picture && app.siblings.exist(&app.geo) {
-        // A cache in between must not hand one origin's answer to another.
+        // A shared cache must not serve one origin's CORS response to another origin.
         response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));
     }
     if let Some(origin) = origin {
@@ -140,9 +141,9 @@ async fn answer(front: &GroupServer, servers: &Arc<GroupServers>, mut request: R
     response
 }
 
-/// The handler's answer; or the problem that it took too long, or broke.
+/// Runs the handler, turning a timeout or a panic into a problem response.
 async fn handled(front: &GroupServer, servers: &Arc<GroupServers>, request: Request) -> Response {
-    // A handler that panics has neither locks of ours (they do not poison) nor half-done writes: those are commands.
+    // Unwinding is safe: the locks do not poison, and writes are atomic commands.
     let handler = AssertUnwindSafe(dispatch(front, servers, request)).catch_unwind();
     match tokio::time::timeout(front.app.settings.limits.request_timeout, handler).await {
         Ok(Ok(response)) => response,
@@ -159,12 +160,12 @@ fn words(panic: &(dyn Any + Send)) -> &str {
     text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no words")
 }
 
-/// Says what browsers may do with an answer.
+/// Adds the request id, the security headers and the default `Cache-Control`.
 fn finish(app: &App, headers: &mut HeaderMap, is_kept: bool, id: HeaderValue) {
     headers.insert(X_REQUEST_ID, id);
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     if is_kept {
-        // Its headers replace those of the answer that the browser kept, which has the right policy.
+        // The headers of a 304 replace those of the cached response, which already has the right policy.
         return;
     }
     let content = headers.get(header::CONTENT_TYPE).map_or(&b""[..], HeaderValue::as_bytes);
@@ -183,15 +184,15 @@ fn finish(app: &App, headers: &mut HeaderMap, is_kept: bool, id: HeaderValue) {
     } else {
         headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(DATA_POLICY);
     }
-    // What does not say that it may be kept is somebody's own.
+    // Treat a response as private unless its handler allows caching.
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     if app.settings.http.is_https() {
         headers.insert(header::STRICT_TRANSPORT_SECURITY, only_https(&app.settings));
     }
 }
 
-/// For two years browsers use https only. For the names below ours they do so if the nodes answer for all of them; else others may
-/// have them, without https.
+/// Returns the two-year HSTS header. It includes subdomains only if the cluster serves the whole DNS zone,
+/// because otherwise a subdomain may belong to a service without HTTPS.
 fn only_https(settings: &Settings) -> HeaderValue {
     let zone = settings.dns.zone.as_ref().zip(settings.http.public_url.as_ref());
     HeaderValue::from_static(match zone.is_some_and(|(zone, url)| zone.has(url.host())) {
@@ -200,7 +201,8 @@ fn only_https(settings: &Settings) -> HeaderValue {
     })
 }
 
-/// The client's own id if it is fit for logs, else one of ours: random at the start of the process, then counted.
+/// Returns the client's request id if it is safe to log. Otherwise generates one from a counter with a random
+/// start.
 fn request_id(headers: &HeaderMap) -> HeaderValue {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     static START: std::sync::LazyLock<u64> =
@@ -212,7 +214,7 @@ fn request_id(headers: &HeaderMap) -> HeaderValue {
         }
     }
     let number = START.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-    // Hexadecimal digits are fit for a header.
+    // Hexadecimal digits are always a valid header value.
     HeaderValue::try_from(format!("{number:016x}")).unwrap_or(HeaderValue::from_static("0"))
 }
 

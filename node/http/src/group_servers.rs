@@ -1,7 +1,8 @@
-//! The groups of this node, each with the router that answers from it.
+//! The groups replicated on this node, each with its own router.
 //!
-//! A group's *server* is this node's replica with everything that sells on top of it. One of them is the *front*: that of
-//! the node's own group, from which is answered what any node can answer. The others answer what other nodes send here.
+//! A group's *server* is the local replica together with the services built on it. The server of the node's
+//! own group is the *front*, which handles the requests that any node can handle. The others handle requests
+//! forwarded to this node.
 
 use std::collections::BTreeMap;
 
@@ -34,15 +35,15 @@ use super::front::Peer;
 use super::problem::Fate;
 use super::routing::{self, Asked};
 
-/// An answer up to this length travels with its head.
+/// A response body up to this size is sent in one message with its headers; a larger one is streamed.
 const BODY_AT_ONCE_MAX: u64 = 256 << 10;
 
-/// A group's replica with the router that answers from it.
+/// A group's local replica with its router.
 #[derive(Clone)]
 pub struct GroupServer {
-    /// What its handlers reach.
+    /// The state of the group's handlers.
     pub app: App,
-    /// Finds a request's handler.
+    /// The router bound to that state.
     pub router: Router,
 }
 
@@ -58,18 +59,18 @@ impl GroupServers {
         self.servers.write().insert(server.app.replica.id(), server);
     }
 
-    /// Takes a group's server away.
+    /// Removes a group's server.
     pub fn remove(&self, group: GroupId) -> Option<GroupServer> {
         self.servers.write().remove(&group)
     }
 
-    /// The server of a group.
+    /// Returns the server of a group.
     #[must_use]
     pub fn server(&self, group: GroupId) -> Option<GroupServer> {
         self.servers.read().get(&group).cloned()
     }
 
-    /// Those of all groups.
+    /// Returns the servers of all groups.
     #[must_use]
     pub fn all(&self) -> Vec<GroupServer> {
         self.servers.read().values().cloned().collect()
@@ -124,7 +125,7 @@ impl Local for GroupServers {
     }
 }
 
-/// Tells another node of a performance's seats, for as long as this one is home.
+/// Streams a performance's seat changes to another node for as long as this node is the leader.
 async fn subscribe(server: &GroupServer, performance: PerformanceId, after: Option<u64>) -> RpcResponse {
     let (app, replica) = (&server.app, &server.app.replica);
     let mut view = replica.watch();
@@ -139,7 +140,7 @@ async fn subscribe(server: &GroupServer, performance: PerformanceId, after: Opti
     let Some(mut watch) = app.selling.watch_seats(performance, app.settings.limits.streams as usize) else {
         return Reply::Overloaded.into();
     };
-    // Read after the watch began, so that nothing falls between.
+    // Read after subscribing, so that no change is missed.
     let current = match app.selling.sold(performance) {
         Ok(Some(sold)) => sold.seq,
         Ok(None) => return Reply::Nothing.into(),
@@ -162,7 +163,7 @@ fn all_seats(now: &Availability) -> SeatNews {
     SeatNews::All { seq: now.seq, statuses, areas: now.areas.clone() }
 }
 
-/// News of seats, a frame each, until this node is not home any more.
+/// Seat changes, one per frame. The stream ends when this node loses leadership.
 struct SeatFrames {
     first: Option<SeatNews>,
     watch: SeatWatch,
@@ -180,7 +181,7 @@ impl FrameReceiver for SeatFrames {
             let is_over = self.view.wait_for(|view| !view.is_home || view.term != term);
             tokio::select! {
                 biased;
-                // Another home tells, or none at all.
+                // Leadership was lost; the subscriber must find the new leader.
                 _over = is_over => Ok(None),
                 news = watch.next() => Ok(match news {
                     Some(News::Seats(event)) => Some(rpc::write(&SeatNews::Changed {
@@ -189,7 +190,7 @@ impl FrameReceiver for SeatFrames {
                         seats: event.seats.iter().map(|(seat, status)| (*seat, *status as u8)).collect(),
                         areas: event.areas.clone(),
                     })),
-                    // Who listens subscribes again, and gets all seats.
+                    // End the stream. The subscriber reconnects and gets a full snapshot.
                     Some(News::Reset) | None => None,
                 }),
             }
@@ -198,11 +199,11 @@ impl FrameReceiver for SeatFrames {
     }
 }
 
-/// What a group's server answers to a request about a venue (0 for none), if it was home to the end and the venue is sold
-/// here.
+/// Handles a request as the group's leader. `venue` is the venue concerned, or 0 for none. The response is
+/// returned only if this node stayed the leader throughout and the group still owns the venue.
 ///
 /// # Errors
-/// When it was not, or when it is not known what became of what was asked.
+/// If leadership was lost, the venue has moved, or the outcome is unknown.
 pub(super) async fn answer_at_home(
     server: &GroupServer,
     venue: u32,
@@ -210,15 +211,15 @@ pub(super) async fn answer_at_home(
 ) -> Result<Response, Fate> {
     let replica = &server.app.replica;
     let HomeView { term, is_home, .. } = *replica.watch().borrow();
-    // A home that was just elected has not taken over yet. A confined box office could make a copy home, of accounts that it
-    // made up.
+    // A newly elected leader is not ready until it has taken over. Never serve another node's confined group:
+    // a compromised box office could hand leadership to this copy and serve forged accounts through it.
     if !is_home || server.app.is_office_elsewhere(replica.id()) {
         return Err(Fate::NotHome(replica.id()));
     }
     if request.method().is_safe() && replica.read_barrier().await.is_err() {
         return Err(Fate::NotHome(replica.id()));
     }
-    // A venue that is frozen may be sold elsewhere already: what stands here may be overtaken.
+    // A frozen venue may already be on sale in another group, so the local state may be outdated.
     let is_moved =
         || venue != 0 && (replica.sells(venue).is_ok_and(|sells| !sells) || is_elsewhere(replica, venue));
     if is_moved() {
@@ -237,24 +238,25 @@ pub(super) async fn answer_at_home(
     match fate {
         Fate::Unknown => Err(Fate::Unknown),
         Fate::Moved => Err(Fate::Moved),
-        // It was looked for when it had gone already.
+        // The client error may be caused by the venue having moved away during the request.
         Fate::Sealed | Fate::NotHome(_) if response.status().is_client_error() && is_moved() => {
             Err(Fate::Moved)
         }
         Fate::NotHome(group) if group == replica.id() => Err(fate),
         Fate::Sealed | Fate::NotHome(_) if is_home_still => Ok(response),
-        // What it says may rest on what another home has overtaken.
+        // The response may be based on state that a newer leader has superseded.
         Fate::Sealed | Fate::NotHome(_) => Err(Fate::NotHome(replica.id())),
     }
 }
 
-/// Whether the directory has placed a venue elsewhere, at the directory's home: who knows no placements yet asks there.
+/// Returns whether this is the directory group and the venue is placed in another group. Nodes that have not
+/// loaded the placements yet send venue requests to the directory's leader.
 fn is_elsewhere(replica: &Replica, venue: u32) -> bool {
     let view = replica.context().views.now();
     replica.id() == DIRECTORY && view.group_of_venue(venue) != DIRECTORY
 }
 
-/// The number of the venue that a request is about; 0 for none.
+/// Returns the number of the venue that a request concerns, or 0 for none.
 fn venue_asked_for(server: &GroupServer, request: &HttpRequest) -> u32 {
     let (Ok(method), Ok(target)) =
         (Method::from_bytes(request.method.as_bytes()), request.target.parse::<Uri>())
@@ -262,7 +264,7 @@ fn venue_asked_for(server: &GroupServer, request: &HttpRequest) -> u32 {
         return 0;
     };
     let (body, tokens) = (request.body.as_ref(), &server.app.tokens);
-    // Whose session it is does not name a venue.
+    // The headers are not needed, because a session never identifies a venue.
     let headers = HeaderMap::new();
     let found = routing::find(&method, target.path());
     found
@@ -270,7 +272,7 @@ fn venue_asked_for(server: &GroupServer, request: &HttpRequest) -> u32 {
         .map_or(0, Partition::venue)
 }
 
-/// The request that travelled; none if it cannot be one.
+/// Rebuilds a forwarded request. Returns `None` if it is malformed.
 fn to_request(request: HttpRequest) -> Option<Request> {
     let mut built = Request::new(Body::from(request.body));
     *built.method_mut() = Method::from_bytes(request.method.as_bytes()).ok()?;
@@ -309,7 +311,7 @@ async fn to_reply(response: Response) -> RpcResponse {
     RpcResponse { reply: Reply::Http(reply), rest: Some(Box::new(BodyFrames(body))) }
 }
 
-/// What a client is answered with, from what travelled.
+/// Rebuilds the client's response from a forwarded reply.
 pub(super) fn to_response(reply: HttpReply, rest: Option<Box<dyn FrameReceiver>>) -> Response {
     let body = match rest {
         Some(rest) if reply.is_open => {
@@ -336,7 +338,7 @@ pub(super) fn to_response(reply: HttpReply, rest: Option<Box<dyn FrameReceiver>>
     response
 }
 
-/// A body, frame by frame.
+/// Streams a response body as RPC frames.
 struct BodyFrames(Body);
 
 impl FrameReceiver for BodyFrames {

@@ -37,58 +37,58 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Hall)]
 pub(crate) struct HallBody {
-    /// Its id.
+    /// Unique id of the hall.
     id: String,
-    /// The venue that it is in.
+    /// Id of the hall's venue.
     venue_id: String,
-    /// Its name.
+    /// Name of the hall.
     pub(crate) name: String,
-    /// How many numbered seats it has.
+    /// Number of numbered seats.
     seats: u32,
-    /// How many people its general-admission areas admit.
+    /// Total capacity of the general-admission areas.
     standing: u32,
-    /// How many people it admits.
+    /// Total capacity, seated and standing.
     capacity: u64,
-    /// The latest version of its seat map: performances get it unless they say otherwise.
+    /// Latest seat map version, which new performances use by default.
     pub(crate) seat_map_version: u32,
     /// The price categories of that version.
     price_categories: Vec<CategoryForm>,
-    /// Its owner's name for it.
+    /// The owner's own identifier for the hall.
     key: Option<String>,
-    /// Counts its changes.
+    /// Version number, incremented by every change.
     pub(crate) version: u64,
 }
 
-/// A hall, as it is written down.
+/// Details of a new hall.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HallForm {
-    /// Your own name for it, unique among your halls.
+    /// Your own identifier for the hall, unique among your halls.
     #[serde(default)]
     key: Option<String>,
-    /// Its name.
+    /// Name of the hall.
     #[schema(example = "Main hall")]
     name: String,
-    /// Its seats.
+    /// The seating layout.
     seat_map: Drawing,
 }
 
-/// A hall's other name.
+/// A new name for a hall.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HallName {
-    /// Its name.
+    /// Name of the hall.
     #[schema(example = "Great hall")]
     name: String,
 }
 
-/// Which seat map.
+/// Selects a seat map version and format.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct SeatMapQuery {
-    /// Which version; the latest unless it is said.
+    /// Seat map version. Defaults to the latest.
     pub(crate) version: Option<u32>,
-    /// As its author drew it, with blocks and tables, if that was kept; else seat by seat all the same.
+    /// Return the original drawing with its blocks and tables, if it was stored, instead of individual seats.
     #[serde(default)]
     pub(crate) as_drawn: bool,
 }
@@ -121,7 +121,7 @@ impl HallBody {
     }
 }
 
-/// List the halls of a venue
+/// List a venue's halls
 #[utoipa::path(
     operation_id = "list_halls",
     get, path = routes::VENUE_HALLS.path, tag = "catalog", params(("id" = String, Path, description = "The venue's id")),
@@ -136,9 +136,10 @@ async fn list(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> 
     plain(&has, &list)
 }
 
-/// Make a hall
+/// Create a hall
 ///
-/// The seat map is a drawing: blocks of rows, tables, bowls around a field, areas, or every seat by itself.
+/// The seat map is a drawing made of blocks of rows, tables, stadium bowls, general-admission areas or
+/// individual seats.
 #[utoipa::path(
     operation_id = "create_hall",
     post, path = routes::VENUE_HALLS_POST.path, tag = "organizing", request_body = HallForm,
@@ -157,7 +158,7 @@ async fn create(
     make(&app, &writer, &key, Action::CreateHall { venue, key: form.key, name: form.name, seat_map }).await
 }
 
-/// Makes a hall, and answers with it.
+/// Creates a hall and returns the 201 response.
 pub(crate) async fn make(
     app: &App,
     writer: &Writer,
@@ -170,7 +171,7 @@ pub(crate) async fn make(
     Ok(made(&routes::HALL.path.replace("{id}", &id.to_string()), body.version, body))
 }
 
-/// Read a hall
+/// Get a hall
 #[utoipa::path(
     operation_id = "read_hall",
     get, path = routes::HALL.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
@@ -181,7 +182,7 @@ async fn read(State(app): State<App>, Id(id): Id<HallId>, has: IfNoneMatch) -> R
     entity(&has, body.version, &body)
 }
 
-/// Give a hall another name
+/// Rename a hall
 #[utoipa::path(
     operation_id = "rename_hall",
     put, path = routes::HALL_PUT.path, tag = "organizing", request_body = HallName,
@@ -200,7 +201,7 @@ async fn put(
     change(&app, &writer(&app, &caller)?, &key, id, rename).await
 }
 
-/// Changes a hall, and answers with it.
+/// Applies a change to a hall and returns the updated hall.
 pub(crate) async fn change(
     app: &App,
     writer: &Writer,
@@ -213,9 +214,9 @@ pub(crate) async fn change(
     Ok(changed(body.version, body))
 }
 
-/// Remove a hall
+/// Delete a hall
 ///
-/// Refused while it has performances.
+/// Fails while the hall has performances.
 #[utoipa::path(
     operation_id = "delete_hall",
     delete, path = routes::HALL_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
@@ -233,9 +234,10 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Read a hall's seat map
+/// Get a hall's seat map
 ///
-/// It is written down seat by seat, and can be changed and sent back. Its tag is that of the hall.
+/// Lists every seat individually, in a form that you can edit and send back. The `ETag` is valid for updating
+/// the hall.
 #[utoipa::path(
     get, path = routes::HALL_SEAT_MAP.path, tag = "catalog",
     params(("id" = String, Path, description = "The hall's id"), SeatMapQuery),
@@ -257,9 +259,9 @@ async fn read_seat_map(
     .await
 }
 
-/// Give a hall another seat map
+/// Replace a hall's seat map
 ///
-/// Performances keep the version that they are sold by; see `seat_map_version` of a performance.
+/// Creates a new version. Existing performances keep their version; see a performance's `seat_map_version`.
 #[utoipa::path(
     put, path = routes::HALL_SEAT_MAP_PUT.path, tag = "organizing", request_body = Drawing,
     params(("id" = String, Path, description = "The hall's id"), ("If-Match" = String, Header, description = "The hall's ETag")),
@@ -283,7 +285,7 @@ async fn drawn(drawing: Drawing, pointer: &'static str) -> Result<SeatMap, Probl
     blocking(move || sound(|faults| draw(&drawing, pointer, faults))).await
 }
 
-/// Does what takes a while: not on the threads that answer everyone.
+/// Runs slow work on the blocking pool, off the async worker threads.
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {

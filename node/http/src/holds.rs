@@ -1,4 +1,4 @@
-//! Holds: seats kept for somebody who decides.
+//! Holds: seats reserved for a limited time while a buyer checks out.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -29,23 +29,23 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Hold)]
 struct HoldBody<'a> {
-    /// Its id.
+    /// Unique id of the hold.
     #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
     id: HoldId,
-    /// Proves the right to it; keep it.
+    /// Access token for the hold. Store it for later requests.
     token: String,
     /// The performance.
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// Its numbered seats.
+    /// The held numbered seats.
     seats: Vec<SeatBody<'a>>,
-    /// Its places in areas, one by one.
+    /// The held general-admission tickets, one entry each.
     areas: Vec<AreaBody<'a>>,
-    /// When it lapses.
+    /// Expiry time.
     expires_at: String,
-    /// What it costs.
+    /// Total price.
     total: MoneyBody,
-    /// The order that was made of it, while its payment is under way.
+    /// The order placed for this hold, while its payment is pending.
     #[schema(value_type = Option<String>)]
     order_id: Option<OrderId>,
 }
@@ -66,11 +66,11 @@ struct SeatBody<'a> {
     price_category: &'a str,
     /// The concession's key.
     concession: &'a str,
-    /// What it costs.
+    /// Price of the seat.
     price: MoneyBody,
 }
 
-/// A held place in an area.
+/// A held general-admission ticket.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = HeldArea)]
 struct AreaBody<'a> {
@@ -80,22 +80,23 @@ struct AreaBody<'a> {
     name: &'a str,
     /// The concession's key.
     concession: &'a str,
-    /// What it costs.
+    /// Price of the ticket.
     price: MoneyBody,
 }
 
-/// How long a hold lasts.
+/// The result of extending a hold.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = HoldExtension)]
 struct ExtensionBody {
-    /// When it lapses.
+    /// The new expiry time.
     expires_at: String,
 }
 
 /// Hold seats
 ///
-/// Keeps seats, or places in areas, for some minutes: all or none. Whoever has the token, or is signed in as the account
-/// that made the hold, can order, prolong or release it. An address can keep a part of a hall only without paying.
+/// Reserves seats or general-admission tickets for a few minutes, all or none. Use the returned token, or the
+/// account that placed the hold, to book, extend or release it. One IP address can hold only part of a hall
+/// without paying.
 #[utoipa::path(
     post, path = routes::PERFORMANCE_HOLDS.path, tag = "selling",
     params(("id" = String, Path, description = "The performance")),
@@ -123,13 +124,13 @@ async fn hold(
     let held = held.map_err(|not_done| shop.problem(not_done))?;
     let location = format!("/v1/holds/{}", held.hold);
     let body = shop.held(&held, secret);
-    // Encoded here: the answer borrows what is written on the seats.
+    // Serialize here, because the body borrows the seat labels.
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], axum::Json(body).into_response()))
 }
 
-/// Look at a hold
+/// Get a hold
 ///
-/// Takes the hold's token in the `X-Hold-Token` header, or the account that made it.
+/// Requires the hold's token in the `X-Hold-Token` header, or the account that placed the hold.
 #[utoipa::path(
     operation_id = "read_hold",
     get, path = routes::HOLD.path, tag = "selling",
@@ -152,7 +153,8 @@ async fn read(
 
 /// Release a hold
 ///
-/// Its seats are free at once. Takes the hold's token in the `X-Hold-Token` header, or the account that made it.
+/// The seats become available immediately. Requires the hold's token in the `X-Hold-Token` header, or the
+/// account that placed the hold.
 #[utoipa::path(
     delete, path = routes::HOLD_DELETE.path, tag = "selling",
     params(
@@ -173,9 +175,10 @@ async fn release(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Prolong a hold
+/// Extend a hold
 ///
-/// Once, and not after it was ordered. Takes the hold's token in the `X-Hold-Token` header, or the account that made it.
+/// A hold can be extended once, and only before it is booked. Requires the hold's token in the `X-Hold-Token`
+/// header, or the account that placed the hold.
 #[utoipa::path(
     post, path = routes::HOLD_EXTENSION.path, tag = "selling",
     params(
@@ -196,7 +199,7 @@ async fn extend(
     Ok(axum::Json(ExtensionBody { expires_at: instant(expires_at_ms) }))
 }
 
-/// The hold, for who may have it.
+/// Loads a hold if the caller has its token or placed it.
 fn find(app: &App, id: HoldId, caller: &Caller, token: Option<Secret>) -> Result<Hold, Problem> {
     let account = caller.account_id();
     if token.is_none() && account.is_none() {
@@ -205,7 +208,8 @@ fn find(app: &App, id: HoldId, caller: &Caller, token: Option<Secret>) -> Result
     Ok(app.selling.hold_for(id, token, account, app.now_ms())?)
 }
 
-/// The secret of a hold, for who may have it: their token, which the ledger checks, or what their account's hold has.
+/// Returns the secret to send with a hold command: the caller's token, which the ledger verifies, or the
+/// stored secret of the account's hold.
 pub(crate) fn prove(
     app: &App,
     id: HoldId,
@@ -216,8 +220,8 @@ pub(crate) fn prove(
         return Ok(secret);
     }
     let Some(account) = caller.account_id() else { return Err(Problem::new(kinds::HOLD_TOKEN_NEEDED)) };
-    // The hold may be gone because this is a repetition. The ledger knows by the request's key, and refuses otherwise: nobody
-    // guesses a secret.
+    // The hold may be gone because this is a retry. Send a random secret: the ledger recognizes a retry by
+    // its idempotency key and rejects anything else.
     Ok(app.selling.secret_of(id, account)?.unwrap_or_else(|| Secret(app.random())))
 }
 

@@ -1,4 +1,4 @@
-//! Seats that are taken out of sale, and put back.
+//! Kills: taking seats off sale and putting them back on sale.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -26,40 +26,40 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::PERFORMANCE_KILLS_DELETE, routes!(revive))
 }
 
-/// Seats to be taken out of sale.
+/// Seats to take off sale.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct KillForm {
-    /// Ids from `GET /v1/performances/{id}/seats`.
+    /// Seat ids from `GET /v1/performances/{id}/seats`.
     #[schema(example = json!(["k3v9-14"]))]
     seats: Vec<String>,
-    /// Why, for your own people.
+    /// Internal reason; customers do not see it.
     #[schema(example = "Behind the sound desk.")]
     reason: String,
 }
 
-/// Seats to be put back on sale.
+/// Seats to put back on sale.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReviveForm {
-    /// Ids from `GET /v1/performances/{id}/seats`.
+    /// Seat ids from `GET /v1/performances/{id}/seats`.
     seats: Vec<String>,
 }
 
-/// Seats that were taken out of sale together.
+/// Seats that were taken off sale together.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct KilledSeats {
-    /// The ids of the seats that are still out of sale.
+    /// Ids of the seats that are still off sale.
     seats: Vec<String>,
-    /// The reason, for the organizer.
+    /// The organizer's internal reason.
     reason: String,
-    /// The time at which they were taken out of sale.
+    /// Time at which the seats were taken off sale.
     at: String,
 }
 
-/// List the seats that are out of sale
+/// List seats that are off sale
 ///
-/// For the performance's organizer.
+/// Only the performance's organizer and operators can call this.
 #[utoipa::path(
     operation_id = "list_kills",
     get, path = routes::PERFORMANCE_KILLS.path, tag = "organizing",
@@ -82,9 +82,9 @@ async fn list(
     Ok(axum::Json(List::new(items.collect(), None::<()>)))
 }
 
-/// Take seats out of sale
+/// Take seats off sale
 ///
-/// All of them or none: seats that somebody has are refused.
+/// The request is atomic: it fails if any of the seats is held or booked.
 #[utoipa::path(
     post, path = routes::PERFORMANCE_KILLS_POST.path, tag = "organizing", request_body = KillForm,
     params(("id" = String, Path, description = "The performance's id")),
@@ -128,7 +128,7 @@ async fn carry_out(app: &App, key: &Idempotency, command: Command) -> Result<Sta
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What the seats of a performance of one's own are called by.
+/// Checks that the caller owns the performance or is an operator, and returns the prefix of its seat ids.
 fn own(app: &App, caller: &Caller, id: PerformanceId) -> Result<Tag, Problem> {
     let by = writer(app, caller)?.by();
     let index = app.replica.catalog_copy().read();
@@ -140,11 +140,11 @@ fn own(app: &App, caller: &Caller, id: PerformanceId) -> Result<Tag, Problem> {
     Ok(Tag::new(performance.hall, performance.seat_map_version))
 }
 
-/// The seats with these ids. Whether the hall has so many, the ledger knows.
+/// Parses seat ids into indexes. The ledger checks that the indexes exist in the hall.
 pub(crate) fn seats(tag: Tag, ids: &[String]) -> Result<Vec<SeatIndex>, Problem> {
     let seat = |(nth, id): (usize, &String)| {
         let index = id.rsplit_once('-').and_then(|(_tag, index)| index.parse().ok());
-        // An id is what this tag would call the seat, letter by letter.
+        // Accept only the exact id that this tag produces for the index.
         index.filter(|index| tag.seat(*index).to_string() == *id).ok_or_else(|| {
             Problem::new(kinds::UNKNOWN_SEAT).error(format!("/seats/{nth}"), format!("there is no seat {id}"))
         })

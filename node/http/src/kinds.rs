@@ -1,15 +1,16 @@
-//! Every kind of problem that the API reports: the one list from which answers and documentation are made.
+//! Every kind of problem that the API reports. Error responses and their documentation are both generated
+//! from this list.
 
 /// A kind of problem.
 #[derive(Debug)]
 pub struct Kind {
-    /// The stable word that programs look at.
+    /// Stable machine-readable code.
     pub code: &'static str,
     /// The HTTP status.
     pub status: u16,
-    /// What it is, the same for every occurrence.
+    /// Short summary, the same for every occurrence.
     pub title: &'static str,
-    /// What to do about it.
+    /// Advice on how to resolve the problem.
     pub advice: &'static str,
 }
 
@@ -17,13 +18,13 @@ macro_rules! kinds {
     ($($name:ident = $status:literal $code:literal, $title:literal, $advice:literal;)*) => {
         $(#[doc = $title] pub const $name: &Kind = &Kind { code: $code, status: $status, title: $title, advice: $advice };)*
 
-        /// All of them, in the order of the documentation.
+        /// Every kind, in documentation order.
         pub const ALL: &[&Kind] = &[$($name),*];
     };
 }
 
 kinds! {
-    // The request as such.
+    // Malformed requests.
     MALFORMED_JSON = 400 "malformed-json", "The body is not JSON",
         "Correct the body at the line and column named.";
     INVALID_QUERY = 400 "invalid-query", "The query string cannot be understood",
@@ -57,7 +58,7 @@ kinds! {
     RATE_LIMITED = 429 "rate-limited", "Too many requests",
         "Wait as long as the Retry-After header says.";
 
-    // Who asks.
+    // Authentication and authorization.
     UNAUTHENTICATED = 401 "unauthenticated", "This takes signing in",
         "Sign in with POST /v1/sessions and send the access token as \"Authorization: Bearer ...\".";
     TOKEN_INVALID = 401 "token-invalid", "The access token is not valid",
@@ -303,7 +304,7 @@ kinds! {
         "It may have been carried out: send the same request with the same Idempotency-Key again.";
 }
 
-/// The kind with this code.
+/// Returns the kind with this code.
 #[must_use]
 pub fn by_code(code: &str) -> Option<&'static Kind> {
     ALL.iter().copied().find(|kind| kind.code == code)

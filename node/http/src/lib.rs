@@ -1,16 +1,21 @@
-//! The rim: HTTP, JSON, paths and status codes. Nothing below knows of them.
+//! The HTTP layer: listener, routing, JSON API and status codes. The services below it are independent of
+//! these.
 //!
-//! A connection is accepted by the [`server`], which speaks HTTP/1.1 and HTTP/2, with TLS if it has a certificate. Each
-//! request passes the `front` once: it gets an id, is counted against its address's [`limits`], has a deadline, and
-//! a panic in its handler becomes an answer. [`routing`] finds its route among the [`routes`], and `dispatch` brings it to
-//! the home that decides, on this node or another, where its handler waits behind what the route says. A handler *extracts* what it needs
-//! (`extract`), asks one service, and converts the answer; whatever goes wrong is a [`Problem`] of one of the
-//! [`kinds`], and says what to do.
+//! The [`server`] accepts connections and speaks HTTP/1.1 and HTTP/2, with TLS if a certificate is
+//! configured. Every request first passes `front`, which assigns a request id, applies the rate [`limits`] of
+//! the client's IP address, sets a deadline, and turns a handler panic into an error response. [`routing`]
+//! looks the request up in the [`routes`] table, and `dispatch` forwards it to the leader of the responsible
+//! group, on this node or another. There the route's role check runs before the handler. A handler parses the
+//! request with extractors (`extract`), calls a service or submits a command, and converts the result. Every
+//! failure is a [`Problem`] of one of the [`kinds`], with advice for the client.
 //!
-//! The router is built from one `router()` per resource, made of handlers with their documentation; `openapi` is
-//! therefore exactly what is served, and `docs` is that document for people.
+//! Each resource has a `router()` that registers its handlers together with their documentation. The OpenAPI
+//! document (`openapi`) is generated from the same handlers, and `docs` renders it as HTML.
 //!
-//! **Architecture invariant**: nothing here decides anything about seats, money or rights on data; it asks.
+//! **Architecture invariant**: decisions about seats and money belong to the ledger, never to this crate.
+//! Authorization is split: the route table checks roles, and the services and the state machine check most
+//! ownership. Some modules here also check ownership or permissions themselves, among them `analytics`,
+//! `announcements`, `bookings`, `kills`, `programme`, `support`, `timed_messages` and `office::staff`.
 
 pub mod account_letters;
 pub mod accounts;
@@ -115,73 +120,73 @@ use siblings::Siblings;
 use staleness::Staleness;
 use tokio_util::sync::CancellationToken;
 
-/// What every handler can reach: what the node has, and one of its groups. Cheap to clone.
+/// State available to every handler: the node's shared state and one of its groups. Cheap to clone.
 #[derive(Clone)]
 pub struct App(Arc<Parts>);
 
-/// What an [`App`] is made of.
+/// The contents of an [`App`].
 pub struct Parts {
-    /// What all groups of the node share.
+    /// State shared by all groups of the node.
     pub shared: Arc<Shared>,
-    /// The group that requests are answered from.
+    /// The local replica of the group that serves the requests.
     pub replica: Replica,
-    /// Carries out what the ledger decided.
+    /// Runs the side effects of committed ledger commands, such as charges and refunds.
     pub outbox: Outbox,
-    /// Sells.
+    /// The service for holds, orders and tickets.
     pub selling: Selling,
-    /// Seat maps as they are served.
+    /// Cache of encoded seat maps.
     pub seat_maps: SeatMaps,
-    /// Views of seat maps that the ledger has not counted yet.
+    /// Seat map page views not yet recorded in the ledger.
     pub views: Arc<Views>,
-    /// How the devices of tills do.
+    /// Status of the tills' printers, drawers and signing devices.
     pub devices: Arc<office::devices::Devices>,
 }
 
-/// What all groups of a node share.
+/// State shared by all groups of a node.
 pub struct Shared {
-    /// What the node was told.
+    /// The node's configuration.
     pub settings: Settings,
-    /// Issues and checks access tokens.
+    /// Issues and verifies access tokens.
     pub tokens: Tokens,
-    /// Hashes and checks passwords.
+    /// Hashes and verifies passwords.
     pub passwords: Passwords,
-    /// The cluster's secret of hashes of requests, of form tokens and of the exchange of refresh tokens.
+    /// The cluster secret that keys request hashes, CSRF tokens and refresh token rotation.
     pub request_secret: SecretKey,
-    /// The secret of form tokens that confined box offices have too, whose `request_secret` is their own.
+    /// The CSRF secret shared with confined box offices, which each have their own `request_secret`.
     pub form_secret: SecretKey,
-    /// The password of who tells which letters came back; without one, nobody does.
+    /// Password of the e-mail bounce webhook; `None` disables the webhook.
     pub mail_secret: Option<Secret>,
-    /// The wallets that tickets are offered for.
+    /// The configured wallet providers (Apple Wallet, Google Wallet).
     pub wallets: Arc<marquee_wallets::Providers>,
-    /// Cancelled when the node stops: streams that have no end of their own end then.
+    /// Cancelled on shutdown, which ends open-ended streams.
     pub stopping: CancellationToken,
-    /// Who asks too much.
+    /// Rate and concurrency limits.
     pub limits: Limits,
-    /// Which nodes are nearest to a customer.
+    /// Ranks nodes by distance from a customer.
     pub geo: Arc<Geo>,
-    /// The other nodes' pages, which may ask this one.
+    /// Origins of the other nodes, whose pages may send requests to this one.
     pub siblings: Siblings,
-    /// The node's connection to its cluster; none if it is alone.
+    /// The node's cluster networking; `None` on a standalone node.
     pub net: Option<Arc<Net>>,
-    /// What was answered, and refused.
+    /// Response and error counters for the metrics.
     pub answered: Answered,
-    /// Whether the clock is believed.
+    /// Tracks whether the system clock is trusted.
     pub keeper: Arc<Timekeeper>,
-    /// How often the patrol found records that contradict each other.
+    /// Number of contradictions found by the consistency check.
     pub violations: Arc<AtomicU64>,
-    /// How old this node's news are.
+    /// Age of this node's copy of the change feed.
     pub staleness: Staleness,
-    /// Seats that are sold where this node has no replica.
+    /// Live seat status for venues of which this node has no replica.
     pub mirror: Arc<Mirror>,
-    /// Seat maps of homes elsewhere.
+    /// Cache of seat maps fetched from remote leaders.
     pub distant_maps: DistantMaps,
-    /// Halls as they are written down.
+    /// Cache of serialized hall layouts.
     pub drawn_halls: DrawnHalls,
-    /// Pictures of events and venues.
+    /// Images of events and venues.
     pub pictures: Pictures,
-    /// Search, and the feed.
+    /// Search and recommendations.
     pub finder: Arc<Finder>,
-    /// The address that customers know this node by, without a slash at its end.
+    /// The node's public base URL, without a trailing slash.
     pub public_url: String,
 }
 
@@ -194,31 +199,31 @@ impl Deref for Parts {
 }
 
 impl App {
-    /// Puts an app together.
+    /// Creates the handler state from its parts.
     #[must_use]
     pub fn new(parts: Parts) -> Self {
         Self(Arc::new(parts))
     }
 
-    /// Accounts and sessions.
+    /// Returns the service for accounts and sessions.
     #[must_use]
     pub fn accounts(&self) -> Service<'_> {
         let settings = &self.settings.cluster.accounts;
         Service::new(&self.replica, &self.tokens, &self.passwords, &self.request_secret, settings)
     }
 
-    /// Milliseconds since 1970, by the clock that the node's homes go by.
+    /// Returns Unix time in milliseconds, from the clock that this node uses as a leader.
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.replica.clock_ms()
     }
 
-    /// Whether this node is a box office without the cluster's secrets.
+    /// Returns whether this node is a confined box office, which lacks the cluster's secrets.
     pub(crate) fn is_confined(&self) -> bool {
         self.net.as_ref().is_some_and(|net| net.belonging.is_confined())
     }
 
-    /// Whether a group is that of a confined box office on another node.
+    /// Returns whether `group` belongs to a confined box office on another node.
     #[must_use]
     pub fn is_office_elsewhere(&self, group: GroupId) -> bool {
         let founder = NodeId(group.0);
@@ -227,13 +232,14 @@ impl App {
                 || self.net.as_ref().is_some_and(|net| net.belonging.knows_office(founder)))
     }
 
-    /// Whether a node is another one, and alive as far as this one knows: a suspicion passes.
+    /// Returns whether `node` is a live peer. A suspected peer counts as live; this node itself does not.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
         node != self.geo.own()
             && self.net.as_ref().is_some_and(|net| net.liveness(node).is_some_and(Liveness::is_active))
     }
 
-    /// Whether a venue is sold by a box office's node that this one does not hear: its seats can be had at the counter only.
+    /// Returns whether a venue is owned by an unreachable box office node, so that its seats are sold only at
+    /// the counter.
     #[must_use]
     pub fn is_box_office_only(&self, venue: u32) -> bool {
         let view = self.replica.context().views.now();
@@ -241,15 +247,15 @@ impl App {
         view.is_box_office(node) && node != self.geo.own() && !self.hears(node)
     }
 
-    /// Whether more than half of a group's voters are alive as far as this node knows. A home that is cut off stays home, so that
-    /// having one does not tell.
+    /// Returns whether a majority of the group's voters appear live. A partitioned leader does not step down,
+    /// so having a leader does not prove that there is a quorum.
     pub(crate) fn hears_quorum(&self, replica: &Replica) -> bool {
         let voters = replica.group().members().voters;
         2 * voters.iter().filter(|voter| **voter == self.geo.own() || self.hears(**voter)).count()
             > voters.len()
     }
 
-    /// 128 random bits, for secrets.
+    /// Returns 128 random bits, suitable for secrets.
     #[must_use]
     pub fn random(&self) -> u128 {
         u128::from_be_bytes(marquee_state::keys::random())

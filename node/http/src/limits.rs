@@ -1,9 +1,10 @@
-//! Rate limits: how often one address, account or e-mail address may ask.
+//! Rate limits per IP address, account and e-mail address.
 //!
-//! Each limit is a token bucket, kept as the *theoretical arrival time* of the generic cell rate algorithm (ITU-T
-//! I.371): one number says how full a bucket is, so a bucket is one atomic word and taking from it is one compare and
-//! swap. The words stand in a table of fixed size, in sets of eight. When a set is full, a newcomer takes the place of
-//! whoever's bucket is fullest: memory is bounded, and what is forgotten first is whoever asked least.
+//! Each limit is a token bucket, stored as the *theoretical arrival time* of the generic cell rate algorithm
+//! (ITU-T I.371). One number describes the bucket, so a bucket is one atomic word and taking a token is one
+//! compare-and-swap. The words live in a fixed-size, eight-way set-associative table. When a set is full, a
+//! new client evicts the fullest bucket. Memory is therefore bounded, and the least active clients are
+//! evicted first.
 
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::net::{IpAddr, SocketAddr};
@@ -24,19 +25,19 @@ use super::shares::{Share, Shares};
 
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// How many times as often as with one person a network's guesses may be wrong with anybody, and one person's with any network: an
-/// office mistypes more than one of its people.
+/// Multiplier of the sign-in limit for one network across all accounts, and for one account across all
+/// networks. A whole office mistypes passwords more often than one person does.
 const MANY: u32 = 5;
 
-/// When somebody whose network has too much at once may look whether some of it has ended.
+/// `Retry-After` for a client whose network has too many open connections or streams.
 const SHARE_WAIT: Duration = Duration::from_secs(5);
 
-/// How many times as many pictures as other things an address may ask for: a page has dozens.
+/// Multiplier of the per-IP limit for image requests, because one page loads dozens of images.
 const PICTURES_PER_REQUEST: u32 = 30;
-/// How often a member of a box office may ask: one key may stand for a row of turnstiles.
+/// Rate limit of a box office member. It is high because a row of turnstiles may share one key.
 const MEMBER: RateLimit = RateLimit { per_minute: 12_000, burst: 1_000 };
 
-/// The counters of all limits.
+/// The state of all rate and concurrency limits.
 #[derive(Debug)]
 pub struct Limits {
     addresses: Buckets,
@@ -54,7 +55,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Counters that are all at rest.
+    /// Creates the limits with every bucket full.
     #[must_use]
     pub fn new(limits: &marquee_config::Limits, trusted_proxies: &[marquee_config::Network]) -> Self {
         let RateLimit { per_minute, burst } = limits.sign_in;
@@ -80,28 +81,28 @@ impl Limits {
         }
     }
 
-    /// Counts a request of an address.
+    /// Counts a request against the limit of its IP address.
     ///
     /// # Errors
-    /// `rate-limited` when it asks too often.
+    /// `rate-limited` if the limit is exceeded.
     pub(crate) fn request(&self, address: IpAddr) -> Result<Option<Standing>, Problem> {
         self.count(&self.addresses, Network::of(address), address)
     }
 
-    /// Counts a request for a picture, apart from all others of its address.
+    /// Counts an image request against a separate per-IP limit.
     pub(crate) fn picture(&self, address: IpAddr) -> Result<(), Problem> {
         self.count(&self.pictures, Network::of(address), address).map(drop)
     }
 
-    /// Counts a request of an account.
+    /// Counts a request against the limit of its account.
     ///
     /// # Errors
-    /// `rate-limited` when it asks too often.
+    /// `rate-limited` if the limit is exceeded.
     pub(crate) fn account(&self, account: u128, address: IpAddr) -> Result<Option<Standing>, Problem> {
         self.count(&self.accounts, account, address)
     }
 
-    /// Counts a request of a box office's member.
+    /// Counts a request against the limit of a box office member.
     pub(crate) fn member(&self, member: (u128, u64)) -> Result<(), Problem> {
         self.members
             .take(member, self.members.started.elapsed())
@@ -109,17 +110,19 @@ impl Limits {
             .map_err(|wait| self.members.refused(wait))
     }
 
-    /// Lets a request not count for its address: all scanners of a house share one, and each is counted by its key.
+    /// Returns a request's token to the per-IP bucket. All scanners of a venue share one IP address, and each
+    /// is limited by its key instead.
     pub(crate) fn excuse(&self, address: IpAddr) {
         self.addresses.give_back(self.addresses.hasher.hash_one(Network::of(address)));
     }
 
-    /// Counts an attempt to prove that one is `who`, until it is right: a person's folded e-mail address, or an account's id. A
-    /// network may fail so often with one person; more often with anybody; and a person's proof may fail more often wherever it
-    /// is tried. A browser in which they signed in before is not shut out by what others do: it counts for itself.
+    /// Counts an authentication attempt for `who`, a normalized e-mail address or an account id. The attempt
+    /// stays counted unless it succeeds. Three limits apply: one per pair of network and account, and higher
+    /// ones per network and per account. A browser that has signed in to the account before (`is_known`) uses
+    /// a separate bucket, so that other clients cannot lock it out.
     ///
     /// # Errors
-    /// `rate-limited` when too many attempts were wrong.
+    /// `rate-limited` after too many failed attempts.
     pub fn attempt(&self, who: &str, address: IpAddr, is_known: bool) -> Result<Attempt<'_>, Problem> {
         let mut attempt = Attempt { taken: Vec::new() };
         if self.is_exempt(address) {
@@ -139,22 +142,24 @@ impl Limits {
     /// Counts a sign-up.
     ///
     /// # Errors
-    /// `rate-limited` when the network signs up too many.
+    /// `rate-limited` after too many sign-ups from the network.
     pub fn sign_up(&self, address: IpAddr) -> Result<(), Problem> {
         self.count(&self.sign_ups, Network::of(address), address).map(drop)
     }
 
-    /// The network that somebody's places count for until they are paid; none for who is exempt. Who has a role sells for
-    /// others, from a counter or a call centre.
+    /// Returns the network whose unpaid-seat limit applies to the caller, or `None` if the caller is exempt.
+    /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
+    /// center.
     pub fn buyer(&self, caller: &Caller, address: IpAddr) -> Option<Network> {
         let sells = caller.account().is_ok_and(|signed| signed.roles != Roles::default());
         (!sells && !self.is_exempt(address)).then(|| Network::of(address))
     }
 
-    /// Counts a connection from this address while it is open. A trusted proxy has those of all its clients.
+    /// Counts a connection from `peer` until the returned guard is dropped. Trusted proxies are exempt
+    /// because they carry the connections of all their clients.
     ///
     /// # Errors
-    /// `rate-limited` when its network has too many.
+    /// `rate-limited` if the network has too many open connections.
     pub(crate) fn connection(&self, peer: IpAddr) -> Result<Option<Share>, Problem> {
         match self.is_trusted(peer) {
             true => Ok(None),
@@ -162,10 +167,10 @@ impl Limits {
         }
     }
 
-    /// Counts a live seat map of this address while it is open.
+    /// Counts a live seat map stream from this IP address until the returned guard is dropped.
     ///
     /// # Errors
-    /// `rate-limited` when its network has too many.
+    /// `rate-limited` if the network has too many open streams.
     pub(crate) fn stream(&self, address: IpAddr) -> Result<Option<Share>, Problem> {
         self.share(&self.streams, address, "live seat maps")
     }
@@ -197,8 +202,9 @@ impl Limits {
         buckets.take(who, buckets.started.elapsed()).map(Some).map_err(|wait| buckets.refused(wait))
     }
 
-    /// Who asks: the other end of the connection, or whom a trusted proxy there names. Of several that were forwarded, in one
-    /// line or in several, the last one that is no trusted proxy counts; what stands before it anyone could have written.
+    /// Returns the client's IP address: the TCP peer or, behind a trusted proxy, an `X-Forwarded-For` entry.
+    /// The last entry that is not a trusted proxy is used, across all header lines, because the client can
+    /// forge the entries before it.
     pub(crate) fn client(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         if !self.is_trusted(peer) {
             return peer;
@@ -216,7 +222,7 @@ impl Limits {
     }
 }
 
-/// An attempt to prove who one is. It counts as long as nobody says that it was right.
+/// An authentication attempt. It counts as failed unless [`judge`](Self::judge) sees otherwise.
 #[derive(Debug)]
 #[must_use]
 pub struct Attempt<'l> {
@@ -232,17 +238,17 @@ impl<'l> Attempt<'l> {
                 Ok(())
             }
             Err(wait) => {
-                // What was not tried is not wrong.
+                // An attempt that was rate-limited is not a failed attempt.
                 self.give_back();
                 Err(buckets.refused(wait))
             }
         }
     }
 
-    /// Looks at what came of it: only what was wrong counts.
+    /// Records the result of the attempt. Only wrong credentials count against the limits.
     ///
     /// # Errors
-    /// Those of the result.
+    /// The error in `result`.
     pub fn judge<T>(mut self, result: Result<T, service::Error>) -> Result<T, Problem> {
         if !matches!(result, Err(service::Error::CredentialsWrong | service::Error::PasswordWrong)) {
             self.give_back();
@@ -255,7 +261,7 @@ impl<'l> Attempt<'l> {
     }
 }
 
-/// An address as proxies write it: some add the port, and brackets around IPv6.
+/// Parses one `X-Forwarded-For` entry. Some proxies add the port, or brackets around IPv6 addresses.
 fn hop(text: &str) -> Option<IpAddr> {
     let text = text.trim().trim_matches('"');
     let with_port = || text.parse::<SocketAddr>().map(|address| address.ip());
@@ -263,21 +269,21 @@ fn hop(text: &str) -> Option<IpAddr> {
     text.parse().or_else(|_no_address| with_port()).ok().or_else(|| in_brackets().ok())
 }
 
-/// Where somebody stands with a limit, for the `RateLimit` header.
+/// A client's remaining quota, for the `RateLimit` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Standing {
     name: &'static str,
     rate: RateLimit,
-    /// How many requests are left at once.
+    /// Number of requests left in the burst.
     remaining: u32,
 }
 
 impl Standing {
-    /// The fields of draft-ietf-httpapi-ratelimit-headers: `RateLimit-Policy` and `RateLimit`.
+    /// Returns the `RateLimit-Policy` and `RateLimit` values of draft-ietf-httpapi-ratelimit-headers.
     pub(crate) fn headers(&self) -> Option<(HeaderValue, HeaderValue)> {
         let Self { name, rate, remaining } = self;
         let RateLimit { per_minute, burst } = rate;
-        // The window in which an empty bucket fills.
+        // The time an empty bucket takes to refill.
         let seconds = (u64::from(*burst) * 60).div_ceil(u64::from(*per_minute).max(1));
         let policy = HeaderValue::try_from(format!("\"{name}\";q={burst};w={seconds}")).ok()?;
         let standing = HeaderValue::try_from(format!("\"{name}\";r={remaining};t={seconds}")).ok()?;
@@ -288,11 +294,12 @@ impl Standing {
 const SETS: usize = 1 << 13;
 const WAYS: usize = 8;
 const TICKS_PER_SECOND: u64 = 100_000;
-/// A word is a tag of 20 bits, which tells apart who shares a set, and 44 bits of ticks: five years of running.
+/// A word holds a 20-bit tag, which identifies the client within its set, and 44 bits of ticks, enough for
+/// five years of uptime.
 const TICK_BITS: u32 = 44;
 const TICK_MASK: u64 = (1 << TICK_BITS) - 1;
 
-/// Token buckets, all alike, of whoever asks.
+/// Per-client token buckets that all have the same rate.
 #[derive(Debug)]
 pub struct Buckets {
     name: &'static str,
@@ -303,23 +310,23 @@ pub struct Buckets {
 }
 
 impl Buckets {
-    /// Buckets that are all full.
+    /// Creates the table with every bucket full.
     pub fn new(name: &'static str, rate: RateLimit) -> Self {
         let words = std::iter::repeat_with(AtomicU64::default).take(SETS * WAYS).collect();
         Self { name, rate, words, hasher: RandomState::new(), started: Instant::now() }
     }
 
-    /// Takes one from the bucket of `who`, just now; false if it is empty.
+    /// Takes a token from the bucket of `who`. Returns false if the bucket is empty.
     pub fn grants(&self, who: impl Hash) -> bool {
         self.take(who, self.started.elapsed()).is_ok()
     }
 
-    /// Takes one from the bucket of `who`, at this time since the start; or says how long to wait.
+    /// Takes a token from the bucket of `who` at time `since_start`, or returns how long to wait.
     fn take(&self, who: impl Hash, since_start: Duration) -> Result<Standing, Duration> {
         self.take_one(self.hasher.hash_one(who), since_start)
     }
 
-    /// The same for a hash of who it is.
+    /// Like `take`, for a client key that is already hashed.
     fn take_one(&self, hash: u64, since_start: Duration) -> Result<Standing, Duration> {
         let now = ticks(since_start).max(1);
         let step = self.step();
@@ -341,7 +348,7 @@ impl Buckets {
         }
     }
 
-    /// Puts back one that was taken, unless the bucket was forgotten since.
+    /// Returns a token to its bucket, unless the bucket has been evicted.
     fn give_back(&self, hash: u64) {
         let (set, tag) = self.set_of(hash);
         let step = self.step();
@@ -354,12 +361,12 @@ impl Buckets {
         }
     }
 
-    /// How long one takes to be refilled.
+    /// Returns the number of ticks needed to refill one token.
     fn step(&self) -> u64 {
         (60 * TICKS_PER_SECOND / u64::from(self.rate.per_minute.max(1))).max(1)
     }
 
-    /// The set in which a bucket stands, and its tag there.
+    /// Returns a bucket's set and its tag within that set.
     fn set_of(&self, hash: u64) -> (&[AtomicU64], u64) {
         let set = usize::try_from(hash % SETS as u64).unwrap_or(0) * WAYS;
         (&self.words[set..set + WAYS], hash & !TICK_MASK)
@@ -374,7 +381,7 @@ impl Buckets {
     }
 }
 
-/// The word with this tag, or else the one whose bucket is fullest, with what stands in it.
+/// Returns the word with this tag, or else the word of the fullest bucket, together with its value.
 fn find(set: &[AtomicU64], tag: u64) -> Option<(&AtomicU64, u64)> {
     let seen = set.iter().map(|word| (word, word.load(Ordering::Relaxed)));
     seen.min_by_key(|(_word, seen)| if seen & !TICK_MASK == tag { 0 } else { 1 + (seen & TICK_MASK) })
@@ -428,7 +435,7 @@ mod tests {
         for lines in [
             &["1.2.3.4, 203.0.113.9"][..],
             &["203.0.113.9, 10.0.0.1"],
-            // Some proxies add a line of their own to what the client sent.
+            // Some proxies append a separate header line to the client's.
             &["1.2.3.4", "203.0.113.9"],
             &["10.0.0.1", "203.0.113.9:4711", "10.0.0.1:443"],
         ] {
@@ -455,7 +462,7 @@ mod tests {
         assert!(is_let("ann", 2, false, wrong()) && is_let("ann", 2, false, wrong()));
         assert!(!is_let("ann", 2, false, None), "who guesses is stopped");
         assert!(is_let("bob", 2, false, None) && is_let("ann", 3, false, None), "and nobody else is");
-        // From many networks a stranger comes so far, and not to a browser that Ann has signed in with.
+        // An attacker with many networks hits the per-account limit, but cannot lock out Ann's known browser.
         let tries = (4..99).filter(|last| is_let("ann", *last, false, wrong())).count();
         assert_eq!((tries, is_let("ann", 100, false, None)), (8, false));
         assert!(is_let("ann", 100, true, wrong()) && is_let("ann", 101, true, wrong()));

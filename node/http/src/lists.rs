@@ -1,4 +1,4 @@
-//! An account's watchlist and its other lists of events. They are answered at the account's home.
+//! An account's watchlist and other event lists. The account's leader handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -30,15 +30,15 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::LIST_UNSHARE, routes!(unshare_list))
 }
 
-/// Events that you have collected.
+/// One of your event lists.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Collection)]
 pub(crate) struct ListBody {
-    /// `watchlist`, or what you called it.
+    /// `watchlist`, or the name that you chose.
     name: String,
-    /// Their ids, in the order in which they were added.
+    /// Event ids, in the order in which they were added.
     events: Vec<String>,
-    /// The page on which others read it, from the node's address on; none while it is private.
+    /// Path of the list's public page; null while the list is private.
     shared_path: Option<String>,
 }
 
@@ -49,13 +49,14 @@ impl ListBody {
     }
 }
 
-/// The page on which others read a list, if it is shared.
+/// Returns the path of a list's public page, if the list is shared.
 #[must_use]
 pub fn shared_path(account: AccountId, list: &EventList) -> Option<String> {
     list.link.map(|link| format!("/lists/{account}?key={}", tokens::text(link)))
 }
 
-/// Whether this node can ask for an account's lists: a confined box office is refused, and a home of an earlier version is silent.
+/// Returns whether this node can query an account's lists. A confined box office is not allowed to, and a
+/// leader on an older version would not respond.
 #[must_use]
 pub fn are_reachable(app: &App, account: AccountId) -> bool {
     let context = app.replica.context();
@@ -66,16 +67,16 @@ pub fn are_reachable(app: &App, account: AccountId) -> bool {
     !app.is_confined() && level.is_none_or(|level| level >= levels::LISTS)
 }
 
-/// The edit that gives a list a link which nobody guesses.
+/// Returns the edit that shares a list under an unguessable link.
 #[must_use]
 pub fn sharing() -> ListEdit {
     ListEdit::Share(Secret(u128::from_be_bytes(random())))
 }
 
-/// Changes the list whose name was typed.
+/// Applies an edit to the list named `typed`, which is unvalidated user input.
 ///
 /// # Errors
-/// `invalid` for the name, `unknown-event`, `lists-full`.
+/// `invalid` for a bad name, `unknown-event` or `lists-full`.
 pub async fn edit(app: &App, account: AccountId, typed: &str, edit: ListEdit) -> Result<(), Problem> {
     let mut name = visible(typed).trim().to_owned();
     if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {
@@ -96,7 +97,7 @@ pub async fn edit(app: &App, account: AccountId, typed: &str, edit: ListEdit) ->
     Ok(())
 }
 
-/// Your watchlist and other lists
+/// Get your watchlist and other lists
 #[utoipa::path(
     get, path = routes::LISTS.path, tag = "accounts",
     responses((status = 200, description = "All of them", body = List<ListBody>)),
@@ -110,7 +111,8 @@ async fn own_lists(State(app): State<App>, caller: Caller) -> Result<axum::Json<
 
 /// Add an event to a list
 ///
-/// A list begins with its first event; the watchlist is called `watchlist`. At most 30 lists of 500 events.
+/// Creates the list if it does not exist. The watchlist is named `watchlist`. You can have up to 30 lists of
+/// 500 events each.
 #[utoipa::path(
     put, path = routes::LIST_ADD.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
@@ -125,7 +127,7 @@ async fn add_to_list(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Take an event out of a list
+/// Remove an event from a list
 #[utoipa::path(
     delete, path = routes::LIST_REMOVE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
@@ -142,7 +144,7 @@ async fn remove_from_list(
 
 /// Share a list
 ///
-/// It gets a `shared_path`, or keeps the one that it has. The page does not name you.
+/// Gives the list a `shared_path`, or keeps the existing one. The shared page does not show your name.
 #[utoipa::path(
     put, path = routes::LIST_SHARE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name")),
@@ -159,7 +161,7 @@ async fn share_list(
 
 /// Make a list private
 ///
-/// Its link ends for good.
+/// The shared link stops working permanently.
 #[utoipa::path(
     delete, path = routes::LIST_UNSHARE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name")),
@@ -189,10 +191,10 @@ async fn delete_list(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// An event's id as it was sent.
+/// Parses an event id from a request.
 ///
 /// # Errors
-/// `unknown-event` for other text.
+/// `unknown-event` if the text is not an event id.
 pub fn event_id(text: &str) -> Result<EventId, Problem> {
     text.parse().map_err(|_no_id| Problem::new(kinds::UNKNOWN_EVENT))
 }

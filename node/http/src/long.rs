@@ -1,12 +1,12 @@
-//! Long answers: what grows with the data is written while it is sent.
+//! Streamed responses, for output whose size grows with the data.
 //!
-//! An answer is a head, rows, and a foot. The head goes out at once. Rows are read in batches and each batch becomes a piece
-//! of text when the connection has room for it, on a thread where that may take a while. A slow reader so costs one piece,
-//! neither a thread nor a lock, and who leaves ends the work.
+//! A response consists of a header, rows and a footer. The header is sent immediately. Rows are read in
+//! batches, and each batch is rendered on the blocking pool when the connection is ready for it. A slow
+//! client therefore costs one buffered chunk and holds no thread or lock, and a disconnect stops the work.
 //!
-//! Rows that are in memory are taken as references of one moment; those of a home come page by page, each of a moment.
-//! Whatever can be refused is refused before the head. What fails later breaks the connection off without the end that its
-//! protocol asks for, so that nobody takes a part for the whole.
+//! In-memory rows come from one snapshot. Rows from a leader are fetched page by page, each page from its own
+//! snapshot. All validation happens before the header is sent. A later failure aborts the connection without
+//! the protocol's end marker, so that a client cannot mistake a partial response for a complete one.
 
 use std::io;
 use std::sync::Arc;
@@ -17,24 +17,24 @@ use futures_util::stream::{self, Stream, StreamExt, TryStreamExt};
 
 use super::problem::Problem;
 
-/// What is around the rows.
+/// The text before and after the rows.
 #[derive(Debug, Default)]
 pub struct Ends {
-    /// Before them.
+    /// Text before the rows.
     pub head: String,
-    /// After them.
+    /// Text after the rows.
     pub foot: String,
 }
 
 impl Ends {
-    /// A text with the rows in place of `gap`; without it, they come last.
+    /// Splits `text` at the placeholder `gap`. Without the placeholder, the rows follow the whole text.
     pub fn around(gap: &str, text: &str) -> Self {
         let (head, foot) = text.split_once(gap).unwrap_or((text, ""));
         Self { head: head.to_owned(), foot: foot.to_owned() }
     }
 }
 
-/// Rows that are known, some at a time.
+/// Streams in-memory rows in batches of `at_a_time`.
 pub fn known<R: Send + 'static>(
     rows: Vec<R>,
     at_a_time: usize,
@@ -46,7 +46,7 @@ pub fn known<R: Send + 'static>(
     }))
 }
 
-/// The body of a long answer. `write` makes a piece of a batch of rows, and may read what it needs of the storage.
+/// Builds a streamed body. `write` renders one batch of rows, and may read from storage.
 pub fn body<R, W>(
     ends: Ends,
     batches: impl Stream<Item = Result<Vec<R>, Problem>> + Send + 'static,
@@ -66,7 +66,7 @@ where
     });
     let end = |text: String| stream::iter([Ok(text)]);
     let pieces = end(ends.head).chain(rows).chain(end(ends.foot));
-    // Over HTTP/1.1, a piece without a letter would be the mark of the end.
+    // In HTTP/1.1, an empty chunk would mark the end of the body.
     let pieces = pieces.try_filter(|piece| std::future::ready(!piece.is_empty()));
     Body::from_stream(pieces.map(|piece| match piece {
         Ok(piece) => Ok(Bytes::from(piece)),

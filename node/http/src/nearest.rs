@@ -1,4 +1,4 @@
-//! The nodes that are nearest to whoever asks.
+//! Lookup of the nodes nearest to the caller.
 
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
@@ -16,70 +16,70 @@ use super::routing::Routes;
 use super::venues::{said, strange};
 use super::{App, routes};
 
-/// How many other nodes an answer names.
+/// Maximum number of alternative nodes in a response.
 const ALTERNATIVES_MAX: usize = 8;
-/// An answer that does not depend on who asks may be kept for a moment.
+/// A response that does not depend on the caller's IP address may be cached briefly.
 const FOR_A_MOMENT: HeaderValue = HeaderValue::from_static("public, max-age=5");
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api(&routes::NEAREST, routes!(nearest))
 }
 
-/// From where.
+/// The location to measure from.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct NearestQuery {
-    /// From this point: latitude and longitude in degrees, as in `40.7,-74.0`.
+    /// Latitude and longitude in degrees, such as `40.7,-74.0`.
     point: Option<String>,
-    /// From this postal code.
+    /// A postal code.
     zip: Option<String>,
 }
 
-/// The nodes that are nearest.
+/// The nearest nodes.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Nearest)]
 struct NearestBody {
-    /// The nearest healthy node. None only if no node takes customers just now.
+    /// The nearest healthy node. Null only if no node is currently serving customers.
     node: Option<NodeBody>,
-    /// The next ones, in order: where to go on when a node does not answer.
+    /// The next nearest nodes, in order, to use if a node does not respond.
     alternatives: Vec<NodeBody>,
-    /// From where that is.
+    /// The location that distances are measured from.
     origin: OriginBody,
-    /// The name of the node that answers.
+    /// Name of the responding node.
     #[schema(example = "new-york-1")]
     answered_by: String,
 }
 
-/// A node that takes customers.
+/// A node that serves customers.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = NearestNode)]
 struct NodeBody {
-    /// Its name.
+    /// Name of the node.
     #[schema(example = "london-1")]
     pub name: String,
-    /// Its region.
+    /// Region of the node.
     #[schema(example = "eu-west")]
     pub region: String,
-    /// Its zone.
+    /// Zone of the node.
     #[schema(example = "a")]
     pub zone: String,
-    /// Its address; a path can be appended.
+    /// Base URL, to which a path can be appended.
     #[schema(example = "https://london-1.tickets.example.com")]
     url: String,
-    /// How far it is, if both places are known.
+    /// Distance in kilometers, if both locations are known.
     distance_km: Option<f64>,
 }
 
-/// Where somebody is.
+/// The caller's location.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = NearestOrigin)]
 struct OriginBody {
-    /// How that is known: `point`, `zip`, `address` (by its range), or `region`, that of the node that answers, if nothing is.
+    /// Source: `point`, `zip`, `address` (the IP address) or `region` (the responding node's, as a fallback).
     #[schema(example = "address")]
     by: &'static str,
-    /// The region, if it is known.
+    /// The region, if known.
     region: Option<String>,
-    /// The point, if it is known.
+    /// The coordinates, if known.
     point: Option<PointForm>,
 }
 
@@ -107,7 +107,7 @@ impl NodeBody {
             region: node.region.clone(),
             zone: node.zone.clone(),
             url: node.url.clone(),
-            // Nobody's place is known to better than this.
+            // Locations are not more precise than a kilometer.
             distance_km: ranked.distance_km.map(f64::round),
         }
     }
@@ -115,8 +115,8 @@ impl NodeBody {
 
 /// Find the nearest node
 ///
-/// From a point, from a zip code, or else from the address that the request comes from. Only nodes that are up and take
-/// customers are named, the nearest first.
+/// Measures from coordinates, a postal code, or else the client's IP address. Lists only healthy nodes that
+/// serve customers, nearest first.
 #[utoipa::path(
     get, path = routes::NEAREST.path, tag = "node", params(NearestQuery),
     responses((status = 200, description = "The nearest node, and where to go on if it does not answer", body = NearestBody)),
@@ -129,7 +129,7 @@ async fn nearest(
     let named = match (said(&query.point), said(&query.zip)) {
         (Some(_), Some(_)) => return Err(strange("zip", "write a point or a zip code, not both")),
         (Some(point), None) => Some(Geography::at_point(parse_point("point", point)?)),
-        // A military post office is nowhere: the address has to do.
+        // Military postal codes have no location, so fall back to the IP address.
         (None, Some(zip)) => zip_point(&app, zip)?.map(Geography::at_zip),
         (None, None) => None,
     };
@@ -140,10 +140,10 @@ async fn nearest(
     Ok(([(header::CACHE_CONTROL, cache)], axum::Json(body)).into_response())
 }
 
-/// A point of the query string.
+/// Parses `latitude,longitude` from a query parameter.
 ///
 /// # Errors
-/// `invalid-query` for text that is none.
+/// `invalid-query` if the text is malformed or out of range.
 pub(crate) fn parse_point(parameter: &str, text: &str) -> Result<Point, Problem> {
     let point = text
         .split_once(',')
@@ -156,10 +156,10 @@ pub(crate) fn parse_point(parameter: &str, text: &str) -> Result<Point, Problem>
     })
 }
 
-/// The middle of a zip code, if it has one.
+/// Returns the center of a postal code, if it has a location.
 ///
 /// # Errors
-/// `unknown-zip` with near ones.
+/// `unknown-zip`, with nearby codes.
 pub(crate) fn zip_point(app: &App, text: &str) -> Result<Option<Point>, Problem> {
     Ok(crate::places::of_zip(text, app.finder.index())?.place.point)
 }

@@ -1,4 +1,4 @@
-//! What an account was told, and what it wants to be written about. Answered at the account's home.
+//! An account's notifications and e-mail preferences. The account's leader handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -28,14 +28,14 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::NOTIFICATION_CHOICES_PUT, routes!(choose))
 }
 
-/// Something that you were told.
+/// A notification.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Notification)]
 pub(crate) struct NotificationBody {
-    /// Its id.
+    /// Unique id of the notification.
     #[schema(example = "msg_8f0000000000000000000000000000a1")]
     id: String,
-    /// The time at which you were told.
+    /// Time of the notification.
     at: String,
     /// Whether you have read it.
     read: bool,
@@ -43,14 +43,14 @@ pub(crate) struct NotificationBody {
     /// `returned`, `dispute`, `conversation`, `question` or `password`.
     #[schema(example = "reminder")]
     kind: &'static str,
-    /// What it is, in the first language of `Accept-Language` that we have.
+    /// Title, in the first supported language of `Accept-Language`.
     #[schema(example = "Reminder: Nosferatu")]
     title: String,
-    /// What there is to know, line by line.
+    /// Lines of the body.
     words: Vec<String>,
-    /// The order, if it is about one.
+    /// The related order, if any.
     booking_id: Option<String>,
-    /// The performance, if it is about one.
+    /// The related performance, if any.
     performance_id: Option<String>,
 }
 
@@ -73,25 +73,25 @@ impl NotificationBody {
     }
 }
 
-/// A page of what you were told.
+/// A page of notifications.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Notifications)]
 pub(crate) struct NotificationsBody {
-    /// How many you have not read, on all pages together.
+    /// Number of unread notifications across all pages.
     unread: usize,
-    /// The latest first.
+    /// The notifications, newest first.
     items: Vec<NotificationBody>,
     /// The cursor of the next page.
     next: Option<String>,
 }
 
-/// Where a list of notifications goes on: the instant and the id of the last one.
+/// Pagination position: the timestamp and id of the last notification returned.
 pub type Position = (u64, u128);
 
-/// A page of what an account was told, and where it goes on.
+/// Returns a page of an account's notifications and the position of the next page.
 ///
 /// # Errors
-/// When the storage failed.
+/// If the storage fails.
 pub fn page_of(
     app: &App,
     account: AccountId,
@@ -105,18 +105,18 @@ pub fn page_of(
     Ok((told, last))
 }
 
-/// How many notifications an account has not read.
+/// Returns the number of an account's unread notifications.
 ///
 /// # Errors
-/// When the storage failed.
+/// If the storage fails.
 pub fn unread(app: &App, account: AccountId) -> Result<usize, Failure> {
     Ok(app.replica.snapshot()?.messages().unread(account)?)
 }
 
-/// Notes that an account has read everything up to one notification, or all if none is named.
+/// Marks the notifications up to `id` as read, or all of them if `id` is `None`.
 ///
 /// # Errors
-/// `not-found` if the account was never told that, or the last 200 things are all later.
+/// `not-found` if `id` is not among the account's last 200 notifications.
 pub async fn read_up_to(app: &App, account: AccountId, id: Option<MessageId>) -> Result<(), Problem> {
     let until_ms = match id {
         None => app.replica.now_ms(),
@@ -129,9 +129,10 @@ pub async fn read_up_to(app: &App, account: AccountId, id: Option<MessageId>) ->
     Ok(telling::read(&app.replica, account, until_ms).await?)
 }
 
-/// List what you were told
+/// List your notifications
 ///
-/// What happened to your bookings, reminders, announcements and news of what you follow, the latest first. The last 200 are kept.
+/// Includes booking updates, reminders, announcements and new performances from your follows, newest first.
+/// The last 200 are retained.
 #[utoipa::path(
     operation_id = "list_notifications",
     get, path = routes::NOTIFICATIONS.path, tag = "accounts",
@@ -154,9 +155,9 @@ async fn list(
     }))
 }
 
-/// List what an account was told
+/// List an account's notifications
 ///
-/// The same for your own account, by its id or as `me`.
+/// Equivalent to `GET /v1/notifications`. Works only for your own account, by id or as `me`.
 #[utoipa::path(
     get, path = routes::ACCOUNT_NOTIFICATIONS.path, tag = "accounts",
     params(("id" = String, Path, description = "The account, or `me`"), Page),
@@ -176,11 +177,11 @@ async fn list_of(
     list(app, caller, headers, page).await
 }
 
-/// How far you have read.
+/// The notifications to mark as read.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReadForm {
-    /// The latest notification that you have read; all if none is named.
+    /// Id of the newest notification to mark as read. Defaults to all notifications.
     up_to: Option<String>,
 }
 
@@ -194,7 +195,7 @@ struct ReadForm {
 async fn read(
     State(app): State<App>,
     caller: Caller,
-    // What is read stays read, with a key or without.
+    // Marking as read is idempotent, with or without a key.
     _key: Idempotency,
     Json(form): Json<ReadForm>,
 ) -> Result<StatusCode, Problem> {
@@ -205,18 +206,18 @@ async fn read(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// What you are written about by e-mail. Letters about your own purchases always come.
+/// Your e-mail preferences. E-mails about your own purchases are always sent.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[schema(as = LetterChoices)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChoicesBody {
-    /// A day before a performance that you have tickets for.
+    /// A reminder one day before a performance for which you have tickets.
     reminders: bool,
-    /// Dates of what you follow.
+    /// New performances of the events, venues and performers that you follow.
     news: bool,
-    /// What organizers have to say to you as a ticket holder.
+    /// Announcements from organizers to ticket holders.
     announcements: bool,
-    /// That a date which you wait for has tickets: its sale has begun, or some came back. They are wanted unless it is said.
+    /// Waitlist alerts, sent when sales open or tickets become available. Defaults to true.
     #[serde(default = "wanted")]
     returns: bool,
 }
@@ -243,25 +244,25 @@ impl From<ChoicesBody> for Unwanted {
     }
 }
 
-/// What somebody who is signed in does not want to be written about at their address.
+/// Returns the e-mail topics that the account has opted out of.
 ///
 /// # Errors
-/// When a home does not answer.
+/// If a leader is unavailable.
 pub async fn unwanted(app: &App, by: &Signed) -> Result<Unwanted, Problem> {
     let at = Mailbox::of(&app.accounts().read(by, by.account)?.email);
     Ok(choices::unwanted(&app.replica, at, Some(by.account)).await?)
 }
 
-/// Notes what somebody who is signed in does not want to be written about.
+/// Stores the e-mail topics that the account opts out of.
 ///
 /// # Errors
-/// When a home does not answer.
+/// If a leader is unavailable.
 pub async fn want(app: &App, by: &Signed, unwanted: Unwanted) -> Result<(), Problem> {
     let at = Mailbox::of(&app.accounts().read(by, by.account)?.email);
     Ok(choices::choose(&app.replica, at, Chooser::Account(by.account), unwanted).await?)
 }
 
-/// Read what you are written about
+/// Get your e-mail preferences
 #[utoipa::path(
     get, path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
     responses((status = 200, description = "Your choices", body = ChoicesBody)),
@@ -270,7 +271,7 @@ async fn chosen(State(app): State<App>, caller: Caller) -> Result<axum::Json<Cho
     Ok(axum::Json(unwanted(&app, caller.account()?).await?.into()))
 }
 
-/// Choose what you are written about
+/// Set your e-mail preferences
 #[utoipa::path(
     put, path = routes::NOTIFICATION_CHOICES_PUT.path, tag = "accounts",
     request_body = ChoicesBody,
@@ -285,7 +286,7 @@ async fn choose(
     Ok(axum::Json(body))
 }
 
-/// The page of what somebody has.
+/// Returns the path of the booking page, or of the ticket page for a transferred ticket.
 #[must_use]
 pub fn page_of_held(held: &Held) -> String {
     match held.given {

@@ -1,7 +1,7 @@
-//! The OpenAPI 3.1 document, made from the handlers that are served.
+//! The OpenAPI 3.1 document, generated from the registered handlers.
 //!
-//! Handlers describe what is particular to them. What is the same for all of them is added here: that anything can be
-//! answered with a problem document, how one signs in, and that changes take an `Idempotency-Key`.
+//! Each handler documents its own parameters and responses. This module adds what they have in common: the
+//! default problem response, the authentication scheme, and the `Idempotency-Key` header.
 
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
@@ -72,12 +72,12 @@ static CONDITIONAL_READS: &[&Route] = &[
 )]
 struct Base;
 
-/// The document before any path was added.
+/// Returns the document without any paths.
 pub(crate) fn base() -> utoipa::openapi::OpenApi {
     Base::openapi()
 }
 
-/// A document that is served as it is: encoded once, with its tag.
+/// A static document, encoded once, with its `ETag`.
 #[derive(Clone)]
 pub(crate) struct Encoded {
     bytes: Bytes,
@@ -92,7 +92,7 @@ impl Encoded {
         Self { bytes, tag, content_type }
     }
 
-    /// The document; or, if the client has it, that nothing changed.
+    /// Returns the document, or 304 if the client already has it.
     pub(crate) fn answer(&self, has: &IfNoneMatch) -> Response {
         let mut response = has.answer(&self.tag, || {
             ([(header::CONTENT_TYPE, self.content_type)], self.bytes.clone()).into_response()
@@ -102,10 +102,10 @@ impl Encoded {
     }
 }
 
-/// Adds what is the same for all operations.
+/// Adds the parts that all operations share, and the value constraints.
 ///
 /// # Errors
-/// When the document cannot be written as JSON or lacks what has a bound, which a test would notice.
+/// If the document cannot be serialized or lacks a constrained field. Tests would catch either.
 pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, serde_json::Error> {
     let mut document = serde_json::to_value(document)?;
     document["components"]["securitySchemes"] = json!({
@@ -114,7 +114,7 @@ pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, ser
             "description": "The access_token of POST /v1/sessions. Guests need none.",
         },
     });
-    // Guests may ask; what takes signing in answers 401.
+    // Authentication is optional at this level; routes that require it return 401.
     document["security"] = json!([{}, {"access_token": []}]);
     document["components"]["parameters"]["IdempotencyKey"] = json!({
         "name": "Idempotency-Key", "in": "header", "required": false,

@@ -1,4 +1,4 @@
-//! What the requests of organizers have in common.
+//! Helpers shared by the organizer routes.
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -11,24 +11,24 @@ use super::App;
 use super::extract::{Caller, ETag, IfMatch};
 use super::problem::Problem;
 
-/// Who writes to the catalog: organizers what is theirs, operators everything.
+/// Returns a catalog writer for the caller. Organizers can change their own items, operators all items.
 ///
 /// # Errors
-/// `unauthenticated` for guests, `forbidden` for others.
+/// `unauthenticated` for guests; `forbidden` for accounts without the organizer role.
 pub fn writer(app: &App, caller: &Caller) -> Result<Writer, Problem> {
     let signed = caller.require(Role::Organizer)?;
     Ok(Writer::new(app.replica.clone(), signed.account, signed.roles.contains(Role::Operator)))
 }
 
-/// The version that may be named and need not.
+/// Returns the version in an optional `If-Match` header.
 pub(crate) fn version(if_match: Option<IfMatch>) -> Option<u64> {
     if_match.and_then(IfMatch::version)
 }
 
-/// What a form becomes, or all that is wrong with it.
+/// Runs a form validation, and returns its result or all of its errors.
 ///
 /// # Errors
-/// `invalid` with the place of every fault.
+/// `invalid` with a pointer to every invalid field.
 pub(crate) fn sound<T>(read: impl FnOnce(&mut Faults) -> Option<T>) -> Result<T, Problem> {
     let mut faults = Faults::default();
     let made = read(&mut faults);
@@ -36,14 +36,14 @@ pub(crate) fn sound<T>(read: impl FnOnce(&mut Faults) -> Option<T>) -> Result<T,
     made.ok_or_else(|| Problem::new(super::kinds::INVALID))
 }
 
-/// A key names a thing for good.
+/// Records an error if an update changes the item's key, which is immutable.
 pub(crate) fn key_stays(written: Option<&str>, known: Option<&str>, faults: &mut Faults) {
     if written.is_some() && written != known {
         faults.add("/key", "cannot be changed");
     }
 }
 
-/// The answer to making a thing: where it is, its version, and what it is.
+/// Builds a 201 response with `Location`, `ETag` and the new resource.
 pub(crate) fn made<T: Serialize>(location: &str, version: u64, body: T) -> Response {
     let mut response = (StatusCode::CREATED, axum::Json(body)).into_response();
     if let Ok(location) = HeaderValue::try_from(location) {
@@ -53,7 +53,7 @@ pub(crate) fn made<T: Serialize>(location: &str, version: u64, body: T) -> Respo
     response
 }
 
-/// The answer to changing a thing: its version, and what it is.
+/// Builds a 200 response with `ETag` and the updated resource.
 pub(crate) fn changed<T: Serialize>(version: u64, body: T) -> Response {
     let mut response = axum::Json(body).into_response();
     response.headers_mut().insert(header::ETAG, ETag::version(version).header());

@@ -1,8 +1,8 @@
-//! Who looks at a page: the session in the browser's cookies, kept going.
+//! Cookie session middleware for the web pages.
 //!
-//! Pages stand behind [`keep`]. It reads the cookies, exchanges the refresh token when the access token has expired, makes
-//! a browser that comes for the first time a visitor, and sets the cookies that changed on the answer, whatever that is.
-//! Handlers take a [`PageCaller`].
+//! Every page runs behind [`keep`]. It reads the cookies, refreshes an expired access token, gives a
+//! first-time visitor a guest cookie, and sets changed cookies on every response, including errors. Handlers
+//! get the result as a [`PageCaller`].
 
 use std::net::IpAddr;
 
@@ -19,7 +19,7 @@ use super::extract::{Caller, PageCaller};
 use super::front::Peer;
 use super::problem::Problem;
 
-/// The layer before pages: `axum::middleware::from_fn_with_state(app, page_session::keep)`.
+/// The session middleware. Install it with `axum::middleware::from_fn_with_state(app, page_session::keep)`.
 pub async fn keep(State(app): State<App>, mut request: Request, next: Next) -> Response {
     let address = request.extensions().get::<Peer>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0);
     let visit = match visit(&app, request.headers(), address).await {
@@ -30,7 +30,7 @@ pub async fn keep(State(app): State<App>, mut request: Request, next: Next) -> R
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
     for cookie in visit.cookies {
-        // Who signs in or out just then knows better.
+        // A cookie set by the handler, on sign-in or sign-out, takes precedence.
         let is_set = headers
             .get_all(header::SET_COOKIE)
             .iter()
@@ -42,8 +42,8 @@ pub async fn keep(State(app): State<App>, mut request: Request, next: Next) -> R
     response
 }
 
-/// Exchanges the tokens of a request for a page of a confined box office, if it is time for that; tells the cookies that the answer
-/// is to set.
+/// Refreshes an expired access token before a page request is forwarded to a confined box office, which
+/// cannot do so. Returns the `Set-Cookie` headers for the response.
 pub(crate) async fn exchange_ahead(app: &App, headers: &mut HeaderMap) -> Result<Vec<HeaderValue>, Problem> {
     let mut changed = Vec::new();
     if let Some(claims) = signed(app, headers, &mut changed).await?
@@ -75,7 +75,7 @@ async fn visit(app: &App, headers: &HeaderMap, address: IpAddr) -> Result<Visit,
     Ok(Visit { caller: Caller::Guest(Some(visitor)), cookies: changed })
 }
 
-/// What the session's cookies say, after an exchange of tokens if it is time for one.
+/// Returns the claims of the session cookies, refreshing the tokens first if necessary.
 async fn signed(
     app: &App,
     headers: &HeaderMap,
@@ -88,7 +88,7 @@ async fn signed(
     if let Some(Ok(claims)) = access.map(|token| app.tokens.check(token, app.now_ms())) {
         return Ok(Some(claims));
     }
-    // It issues no tokens. The cookies stay, for a node that does.
+    // A confined box office cannot issue tokens. Leave the cookies for a node that can.
     if app.is_confined() {
         return Ok(None);
     }

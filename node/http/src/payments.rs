@@ -1,4 +1,5 @@
-//! Payments, for operators: what waits at the gateway, what it tells against the books, and where its wallets are offered.
+//! Operator routes for payments: pending payments, reconciliation with the gateway, and wallet domain
+//! registration.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -28,14 +29,14 @@ use super::references::MoneyBody;
 use super::routing::Routes;
 use super::{App, kinds, routes};
 
-/// How many payments are listed.
+/// Maximum number of payments listed.
 const LISTED_MAX: usize = 1_000;
-/// Payments that wait so long unless it is said are listed.
+/// Default minimum age of listed payments.
 const MINUTES_USUAL: u64 = 0;
-/// How far back the gateway is asked.
+/// Allowed reconciliation period, in days.
 pub(crate) const DAYS: RangeInclusive<usize> = 1..=30;
 const DAYS_USUAL: usize = 7;
-/// How many domains are registered at a time.
+/// Maximum number of domains registered per request.
 const DOMAINS_MAX: usize = 100;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -49,48 +50,48 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ListQuery {
-    /// Only those that wait for at least so many minutes.
+    /// Only payments that have been pending for at least this many minutes.
     minutes: Option<u64>,
-    /// Only those of this order, and all that its gateway said.
+    /// Only this order's payments, together with all its gateway responses.
     #[param(value_type = Option<String>)]
     order_id: Option<OrderId>,
 }
 
-/// Payments and refunds that the gateway has not finished.
+/// Payments and refunds that are pending at the gateway.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct OpenPaymentsBody {
-    /// Those that wait longest come first; at most a thousand.
+    /// The pending items, oldest first; at most 1,000.
     pub items: Vec<OpenPaymentBody>,
-    /// Groups whose home did not answer: what waits there is not listed.
+    /// Groups whose leader did not respond. Their pending items are not listed.
     pub unheard: Vec<String>,
-    /// What the gateway said of the order that was asked for, the oldest first. A payment or refund that went through with the first
-    /// call has nothing here.
+    /// Gateway responses for the requested order, oldest first.
+    /// A payment or refund that succeeded on the first call has no entry.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<CallBody>,
 }
 
-/// What a gateway said when it was asked, or told by itself.
+/// A gateway's response to a call, or one of its webhook events.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct CallBody {
-    /// The number of the order's refund that it is about; null for the payment.
+    /// Number of the order's refund; null for the payment.
     pub refund: Option<u16>,
-    /// The gateway's name for the event that it told by itself; null if it was asked.
+    /// The gateway's webhook event id; null for a response to a call.
     #[schema(example = "evt_1")]
     pub event: Option<String>,
-    /// When it was asked for the first time.
+    /// Time of the first attempt.
     pub since: String,
-    /// When it said this.
+    /// Time of this response.
     pub at: String,
-    /// How many times it was asked by then.
+    /// Number of attempts up to this response.
     pub tries: u32,
-    /// When it is asked again; null if it is not.
+    /// Time of the next attempt; null if none is scheduled.
     pub next_try: Option<String>,
-    /// What it said, or why there was no answer.
+    /// The gateway's response, or the reason why there was none.
     #[schema(example = "succeeded")]
     pub said: String,
 }
 
-/// A payment or refund that the gateway has not finished.
+/// A payment or refund that is pending at the gateway.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct OpenPaymentBody {
     /// The order.
@@ -99,23 +100,23 @@ pub struct OpenPaymentBody {
     /// `payment` or `refund`.
     #[schema(example = "refund")]
     pub kind: String,
-    /// How much.
+    /// Amount of the payment or refund.
     pub amount: MoneyBody,
     /// The gateway.
     pub gateway: String,
-    /// Its name for the payment, once known.
+    /// The gateway's payment id, once known.
     pub intent: Option<String>,
-    /// Since when it waits.
+    /// Time since which it has been pending.
     pub since: String,
-    /// What the gateway said last, once it was asked eight times.
+    /// The gateway's latest response. Present after eight attempts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last: Option<CallBody>,
 }
 
-/// List payments that wait
+/// List pending payments
 ///
-/// Payments and refunds that the gateway has not finished. They are asked for again by themselves; one that waits for an hour is worth a
-/// look at the gateway.
+/// Lists payments and refunds that the gateway has not completed. They are retried automatically. If one is
+/// pending for an hour, check it at the gateway.
 #[utoipa::path(
     operation_id = "list_pending_payments",
     get, path = routes::PAYMENTS.path, tag = "cluster", params(ListQuery),
@@ -128,7 +129,7 @@ async fn list(
 ) -> Result<axum::Json<OpenPaymentsBody>, Problem> {
     caller.require(Role::Operator)?;
     let minutes = query.minutes.unwrap_or(MINUTES_USUAL);
-    // A minute ahead, so that what began this instant is listed whatever clock told it.
+    // Look one minute ahead, so that a payment that has just started is listed despite clock skew.
     let now_ms = app.now_ms().saturating_add(60_000 * u64::from(minutes == 0));
     let before_ms = now_ms.saturating_sub(minutes.saturating_mul(60_000));
     let context = app.replica.context();
@@ -148,7 +149,7 @@ async fn list(
             (None, Ok(open)) => open.iter().map(|payment| payment.order).collect(),
             (None, Err(_silent)) => Vec::new(),
         };
-        // Nodes of earlier versions have none.
+        // Older versions do not record gateway calls.
         let said = context.query(group, CallsOf(orders)).await.unwrap_or_default();
         (group, open, said)
     });
@@ -178,7 +179,7 @@ async fn list(
     Ok(axum::Json(OpenPaymentsBody { items, unheard, calls: calls.collect() }))
 }
 
-/// What the gateway said last about a payment or refund that waits.
+/// Returns the gateway's latest response for a pending payment or refund.
 fn last_answer(said: &BTreeMap<OrderId, Vec<Call>>, payment: &OpenPayment) -> Option<CallBody> {
     let calls = said.get(&payment.order)?.iter().rev();
     calls.into_iter().find(|call| call.refund == payment.refund).map(CallBody::new)
@@ -201,51 +202,52 @@ impl CallBody {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ReconcileQuery {
-    /// How many days back: 7 unless it is said, at most 30.
+    /// Number of days to look back. Defaults to 7; at most 30.
     days: Option<usize>,
-    /// `next` of the answer before.
+    /// The `next` value of the previous response.
     after: Option<String>,
-    /// Says what differs, and changes nothing.
+    /// Report the differences without repairing them.
     #[serde(default)]
     plan: bool,
 }
 
-/// A part of what happened at the gateway, compared with the books.
+/// One batch of the reconciliation between the gateway and the ledger.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ReconciliationBody {
-    /// How many events were compared.
+    /// Number of gateway events compared.
     pub events: usize,
-    /// How many orders that the books call paid were looked up at the gateway.
+    /// Number of paid orders that were looked up at the gateway.
     #[serde(default)]
     pub orders: usize,
-    /// What one side has and the other does not.
+    /// Differences between the gateway and the ledger.
     pub differences: Vec<DifferenceBody>,
-    /// How many events could not be compared, because the gateway or an order's home did not answer: ask again.
+    /// Number of events skipped because the gateway or an order's leader did not respond. Retry if not 0.
     pub unread: usize,
-    /// What to ask with for the next part; null after the last.
+    /// Value to send as `after` for the next batch; null after the last batch.
     pub next: Option<String>,
 }
 
-/// Something that the gateway has and the books had not, or the other way round.
+/// A record that was at the gateway but not in the ledger, or the reverse.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DifferenceBody {
     /// The order.
     #[schema(value_type = String)]
     pub order_id: OrderId,
-    /// The gateway's name for the payment.
+    /// The gateway's payment id.
     pub intent: String,
-    /// The gateway has it: `paid`, `refunded`, `refund_failed` or `disputed`. The books have it, and the gateway does not: `not_paid`,
-    /// `other_amount` or `not_refunded`.
+    /// The kind of difference.
+    /// Missing from the ledger: `paid`, `refunded`, `refund_failed` or `disputed`. Not confirmed by the
+    /// gateway: `not_paid`, `other_amount` or `not_refunded`.
     #[schema(example = "refunded")]
     pub what: String,
-    /// Whether the books have it by now. What is not mended is a person's to look at.
+    /// Whether the ledger has been repaired. If not, the difference needs manual review.
     pub mended: bool,
 }
 
-/// Compare the gateway with the books
+/// Reconcile payments with the gateway
 ///
-/// Has the gateway tell once more what happened, and mends what the books do not have: webhooks can be lost. Then looks up there what the
-/// books call paid. Answers a part at a time; go on with `next`.
+/// Fetches the gateway's events again and repairs the ledger where a webhook was lost. Then verifies the
+/// ledger's paid orders at the gateway. Each request processes one batch; continue with `next`.
 #[utoipa::path(
     operation_id = "reconcile_payments",
     post, path = routes::PAYMENTS_RECONCILIATION.path, tag = "cluster", params(ReconcileQuery),
@@ -254,7 +256,7 @@ pub struct DifferenceBody {
 async fn reconcile(
     State(app): State<App>,
     caller: Caller,
-    // What is mended twice is mended once.
+    // Repairs are idempotent, with or without a key.
     _idempotency: Idempotency,
     Query(query): Query<ReconcileQuery>,
 ) -> Result<axum::Json<ReconciliationBody>, Problem> {
@@ -300,41 +302,42 @@ async fn reconcile(
     }))
 }
 
-/// Where wallets are to be offered.
+/// Domains on which to enable wallet payments.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DomainsForm {
-    /// Those of all nodes that are reached by https, unless it is said.
+    /// Domain names. Defaults to the domains of all nodes that use HTTPS.
     #[schema(example = json!(["tickets.example.com"]))]
     domains: Option<Vec<String>>,
 }
 
-/// A domain, and which wallets are offered there.
+/// A domain and the status of its wallets.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DomainBody {
     /// The domain.
     pub domain: String,
-    /// Each wallet; empty if the gateway did not take the domain.
+    /// Status of each wallet; empty if the gateway rejected the domain.
     pub wallets: Vec<WalletBody>,
-    /// Why the gateway did not take the domain.
+    /// Reason why the gateway rejected the domain.
     pub refused: Option<String>,
 }
 
-/// Whether a wallet is offered at a domain.
+/// The status of a wallet on a domain.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct WalletBody {
-    /// Its name.
+    /// Name of the wallet.
     #[schema(example = "Apple Pay")]
     pub name: String,
-    /// Whether it is offered.
+    /// Whether the wallet is available.
     pub offered: bool,
-    /// What is missing if it is not.
+    /// The unmet requirement, if the wallet is unavailable.
     pub missing: Option<String>,
 }
 
-/// Offer wallets at the nodes' domains
+/// Register domains for wallet payments
 ///
-/// Registers the domains at the gateway, which offers Apple Pay, Google Pay and Link only where it knows the domain.
+/// Registers the domains with the gateway, which offers Apple Pay, Google Pay and Link only on registered
+/// domains.
 #[utoipa::path(
     post, path = routes::PAYMENTS_DOMAINS.path, tag = "cluster", request_body = DomainsForm,
     responses((status = 200, description = "Each domain", body = Vec<DomainBody>)),
@@ -375,13 +378,13 @@ async fn register(
     Ok(axum::Json(join_all(registered).await))
 }
 
-/// The host of an https address.
+/// Returns the host of an HTTPS URL, or `None` for other schemes.
 fn secure_host(url: &str) -> Option<String> {
     let uri: Uri = url.parse().ok()?;
     (uri.scheme_str() == Some("https")).then(|| uri.host().map(str::to_owned)).flatten()
 }
 
-/// The file by which Apple knows that the domain may show Apple Pay.
+/// Serves the Apple Pay domain verification file.
 async fn apple_pay(State(app): State<App>) -> Result<Response, Problem> {
     let path = app.settings.cluster.payments.apple_pay_file.as_ref();
     let path = path.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;

@@ -1,4 +1,4 @@
-//! Performances: what is sold, when, where and on which terms.
+//! Performance routes: schedule, hall, prices and sale terms.
 
 use std::sync::Arc;
 
@@ -45,162 +45,164 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Performance)]
 pub(crate) struct PerformanceBody {
-    /// Its id.
+    /// Unique id of the performance.
     id: String,
-    /// What is shown.
+    /// The event.
     event: EventReference,
     /// The venue.
     venue: VenueReference,
     /// The hall.
     hall: HallReference,
-    /// When it starts.
+    /// Start time.
     starts_at: String,
-    /// The same by the clock of the venue.
+    /// Start time in the venue's time zone.
     #[schema(example = "2026-12-05T19:30:00")]
     local_starts_at: String,
-    /// Until when it has its hall: as long as its event was when it was last written, two hours if that is not known.
+    /// Time until which the performance occupies the hall.
+    /// It is based on the event's duration when the performance was last saved, or two hours if that is
+    /// unknown.
     ends_at: String,
-    /// Whether it is meant to have its hall at the same time as others.
+    /// Whether the performance may overlap with others in the same hall.
     shares_hall: bool,
-    /// When the doors open.
+    /// Time at which the doors open.
     doors_at: Option<String>,
-    /// When the sale begins.
+    /// Start of ticket sales.
     on_sale_from: String,
-    /// When it ends.
+    /// End of ticket sales.
     on_sale_until: String,
     /// `scheduled` or `cancelled`.
     status: &'static str,
-    /// What the buyers were told when it was called off.
+    /// The cancellation reason given to buyers.
     cancelled_because: Option<String>,
     /// ISO 4217 code of all prices.
     currency: String,
     /// Keys of the concessions; the first is the default.
     concessions: Vec<String>,
-    /// The price categories of its seat map.
+    /// The price categories of the seat map.
     price_categories: Vec<CategoryForm>,
-    /// What a ticket costs.
+    /// Ticket prices.
     prices: Vec<PriceForm>,
-    /// When a buyer gets how much back.
+    /// The cancellation deadline and refund share for buyers.
     refund_policy: RefundPolicyForm,
-    /// The most tickets one customer may have; 0 for no limit.
+    /// Maximum number of tickets per customer; 0 for no limit.
     ticket_limit: u16,
-    /// How long seats are kept for who has chosen them.
+    /// Duration of a hold.
     hold_minutes: u64,
-    /// By how much that can be prolonged, once.
+    /// Duration of a hold's single extension.
     extension_minutes: u64,
-    /// The least time that is left for paying once an order is placed.
+    /// Minimum time allowed for payment after an order is placed.
     payment_minutes: u64,
-    /// What there is for those who need it: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
+    /// Accessibility features: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
     accessibility: Vec<&'static str>,
-    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`.
+    /// Presentation formats: `3d`, `imax`, `original`, `dubbed`, `subtitled`.
     formats: Vec<&'static str>,
-    /// Which version of the hall's seat map is sold.
+    /// Version of the hall's seat map that the performance uses.
     seat_map_version: u32,
-    /// Its owner's name for it.
+    /// The owner's own identifier for the performance.
     key: Option<String>,
-    /// Counts its changes; sales do not change it.
+    /// Version number, incremented by every change but not by sales.
     version: u64,
-    /// How many places there are, and how many are free.
+    /// Capacity and available tickets.
     availability: Availability,
 }
 
-/// What is shown.
+/// Summary of an event.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct EventReference {
     /// The event's id.
     id: String,
-    /// Its title.
+    /// Title of the event.
     title: String,
-    /// What it is.
+    /// Kind of event, such as `concert`.
     kind: &'static str,
 }
 
-/// How many places there are, and how many are free.
+/// Capacity and available tickets.
 #[derive(Debug, Clone, Copy, Default, Serialize, ToSchema)]
 pub(crate) struct Availability {
-    /// Numbered seats and places in areas.
+    /// Numbered seats plus general-admission capacity.
     capacity: u64,
-    /// Those that can be bought just now.
+    /// Number of tickets currently available.
     free: u64,
 }
 
-/// A performance, as it is written down.
+/// Details for creating or updating a performance.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PerformanceForm {
-    /// Your own name for it, unique among your performances.
+    /// Your own identifier for the performance, unique among your performances.
     #[serde(default)]
     key: Option<String>,
-    /// What is shown; it cannot be changed.
+    /// Id of the event. It cannot be changed later.
     #[serde(default)]
     event_id: Option<String>,
-    /// Where; it cannot be changed.
+    /// Id of the hall. It cannot be changed later.
     #[serde(default)]
     hall_id: Option<String>,
-    /// An instant, or a time by the clock of the venue: `2026-12-05T19:30`.
+    /// Start time: a timestamp, or a local time at the venue such as `2026-12-05T19:30`.
     #[schema(example = "2026-12-05T19:30")]
     starts_at: String,
-    /// When the doors open.
+    /// Time at which the doors open.
     #[serde(default)]
     doors_at: Option<String>,
-    /// When the sale begins; at once unless it is said.
+    /// Start of ticket sales. Defaults to now.
     #[serde(default)]
     on_sale_from: Option<String>,
-    /// When it ends; at the start unless it is said.
+    /// End of ticket sales. Defaults to the start of the performance.
     #[serde(default)]
     on_sale_until: Option<String>,
     /// ISO 4217 code of all prices.
     #[schema(example = "USD")]
     currency: String,
-    /// Keys of the concessions, the default one first; `["adult"]` unless it is said.
+    /// Keys of the concessions; the first is the default. Defaults to `["adult"]`.
     #[serde(default)]
     #[schema(example = json!(["adult", "child"]))]
     concessions: Vec<String>,
-    /// What a ticket costs. A price category without a price is not sold.
+    /// Ticket prices. A price category without a price is not sold.
     prices: Vec<PriceForm>,
-    /// When a buyer gets how much back; everything until 24 hours before the start unless it is said.
+    /// The refund policy. Defaults to a full refund until 24 hours before the start.
     #[serde(default)]
     refund_policy: Option<RefundPolicyForm>,
-    /// The most tickets one customer may have; 0 for no limit.
+    /// Maximum number of tickets per customer; 0 for no limit.
     #[serde(default)]
     ticket_limit: Option<u16>,
-    /// How long seats are kept for who has chosen them.
+    /// Duration of a hold.
     #[serde(default)]
     hold_minutes: Option<u32>,
-    /// By how much that can be prolonged, once.
+    /// Duration of a hold's single extension.
     #[serde(default)]
     extension_minutes: Option<u32>,
-    /// The least time that is left for paying once an order is placed.
+    /// Minimum time allowed for payment after an order is placed.
     #[serde(default)]
     payment_minutes: Option<u32>,
-    /// What there is for those who need it: `captions`, `audio_description`, `sign_language`, `hearing` (a loop or headsets),
-    /// `relaxed`. Places for wheelchairs are the hall's.
+    /// Accessibility features: `captions`, `audio_description`, `sign_language`, `hearing`, `relaxed`.
+    /// `hearing` means an induction loop or headsets. Wheelchair spaces are part of the hall's seat map.
     #[serde(default)]
     #[schema(example = json!(["captions"]))]
     accessibility: Vec<String>,
-    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Left out of a change, it stays.
+    /// Presentation formats: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Unchanged if omitted.
     #[serde(default)]
     formats: Option<Vec<String>>,
-    /// Whether it is meant to have its hall at the same time as others. Unless it is said, that is refused: each seat would be
-    /// sold twice.
+    /// Whether the performance may overlap with others in the same hall.
+    /// By default an overlap is rejected, because each seat would be sold twice.
     #[serde(default)]
     shares_hall: bool,
-    /// Which version of the hall's seat map; the latest, or the one that the performance has.
+    /// Seat map version. Defaults to the latest on creation, and to the current one on update.
     #[serde(default)]
     seat_map_version: Option<u32>,
 }
 
-/// Why a performance is called off.
+/// Details for cancelling a performance.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CancellationForm {
-    /// Told to the buyers.
+    /// The reason given to buyers.
     #[schema(example = "The soprano has lost her voice.")]
     reason: String,
 }
 
 impl PerformanceBody {
-    /// Performances with their availability, read at one moment.
+    /// Renders performances with their availability, all read from one snapshot.
     pub(crate) fn all(app: &App, performances: &[Arc<Performance>]) -> Result<Vec<Self>, Problem> {
         let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
         let free = Availability::of(app, &ids)?;
@@ -215,7 +217,8 @@ impl PerformanceBody {
         bodies.pop().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
     }
 
-    /// None when something that it refers to is gone: then it is going, too.
+    /// Returns `None` if the event, venue or hall is gone, which means that the performance is being deleted
+    /// too.
     fn new(index: &CatalogIndex, performance: &Performance, availability: Availability) -> Option<Self> {
         let event = index.event_or_draft(performance.event)?;
         let (venue, hall) = (index.venue(performance.venue)?, index.hall(performance.hall)?);
@@ -280,7 +283,7 @@ impl PerformanceBody {
 }
 
 impl Availability {
-    /// Of several performances. What nobody has told yet is nothing.
+    /// Returns the availability of several performances. It is zero where no count has been received yet.
     fn of(app: &App, ids: &[PerformanceId]) -> Result<Vec<Self>, Problem> {
         let told = |free: Option<Free>| {
             free.map_or_else(Self::default, |free| Self {
@@ -318,7 +321,7 @@ impl PerformanceForm {
         }
     }
 
-    /// The offer in the hall; the sale begins at `from_ms` unless it says otherwise.
+    /// Validates the schedule and terms for `hall`. Sales start at `from_ms` unless the form sets a time.
     fn offer(&self, app: &App, hall: HallId, from_ms: u64, faults: &mut Faults) -> Option<Offer> {
         let zone = {
             let index = app.replica.catalog_copy().read();
@@ -326,7 +329,7 @@ impl PerformanceForm {
         };
         let selling = &app.settings.cluster.selling;
         let schedule = self.times().schedule(&zone, from_ms, selling.sale_ends_before, faults);
-        // Terms are checked whatever is wrong with the times, so that everything is told at once.
+        // Validate the terms even if the times are invalid, so that all errors are reported at once.
         let nominal = Schedule::NOMINAL;
         let offer =
             self.terms().offer(schedule.unwrap_or(nominal), self.seat_map_version, selling, faults)?;
@@ -334,7 +337,7 @@ impl PerformanceForm {
     }
 }
 
-/// A performance of the catalog, published or not.
+/// Looks up a performance in the catalog, including those of drafts.
 fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
     let copy = app.replica.catalog_copy();
     if !copy.may_have(id.0) {
@@ -344,7 +347,7 @@ fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
     index.performance_or_draft(id).cloned().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
 }
 
-/// Read a performance
+/// Get a performance
 #[utoipa::path(
     operation_id = "read_performance",
     get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
@@ -363,10 +366,10 @@ async fn read(
     entity(&has, body.version, &body).map(|answer| own.guard(answer))
 }
 
-/// Make a performance and put it on sale
+/// Create a performance and put it on sale
 ///
-/// For organizers, with an event and a hall of their own. Times without an offset are by the clock of the venue; a time
-/// that its clock skips or shows twice is refused.
+/// For organizers, who must own the event and the hall. Times without an offset are in the venue's time zone.
+/// A local time that is skipped or repeated by a daylight saving change is rejected.
 #[utoipa::path(
     operation_id = "create_performance",
     post, path = routes::PERFORMANCES.path, tag = "organizing", request_body = PerformanceForm,
@@ -404,9 +407,9 @@ fn named<T: std::str::FromStr<Err: std::fmt::Display>>(
     text.parse().map_err(|error: T::Err| Problem::invalid(pointer, &error.to_string()))
 }
 
-/// Write a performance's times and terms anew
+/// Update a performance's times and terms
 ///
-/// Orders keep what they were bought under. Refused when seats that are in use would be lost.
+/// Existing orders keep their original terms. Fails if the change would remove seats that are in use.
 #[utoipa::path(
     operation_id = "update_performance",
     put, path = routes::PERFORMANCE_PUT.path, tag = "organizing", request_body = PerformanceForm,
@@ -441,9 +444,9 @@ async fn put(
     Ok(changed(body.version, body))
 }
 
-/// Remove a performance that never had an order
+/// Delete a performance
 ///
-/// One that had is cancelled instead.
+/// Possible only if it never had an order. Otherwise, cancel it.
 #[utoipa::path(
     operation_id = "delete_performance",
     delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
@@ -461,9 +464,9 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Call a performance off
+/// Cancel a performance
 ///
-/// Nothing more is sold, and everyone gets their money back without asking.
+/// Stops sales and refunds all buyers automatically.
 #[utoipa::path(
     operation_id = "cancel_performance",
     post, path = routes::PERFORMANCE_CANCELLATION.path, tag = "organizing", request_body = CancellationForm,
@@ -485,10 +488,10 @@ async fn cancel(
     Ok(changed(body.version, body))
 }
 
-/// Give a performance another time
+/// Reschedule a performance
 ///
-/// Tickets stay valid, and can be given back for longer if the start is later. What is not said moves along: the doors
-/// and the end of the sale keep their distance from the start.
+/// Tickets stay valid, and a later start extends their cancellation deadline. If the door time or the end of
+/// sales is omitted, it moves by the same amount as the start.
 #[utoipa::path(
     post, path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
     params(("id" = String, Path, description = "Its id")),

@@ -1,4 +1,4 @@
-//! Places that a request names: who is reading, and what is answered when nobody knows the place.
+//! Resolves the locations in requests, and reports unknown ones.
 
 use marquee_search::places::{Country, Listed, Located, Reader, UnknownPlace};
 use marquee_texts::Texts;
@@ -6,16 +6,17 @@ use marquee_texts::Texts;
 use crate::kinds;
 use crate::problem::Problem;
 
-/// Who reads pages in these texts. The API knows no reader: its answers are shared among all who ask the same.
+/// Returns a location parser for the country of the visitor's locale. The API uses no country, because its
+/// responses are shared between callers.
 #[must_use]
 pub fn reader(texts: Texts) -> Reader {
     Reader { country: texts.country().and_then(Country::new), near: None }
 }
 
-/// The place of a `zip` parameter.
+/// Resolves a `zip` parameter.
 ///
 /// # Errors
-/// `unknown-zip` with near ones.
+/// `unknown-zip`, with nearby codes.
 pub(crate) fn of_zip(text: &str, listed: &dyn Listed) -> Result<Located, Problem> {
     Reader::default().code(text, listed).map_err(|unknown| refused(&unknown))
 }

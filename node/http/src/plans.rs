@@ -1,4 +1,4 @@
-//! Halls as seating plans of pretix.
+//! Import and export of halls as pretix seating plans.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
@@ -24,7 +24,7 @@ use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
 
-/// What a plan that is read does not have of the hall.
+/// Response header that counts the hall features missing from an exported plan.
 const LEFT_OUT: HeaderName = HeaderName::from_static("x-left-out");
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -34,51 +34,51 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::VENUE_HALL_PLANS, routes!(create))
 }
 
-/// Whether a plan is only looked at.
+/// The dry-run option of a plan import.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct DryRun {
-    /// Checks the plan and answers what would become of it; nothing is written.
+    /// Validate the plan and return a preview without saving anything.
     #[serde(default)]
     dry_run: bool,
 }
 
-/// How the hall of a plan is called.
+/// Options for creating a hall from a plan.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Called {
-    /// The hall's name; the plan's unless it is said.
+    /// Name of the hall. Defaults to the plan's name.
     name: Option<String>,
-    /// Your own name for the hall, unique among your halls.
+    /// Your own identifier for the hall, unique among your halls.
     key: Option<String>,
-    /// Checks the plan and answers what would become of it; nothing is written.
+    /// Validate the plan and return a preview without saving anything.
     #[serde(default)]
     dry_run: bool,
 }
 
-/// What becomes of a plan.
+/// The preview of a plan import.
 #[derive(Debug, Serialize, ToSchema)]
 struct PlanPreview {
     /// The plan's name.
     name: String,
-    /// How many seats it has.
+    /// Number of seats in the plan.
     seats: usize,
-    /// What a hall does not have of it.
+    /// Parts of the plan that cannot be imported.
     left_out: Vec<LeftOut>,
-    /// What else is to be known: what a plan cannot say of a hall, and what was read otherwise than it is written.
+    /// Notes on hall features that a plan cannot express, and on values that were reinterpreted.
     notes: Vec<LeftOut>,
-    /// The hall as it would be.
+    /// The resulting seat map.
     seat_map: Drawing,
 }
 
-/// A hall that was made of a plan.
+/// A hall imported from a plan.
 #[derive(Debug, Serialize, ToSchema)]
 struct HallOfPlan {
     #[serde(flatten)]
     hall: HallBody,
-    /// What it does not have of the plan.
+    /// Parts of the plan that were not imported.
     left_out: Vec<LeftOut>,
-    /// What else is to be known of it.
+    /// Further notes on the import.
     notes: Vec<LeftOut>,
 }
 
@@ -92,20 +92,21 @@ enum PlanReplacement {
     Preview(PlanPreview),
 }
 
-/// Something about a plan.
+/// A note about one part of a plan.
 #[derive(Debug, Serialize, ToSchema)]
 struct LeftOut {
-    /// JSON pointer to it.
+    /// JSON pointer to that part.
     #[schema(example = "/zones/0/areas/1")]
     pointer: String,
-    /// What it is.
+    /// Text of the note.
     detail: String,
 }
 
-/// Read a hall as a seating plan of pretix
+/// Export a hall as a pretix seating plan
 ///
-/// By pretix's `seating-plan.schema.json`. Accessible seats are seats like others there, and general-admission areas are only
-/// drawn: `X-Left-Out` counts what the plan has no words for.
+/// The output follows pretix's `seating-plan.schema.json`. In that format, accessible seats become ordinary
+/// seats and general-admission areas are only shapes. `X-Left-Out` counts the features that the plan cannot
+/// express.
 #[utoipa::path(
     operation_id = "export_seating_plan",
     get, path = routes::HALL_PLAN.path, tag = "catalog",
@@ -131,10 +132,10 @@ async fn read(
     DrawnHalls::answer(app, id, (query.version, Form::Pretix), (has, headers), write).await
 }
 
-/// Give a hall the seats of a seating plan of pretix
+/// Replace a hall's seat map with a pretix seating plan
 ///
-/// Every mistake of the plan is told with its JSON pointer and its line. Performances keep the version that they are sold
-/// by.
+/// Every error in the plan is reported with its JSON pointer and line number. Existing performances keep
+/// their seat map version.
 #[utoipa::path(
     operation_id = "replace_seating_plan",
     put, path = routes::HALL_PLAN_PUT.path, tag = "organizing", request_body = Object,
@@ -165,9 +166,9 @@ async fn put(
     Ok(changed(hall.version, HallOfPlan::new(hall, plan.left_out, plan.notes)))
 }
 
-/// Make a hall of a seating plan of pretix
+/// Create a hall from a pretix seating plan
 ///
-/// Every mistake of the plan is told with its JSON pointer and its line.
+/// Every error in the plan is reported with its JSON pointer and line number.
 #[utoipa::path(
     operation_id = "create_hall_from_seating_plan",
     post, path = routes::VENUE_HALL_PLANS.path, tag = "organizing", request_body = Object,
@@ -199,7 +200,7 @@ async fn create(
     Ok(made(&path, hall.version, HallOfPlan::new(hall, plan.left_out, plan.notes)))
 }
 
-/// Reads a plan. A stadium's takes a while.
+/// Parses a plan on the blocking pool, because a stadium plan is slow to parse.
 async fn plan(body: Bytes) -> Result<Plan, Problem> {
     blocking(move || {
         let value: Value = parse(&body)?;

@@ -1,4 +1,5 @@
-//! How an account is reached beside e-mail: its mobile number, what goes to its phone, and further reminders. Answered at its home.
+//! SMS and push preferences, the account's mobile number, and extra reminders. The account's leader handles
+//! these requests.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
@@ -30,7 +31,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::PHONE_PROOF, routes!(prove_phone))
 }
 
-/// The channels that the operator offers.
+/// Returns the channels that the operator has enabled.
 #[must_use]
 pub fn channels(app: &App) -> Vec<Channel> {
     let relay = &app.settings.cluster.relay;
@@ -41,19 +42,19 @@ pub fn channels(app: &App) -> Vec<Channel> {
     Channel::ALL.into_iter().filter(is_offered).collect()
 }
 
-/// What an account chose, and what was sent to its phone lately, the latest first.
+/// Returns an account's preferences and its recent SMS and push messages, newest first.
 pub fn profile(app: &App, by: &Signed) -> Result<(Profile, Vec<ShortMessage>), Failure> {
     let state = app.replica.snapshot()?;
     let messages = state.messages();
     Ok((messages.short().profile(by.account)?, messages.short().written(by.account)?))
 }
 
-/// Changes how an account is reached.
+/// Changes an account's preferences or mobile number.
 ///
 /// # Errors
-/// `wrong-code`, `codes-enough`.
+/// `wrong-code` or `codes-enough`.
 pub async fn change(app: &App, by: &Signed, change: ProfileChange) -> Result<(), Problem> {
-    // Nothing is kept for an account that was deleted while its token is good.
+    // An access token can outlive its account. Do not store data for a deleted account.
     let account = app.accounts().read(by, by.account)?.id;
     match app.replica.messages(Command::Profile { account, change }).await? {
         Ok(Outcome::Noted) => Ok(()),
@@ -63,10 +64,11 @@ pub async fn change(app: &App, by: &Signed, change: ProfileChange) -> Result<(),
     }
 }
 
-/// Has a code sent to a number as somebody typed it.
+/// Sends a verification code to the number `typed`, which is unvalidated user input.
 ///
 /// # Errors
-/// `invalid`, `number-unreached`, `codes-enough`; `address-unproved`, since each code costs the operator money and accounts are free.
+/// `invalid`, `number-unreached` or `codes-enough`. Also `address-unproved` if the e-mail address is
+/// unconfirmed, because every SMS costs the operator money and accounts are free.
 pub async fn send_code(app: &App, by: &Signed, typed: &str, language: Language) -> Result<(), Problem> {
     let number =
         typed.parse::<PhoneNumber>().map_err(|error| Problem::invalid("/number", &error.to_string()))?;
@@ -80,7 +82,7 @@ pub async fn send_code(app: &App, by: &Signed, typed: &str, language: Language) 
     change(app, by, ProfileChange::SendCode { number, code, language }).await
 }
 
-/// Proves a number by its code as somebody typed it.
+/// Verifies the mobile number with the code that the user typed.
 ///
 /// # Errors
 /// `wrong-code`.
@@ -90,16 +92,16 @@ pub async fn prove(app: &App, by: &Signed, typed: &str) -> Result<(), Problem> {
     change(app, by, ProfileChange::Prove(code)).await
 }
 
-/// What you want beside e-mail. What is left out is off.
+/// Your SMS, push and reminder preferences. Anything omitted is turned off.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = NotificationPreferences)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct PreferencesBody {
-    /// The kinds of notifications that come by SMS, once you have proved a number.
+    /// Notification kinds to send by SMS, once your number is verified.
     sms: Vec<String>,
-    /// Those that come as push messages.
+    /// Notification kinds to send as push messages.
     push: Vec<String>,
-    /// How long before a performance you are reminded, beside the time that its organizer chose.
+    /// Lead times for extra reminders before a performance, in addition to the organizer's reminder.
     reminders: Vec<String>,
 }
 
@@ -129,7 +131,7 @@ impl PreferencesBody {
     }
 }
 
-/// What the words of a field name.
+/// Parses the names in a field into enum values.
 fn named<T: Copy, const N: usize>(
     field: &str,
     words: &[String],
@@ -148,25 +150,25 @@ fn named<T: Copy, const N: usize>(
     found.collect()
 }
 
-/// Your phone.
+/// Your mobile number and recent messages.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Phone)]
 pub(crate) struct PhoneBody {
-    /// Which of `sms` and `push` are sent here.
+    /// The channels that are enabled on this site: `sms`, `push` or both.
     channels: Vec<&'static str>,
-    /// The number that you have proved.
+    /// Your verified number.
     number: Option<String>,
-    /// The number that you have named, and not proved.
+    /// A number that is awaiting verification.
     next_number: Option<String>,
-    /// The last 80 messages to your phone, the latest first.
+    /// The last 80 SMS and push messages, newest first.
     messages: Vec<ShortMessageBody>,
 }
 
-/// A message to your phone.
+/// An SMS or push message.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ShortMessage)]
 struct ShortMessageBody {
-    /// The time at which it was written.
+    /// Time at which the message was created.
     at: String,
     /// `sms` or `push`.
     channel: &'static str,
@@ -201,7 +203,7 @@ impl PhoneBody {
     }
 }
 
-/// Where you want SMS.
+/// A mobile number for SMS.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PhoneForm {
@@ -209,15 +211,15 @@ struct PhoneForm {
     number: String,
 }
 
-/// What proves a number.
+/// A verification code for a mobile number.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PhoneProof {
-    /// The six digits that were sent there.
+    /// The six-digit code sent to the number.
     code: String,
 }
 
-/// Read what you want beside e-mail
+/// Get your SMS, push and reminder preferences
 #[utoipa::path(
     get, path = routes::NOTIFICATION_PREFERENCES.path, tag = "accounts",
     responses((status = 200, description = "Your preferences", body = PreferencesBody)),
@@ -230,9 +232,9 @@ async fn read_preferences(
     Ok(axum::Json((&profile.preferences).into()))
 }
 
-/// Choose what you want beside e-mail
+/// Set your SMS, push and reminder preferences
 ///
-/// Short messages come in the first language of `Accept-Language` that we have.
+/// SMS and push messages use the first supported language in `Accept-Language`.
 #[utoipa::path(
     put, path = routes::NOTIFICATION_PREFERENCES_PUT.path, tag = "accounts",
     request_body = PreferencesBody,
@@ -250,7 +252,7 @@ async fn put_preferences(
     Ok(axum::Json(body))
 }
 
-/// Read your number, and what was sent to your phone
+/// Get your mobile number and recent messages
 #[utoipa::path(
     get, path = routes::PHONE.path, tag = "accounts",
     responses((status = 200, description = "Your phone", body = PhoneBody)),
@@ -260,9 +262,10 @@ async fn read_phone(State(app): State<App>, caller: Caller) -> Result<axum::Json
     Ok(axum::Json(PhoneBody::new(&app, &profile, &written)))
 }
 
-/// Name your mobile number
+/// Set your mobile number
 ///
-/// A code goes there, which is good for ten minutes; at most five a day. Your e-mail address has to be confirmed before.
+/// Sends a verification code that is valid for ten minutes, at most five times a day. Your e-mail address
+/// must be confirmed first.
 #[utoipa::path(
     put, path = routes::PHONE_PUT.path, tag = "accounts",
     request_body = PhoneForm,
@@ -278,7 +281,7 @@ async fn put_phone(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Prove your mobile number
+/// Verify your mobile number
 #[utoipa::path(
     post, path = routes::PHONE_PROOF.path, tag = "accounts",
     request_body = PhoneProof,
@@ -287,7 +290,7 @@ async fn put_phone(
 async fn prove_phone(
     State(app): State<App>,
     caller: Caller,
-    // The right code stays right, with a key or without.
+    // Verifying is idempotent, with or without a key.
     _key: Idempotency,
     Json(form): Json<PhoneProof>,
 ) -> Result<StatusCode, Problem> {

@@ -1,4 +1,4 @@
-//! Tickets to take along, as PDF.
+//! Printable PDF tickets.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -19,15 +19,15 @@ use tokio::sync::Semaphore;
 use super::wording::{doors_words, hall_words, line, refund_words_of, seat_parts, venue_words};
 use super::{App, Problem, kinds};
 
-/// How many booklets are set at a time.
+/// Maximum number of PDFs rendered concurrently.
 const AT_ONCE: usize = 4;
 static PERMITS: Semaphore = Semaphore::const_new(AT_ONCE);
 
-/// On which paper.
+/// Paper format of a PDF ticket.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct PaperQuery {
-    /// `a4`: two tickets on a page; `home`: one on a page, to be folded twice; `receipt`: for a roll of 80 mm.
+    /// `a4`: two tickets per page; `home`: one ticket per page, to be folded twice; `receipt`: an 80 mm roll.
     #[serde(default)]
     #[param(example = "a4")]
     size: String,
@@ -44,10 +44,11 @@ impl PaperQuery {
     }
 }
 
-/// The tickets of an order that admit and that who asks may come with, as PDF; or only that one of them.
+/// Returns a PDF response with the order's valid tickets that the caller holds, or with only the ticket
+/// `only`.
 ///
 /// # Errors
-/// `unknown-ticket` when there are none, `invalid-query` for another paper than there are.
+/// `unknown-ticket` if there is no such ticket; `invalid-query` for an unknown paper format.
 pub async fn pdf(
     app: &App,
     order: &Order,
@@ -73,10 +74,10 @@ pub(crate) fn document(bytes: Vec<u8>) -> Response {
     (headers, bytes).into_response()
 }
 
-/// The same as bytes; none when there is no such ticket.
+/// Like [`pdf`], but returns the PDF's bytes, or `None` if there is no such ticket.
 ///
 /// # Errors
-/// When a text cannot be set.
+/// If rendering fails.
 pub async fn booklet(
     app: &App,
     order: &Order,
@@ -92,7 +93,7 @@ pub async fn booklet(
     typeset(move || ticket::pdf(&sheet, paper)).await.map(Some)
 }
 
-/// Setting type takes a while: not on the threads that answer everyone, and for few at a time.
+/// Runs a rendering job on the blocking pool, with limited concurrency, because rendering is slow.
 pub(crate) async fn typeset(
     set: impl FnOnce() -> Result<Vec<u8>, PrintError> + Send + 'static,
 ) -> Result<Vec<u8>, Problem> {
@@ -113,7 +114,7 @@ pub(crate) fn sheet(
         app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("order"))?;
     let hall = app.selling.map_of(&showing.performance)?;
     let schedule = &showing.performance.schedule;
-    // Paper is read in another year too: all dates have theirs.
+    // A printed ticket may be read in a later year, so always include the year.
     let when = |at_ms| texts.when(at_ms, &showing.zone, 0);
     let start = when(schedule.starts_at_ms);
     let doors = doors_words(texts, &showing);
@@ -128,7 +129,7 @@ pub(crate) fn sheet(
     let printed: Vec<(u8, &Ticket, String)> = printed.collect();
     let giver = printed.iter().find_map(|(_index, ticket, _code)| ticket.gift.as_ref());
     let refund = match giver.filter(|_gift| only.is_some()) {
-        // Cancelling stays with the buyer.
+        // Only the buyer can cancel, so a transferred ticket shows no refund policy.
         Some(gift) if gift.from.name.is_empty() => texts.t("printed-given").into_owned(),
         Some(gift) => texts.with("printed-given-by", "name", &gift.from.name),
         None => refund,
@@ -158,7 +159,7 @@ pub(crate) fn sheet(
     })
 }
 
-/// What the tickets of an order have in common.
+/// Data shared by all printed tickets of an order.
 struct Bearer<'b> {
     order: &'b Order,
     showing: &'b Showing,
@@ -167,12 +168,13 @@ struct Bearer<'b> {
 }
 
 impl Bearer<'_> {
-    /// A ticket with its code.
+    /// Builds one printed ticket with its code.
     fn ticket(&self, (index, code): (u8, String), ticket: &Ticket, counted: String) -> ticket::Ticket {
         let Self { order, texts, .. } = self;
         let words = line(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
         let holder = order.holder(ticket);
-        // A till hands out a whole booking by its number: who was given one ticket is not told that.
+        // The booking number lets someone collect the whole booking at a till, so omit it from transferred
+        // tickets.
         let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
         let facts = [
             self.fact("printed-kind", &words.kind),

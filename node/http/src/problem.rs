@@ -1,7 +1,7 @@
-//! RFC 9457 problem documents: what every request that fails is answered with.
+//! RFC 9457 problem documents, the response body of every failed request.
 //!
-//! A problem has a [`Kind`], which says what to do; words about this occurrence; the places in the body that are wrong;
-//! and members of its own, such as the seats that are taken.
+//! A problem has a [`Kind`] with general advice, a detail about this occurrence, the invalid fields of the
+//! body, and extension members such as the list of unavailable seats.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -22,21 +22,22 @@ use super::monitor::Refused;
 /// The media type of problem documents.
 pub const PROBLEM_JSON: &str = "application/problem+json";
 
-/// Why a request failed.
+/// The error of a failed request.
 #[derive(Debug)]
 pub struct Problem(Box<Inner>);
 
-/// What became of what a handler asked of its group: an extension of its answer, if that is no plain one.
+/// The outcome of the command that a handler submitted. Any outcome but `Sealed` is attached to the response
+/// as an extension, so that the dispatcher can retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Fate {
-    /// What the answer says is so.
+    /// The response is final.
     #[default]
     Sealed,
-    /// The group has its home elsewhere; nothing was done.
+    /// This node is not the group's leader; the command was not applied.
     NotHome(GroupId),
-    /// The venue is on its way to another group, or belongs to one; nothing was done.
+    /// The venue is moving or has moved to another group; the command was not applied.
     Moved,
-    /// It may have been done.
+    /// The command may or may not have been applied.
     Unknown,
 }
 
@@ -50,37 +51,37 @@ struct Inner {
     fate: Fate,
 }
 
-/// Something that is wrong in the request's body.
+/// An invalid value in the request body.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
 pub struct FieldError {
-    /// JSON pointer (RFC 6901) to the place; empty for the whole body.
+    /// JSON pointer (RFC 6901) to the value; empty for the whole body.
     #[schema(example = "/email")]
     pub pointer: String,
-    /// What is wrong there.
+    /// Reason why the value is invalid.
     pub detail: String,
-    /// On which line that is, from 1, in documents that people write.
+    /// Line number, starting at 1. Present for uploaded documents.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<usize>,
 }
 
-/// The document, for the schema.
+/// An error response (RFC 9457).
 #[derive(Serialize, ToSchema)]
 #[schema(as = Problem)]
 pub(crate) struct ProblemBody<'a> {
-    /// Where the kind of problem is described.
+    /// URL of the documentation for this kind of problem.
     #[schema(example = "/docs#problem-seats-taken")]
     r#type: String,
-    /// What it is, the same for every occurrence.
+    /// Short summary, the same for every occurrence.
     title: &'a str,
     /// The HTTP status.
     #[schema(example = 409)]
     status: u16,
-    /// What happened, and what to do about it.
+    /// Explanation of this occurrence, and how to resolve it.
     detail: String,
-    /// The stable word that programs look at.
+    /// Stable machine-readable code.
     #[schema(example = "seats-taken")]
     code: &'a str,
-    /// What is wrong in the body, place by place.
+    /// The invalid values in the request body.
     #[serde(skip_serializing_if = "<[FieldError]>::is_empty")]
     errors: &'a [FieldError],
     #[serde(flatten)]
@@ -89,7 +90,7 @@ pub(crate) struct ProblemBody<'a> {
 }
 
 impl Problem {
-    /// A problem of this kind, of which there is no more to say.
+    /// Creates a problem of this kind, without details.
     #[must_use]
     pub fn new(kind: &'static Kind) -> Self {
         Self(Box::new(Inner {
@@ -102,21 +103,21 @@ impl Problem {
         }))
     }
 
-    /// Says what happened this time, in a sentence.
+    /// Sets the sentence that describes this occurrence.
     #[must_use]
     pub fn detail(mut self, detail: impl Into<Cow<'static, str>>) -> Self {
         self.0.detail = detail.into();
         self
     }
 
-    /// Names a place in the body that is wrong.
+    /// Adds an invalid field, identified by its JSON pointer.
     #[must_use]
     pub fn error(mut self, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
         self.0.errors.push(FieldError { pointer: pointer.into(), detail: detail.into(), line: None });
         self
     }
 
-    /// Names a place in a document that is wrong, and its line.
+    /// Adds an invalid field together with its line number in the document.
     #[must_use]
     pub fn error_at(mut self, line: usize, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
         let line = Some(line);
@@ -124,71 +125,71 @@ impl Problem {
         self
     }
 
-    /// Adds a member of its own to the document.
+    /// Adds an extension member to the document.
     #[must_use]
     pub fn with(mut self, member: &str, value: impl Into<Value>) -> Self {
         self.0.members.insert(member.to_owned(), value.into());
         self
     }
 
-    /// Tells when to try again.
+    /// Sets the `Retry-After` header.
     #[must_use]
     pub fn retry_after(mut self, wait: Duration) -> Self {
         self.0.retry_after = Some(wait);
         self
     }
 
-    /// Says what became of what was asked.
+    /// Sets the outcome of the submitted command.
     #[must_use]
     pub(crate) fn fate(mut self, fate: Fate) -> Self {
         self.0.fate = fate;
         self
     }
 
-    /// A value in the body that has the right shape and cannot be used.
+    /// Creates an `invalid` problem for a field that has the right type but an unusable value.
     #[must_use]
     pub fn invalid(pointer: &str, detail: &str) -> Self {
         Self::new(kinds::INVALID).error(pointer, detail)
     }
 
-    /// Values in the body that have the right shape and cannot be used.
+    /// Creates an `invalid` problem for several fields.
     #[must_use]
     pub fn faulty(faults: Vec<Fault>) -> Self {
         let problem = Self::new(kinds::INVALID);
         faults.into_iter().fold(problem, |problem, fault| problem.error(fault.pointer, fault.detail))
     }
 
-    /// There is no such thing; `what` is the word in its `unknown-…` code.
+    /// Creates the `unknown-…` problem for the resource type `what`, or `not-found` if there is no such code.
     #[must_use]
     pub fn not_found(what: &str) -> Self {
         Self::new(kinds::by_code(&format!("unknown-{what}")).unwrap_or(kinds::NOT_FOUND))
     }
 
-    /// A hold that is not there any more.
+    /// Creates the problem for an expired or unknown hold.
     #[must_use]
     pub fn hold_lapsed() -> Self {
         Self::new(kinds::HOLD_LAPSED)
     }
 
-    /// A request about a hold that does not prove its right to it.
+    /// Creates the problem for a hold request without a token or account.
     #[must_use]
     pub fn hold_token_needed() -> Self {
         Self::new(kinds::HOLD_TOKEN_NEEDED)
     }
 
-    /// More places than one hold can have.
+    /// Creates the problem for a selection that exceeds the seat limit of one hold.
     #[must_use]
     pub fn too_many_places() -> Self {
         Self::new(kinds::TOO_MANY_PLACES)
     }
 
-    /// Who asks may not do this; `why` is a sentence.
+    /// Creates a `forbidden` problem with the sentence `why` as its detail.
     #[must_use]
     pub fn forbidden(why: &'static str) -> Self {
         Self::new(kinds::FORBIDDEN).detail(why)
     }
 
-    /// A failure of ours: logged here, with its causes, and told without them.
+    /// Logs an internal error with its causes, and returns a problem that reveals neither.
     #[must_use]
     pub fn internal(error: &(dyn std::error::Error + 'static)) -> Self {
         let causes: Vec<_> =
@@ -197,33 +198,33 @@ impl Problem {
         Self::new(kinds::INTERNAL)
     }
 
-    /// An answer of a kind that the question cannot have: a mistake in the program.
+    /// Logs a result of the wrong type, which indicates a bug, and returns an internal error.
     #[must_use]
     pub fn unexpected(answer: &dyn fmt::Debug) -> Self {
         tracing::error!(?answer, "an answer does not fit its question");
         Self::new(kinds::INTERNAL)
     }
 
-    /// The kind's stable word.
+    /// Returns the stable machine-readable code.
     #[must_use]
     pub fn code(&self) -> &'static str {
         self.0.kind.code
     }
 
-    /// The HTTP status.
+    /// Returns the HTTP status.
     #[must_use]
     pub fn status(&self) -> StatusCode {
-        // A test checks that all of the list are statuses.
+        // A test checks that every kind has a valid status.
         StatusCode::from_u16(self.0.kind.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    /// What it is: a heading for pages.
+    /// Returns the title, which pages use as a heading.
     #[must_use]
     pub fn title(&self) -> &'static str {
         self.0.kind.title
     }
 
-    /// What happened and what to do, in sentences.
+    /// Returns the detail, the field errors and the advice as sentences.
     #[must_use]
     pub fn words(&self) -> String {
         let Inner { kind, detail, errors, .. } = &*self.0;
@@ -239,13 +240,13 @@ impl Problem {
         words
     }
 
-    /// What is wrong in the body, place by place.
+    /// Returns the invalid fields of the body.
     #[must_use]
     pub fn errors(&self) -> &[FieldError] {
         &self.0.errors
     }
 
-    /// A member that was added with [`with`](Self::with).
+    /// Returns a member that was added with [`with`](Self::with).
     #[must_use]
     pub fn member(&self, name: &str) -> Option<&Value> {
         self.0.members.get(name)
@@ -265,7 +266,7 @@ impl IntoResponse for Problem {
             errors,
             members,
         };
-        // Maps with text keys and no numbers that JSON lacks: there is nothing that could fail.
+        // Cannot fail: all map keys are strings and all numbers are valid JSON.
         let body = serde_json::to_vec(&body).unwrap_or_default();
         let mut response = (status, [(header::CONTENT_TYPE, PROBLEM_JSON)], body).into_response();
         response.extensions_mut().insert(Refused(kind.code));
@@ -285,7 +286,7 @@ impl IntoResponse for Problem {
     }
 }
 
-/// RFC 6750: what the client must bring.
+/// Returns the `WWW-Authenticate` challenge (RFC 6750).
 fn challenge(kind: &Kind) -> HeaderValue {
     HeaderValue::from_static(match kind.code {
         "token-expired" | "token-invalid" | "session-ended" => {
@@ -295,9 +296,9 @@ fn challenge(kind: &Kind) -> HeaderValue {
     })
 }
 
-/// Ids as they stand in paths, and the word for what they name.
+/// An id type that appears in paths.
 pub(crate) trait Named {
-    /// The word in the code `unknown-…`.
+    /// The resource type in the code `unknown-…`.
     const WHAT: &'static str;
 }
 

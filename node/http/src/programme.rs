@@ -1,7 +1,7 @@
-//! An organizer's programme: drafts, their publication, and promotion.
+//! Draft events, their publication, and event promotion.
 //!
-//! Drafts are made at an address of their own. A node of an earlier version refuses that, where it would overlook a parameter and
-//! make the event public.
+//! Drafts are created through a separate route. A node of an older version rejects that route, whereas it
+//! would ignore an unknown parameter and publish the event.
 
 use std::collections::BTreeSet;
 
@@ -36,19 +36,19 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::EVENT_PROMOTION_DELETE, routes!(end_promotion))
 }
 
-/// Path and query of a draft's preview; none of a public event.
+/// Returns the path and query of a draft's preview page, or `None` for a published event.
 #[must_use]
 pub fn preview_path(event: &Event) -> Option<String> {
     Some(format!("/preview/{}?key={}", event.id, event.showcase.draft?.preview))
 }
 
-/// What an event has until it is published.
+/// Draft details of an unpublished event.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Draft)]
 pub(crate) struct DraftBody {
-    /// Shows its page to whoever has this address, on any node.
+    /// Path of the preview page. Anyone who has it can view the draft, on any node.
     preview_path: String,
-    /// When it is published; by hand, unless that is set.
+    /// Scheduled publication time; null if the draft is published manually.
     publish_at: Option<String>,
 }
 
@@ -58,21 +58,21 @@ impl DraftBody {
     }
 }
 
-/// Which drafts are published, and when.
+/// Drafts to publish, and the publication time.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PublicationForm {
-    /// Their ids.
+    /// Ids of the draft events.
     #[schema(value_type = Vec<String>)]
     events: Vec<EventId>,
-    /// An instant that is still to come, with its offset; at once unless it is said.
+    /// A future timestamp with a UTC offset. Omit it to publish immediately.
     #[serde(default)]
     at: Option<String>,
 }
 
 /// List your drafts
 ///
-/// In the order in which they were made. Operators see everybody's.
+/// Sorted by creation time. Operators see the drafts of all organizers.
 #[utoipa::path(
     get, path = routes::DRAFTS.path, tag = "organizing", params(Page),
     responses((status = 200, description = "A page of drafts", body = List<EventBody>)),
@@ -93,10 +93,10 @@ async fn list_drafts(
     Ok(axum::Json(List::new(bodies(&app, shown), next)))
 }
 
-/// Make a draft
+/// Create a draft event
 ///
-/// An event that only you see, and of which nothing is sold, until it is published. Change it, give it performances and remove it
-/// like any event.
+/// A draft is visible only to you and is not on sale until it is published. You can update it, add
+/// performances and delete it like any other event.
 #[utoipa::path(
     post, path = routes::DRAFTS_POST.path, tag = "organizing", request_body = EventForm,
     responses((status = 201, description = "It is made", body = EventBody)),
@@ -115,9 +115,10 @@ async fn create_draft(
     Ok(made(&format!("{}/{id}", routes::EVENTS.path), body.version, body))
 }
 
-/// Publish drafts, at once or at a set time
+/// Publish drafts now or at a scheduled time
 ///
-/// All or none, with their performances. An event that is public already stays as it is: none becomes a draft again.
+/// Publishes all the drafts with their performances, or none of them. Events that are already published are
+/// unchanged; an event cannot become a draft again.
 #[utoipa::path(
     post, path = routes::DRAFTS_PUBLICATION.path, tag = "organizing", request_body = PublicationForm,
     responses((status = 200, description = "The events, in the order of the request", body = List<EventBody>)),
@@ -143,7 +144,7 @@ async fn publish(
     Ok(axum::Json(List::new(bodies(&app, &form.events), None::<()>)))
 }
 
-/// Take back the time at which a draft is published
+/// Cancel a draft's scheduled publication
 #[utoipa::path(
     delete, path = routes::EVENT_PUBLICATION_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
@@ -158,9 +159,9 @@ async fn unschedule(
     change(&app, &caller, &key, id, Act::Schedule([id].into(), None)).await
 }
 
-/// Give a draft another preview link
+/// Replace a draft's preview link
 ///
-/// The one before ends.
+/// The previous link stops working.
 #[utoipa::path(
     post, path = routes::EVENT_PREVIEW.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
@@ -177,7 +178,8 @@ async fn renew_preview(
 
 /// Promote an event
 ///
-/// Lists feature it, and label it as promoted. An organizer promotes three events at a time at most.
+/// Listings feature the event and label it as promoted. An organizer can promote at most three events at a
+/// time.
 #[utoipa::path(
     put, path = routes::EVENT_PROMOTION_PUT.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
@@ -192,7 +194,7 @@ async fn begin_promotion(
     change(&app, &caller, &key, id, Act::Promote(id, true)).await
 }
 
-/// End an event's promotion
+/// Stop promoting an event
 #[utoipa::path(
     delete, path = routes::EVENT_PROMOTION_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event's id")),
@@ -219,12 +221,13 @@ async fn change(
     Ok(changed(body.version, body))
 }
 
-/// Without those that were removed meanwhile.
+/// Returns the response bodies of these events, skipping any that were deleted meanwhile.
 fn bodies(app: &App, ids: &[EventId]) -> Vec<EventBody> {
     ids.iter().filter_map(|id| EventBody::of(app, *id, None).ok()).collect()
 }
 
-/// An event has no clock of its own, so the offset is needed. A mistyped year must not publish at once.
+/// Parses a future timestamp. The offset is required because an event has no time zone. Past times are
+/// rejected so that a mistyped year does not publish immediately.
 fn coming(text: &str, now_ms: u64) -> Result<u64, String> {
     if text.parse::<Timestamp>().is_err() {
         return Err("must be an instant with its offset, such as 2026-12-01T10:00:00-05:00".to_owned());

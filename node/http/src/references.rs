@@ -1,4 +1,4 @@
-//! What answers tell of things that they refer to, and of money.
+//! Small types embedded in API responses: money, and references to venues and halls.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -21,39 +21,39 @@ pub struct MoneyBody {
 }
 
 impl std::fmt::Display for MoneyBody {
-    /// As commands write it: `$45.00`.
+    /// Formats the amount for CLI output: `$45.00`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&Texts::of(Language::English).money(self.amount, self.currency))
     }
 }
 
-/// Where something takes place.
+/// Summary of a venue.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = VenueReference)]
 pub struct VenueReference {
     /// The venue's id.
     id: String,
-    /// Its name.
+    /// Name of the venue.
     name: String,
-    /// Its city.
+    /// City of the venue.
     city: String,
-    /// Its state or region.
+    /// State or region.
     region: String,
-    /// Its postal code.
+    /// Postal code.
     zip: String,
-    /// Its time zone.
+    /// IANA time zone.
     time_zone: String,
     #[serde(skip)]
     country: String,
 }
 
-/// The hall of something.
+/// Summary of a hall.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = HallReference)]
 pub(crate) struct HallReference {
     /// The hall's id.
     id: String,
-    /// Its name.
+    /// Name of the hall.
     name: String,
 }
 
@@ -62,7 +62,7 @@ impl MoneyBody {
         Self { amount, currency }
     }
 
-    /// The lowest price of a performance.
+    /// Returns the lowest price of a performance.
     pub(crate) fn lowest(performance: &Performance) -> Option<Self> {
         let lowest = performance.sale.prices.iter().map(|price| price.amount).min()?;
         Some(Self::new(lowest, performance.sale.currency))
@@ -83,17 +83,17 @@ impl VenueReference {
         }
     }
 
-    /// Its time zone; UTC if the node does not know it.
+    /// Returns the venue's time zone, or UTC if the zone is unknown to this node.
     pub fn zone(&self) -> TimeZone {
         TimeZone::get(&self.time_zone).unwrap_or(TimeZone::UTC)
     }
 
-    /// The ISO 3166 code of its country.
+    /// Returns the venue's ISO 3166 country code.
     pub fn country(&self) -> &str {
         &self.country
     }
 
-    /// `Fox Theater, Oakland, CA`
+    /// Formats the venue as `Fox Theater, Oakland, CA`.
     pub fn words(&self) -> String {
         let parts = [&self.name, &self.city, &self.region];
         parts.into_iter().filter(|part| !part.is_empty()).cloned().collect::<Vec<_>>().join(", ")
@@ -106,9 +106,9 @@ impl HallReference {
     }
 }
 
-/// An instant by the clock of a zone, without its offset: what a ticket says.
+/// Formats a timestamp as local time without an offset, as on a ticket.
 pub(crate) fn local_time(millis: u64, zone: &TimeZone) -> String {
-    // Instants of the catalog are in years that jiff knows.
+    // Catalog timestamps are always within jiff's range.
     let at = i64::try_from(millis).ok().and_then(|millis| Timestamp::from_millisecond(millis).ok());
     zone.to_datetime(at.unwrap_or(Timestamp::MAX)).strftime("%Y-%m-%dT%H:%M:%S").to_string()
 }

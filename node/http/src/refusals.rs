@@ -1,5 +1,5 @@
-//! From what the ledger, the parts and the services refuse to problem documents (of reviews: see there). It has no `_`: a refusal that is added must be
-//! thought about here.
+//! Maps errors of the ledger, the state parts and the services to problem documents. Review errors are mapped
+//! in `reviews`. The matches have no `_` arm, so that every new error must be mapped explicitly.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use super::instant::instant;
 use super::kinds;
 use super::problem::{Fate, Problem};
 
-/// When a command that the node had no room for may be sent again.
+/// `Retry-After` for overload and other transient failures.
 const OVERLOADED_WAIT: Duration = Duration::from_secs(1);
 
 impl From<WriteError> for Problem {
@@ -157,7 +157,7 @@ impl From<Refusal> for Problem {
             Refusal::UnknownRefund => Self::new(kinds::UNKNOWN_REFUND),
             Refusal::AmountMismatch => Self::new(kinds::AMOUNT_MISMATCH),
             Refusal::Moved => Self::new(kinds::NOT_HOME).retry_after(OVERLOADED_WAIT),
-            // Steps of a move are the coordinator's, and no client's.
+            // Only the coordinator of a venue move submits these steps; clients never do.
             Refusal::StaleStep | Refusal::Incomplete | Refusal::LeftOver => {
                 Self::new(kinds::INVALID).detail(detail)
             }
@@ -179,7 +179,7 @@ impl From<accounts::Refusal> for Problem {
             }
             accounts::Refusal::OtherAddress => Self::new(kinds::LINK_OVER),
             accounts::Refusal::CredentialChanged => Self::new(kinds::PASSWORD_WRONG),
-            // Only the outbox names orders, and it keeps to the bound.
+            // Only the outbox adds orders to an account, and it respects the limit.
             accounts::Refusal::TooManyOrders => Self::internal(&refusal),
             accounts::Refusal::ListsFull => Self::new(kinds::LISTS_FULL).detail(refusal.to_string()),
             accounts::Refusal::TooManyFollows => {

@@ -1,4 +1,4 @@
-//! Who wants to hear when there are tickets for a date that is sold out, or not on sale yet.
+//! The waitlist for performances that are sold out or not on sale yet.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
@@ -24,19 +24,19 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::PERFORMANCE_RETURNS_DELETE, routes!(ask_no_more))
 }
 
-/// Who wants to hear of it.
+/// A request to join the waitlist.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReturnsForm {
-    /// Where you are written to. Left out with an account.
+    /// E-mail address to notify. Omit it when signed in.
     email: Option<String>,
 }
 
-/// Notes that somebody wants to hear when tickets come back: an account, or a guest at an address.
+/// Adds an account, or a guest's e-mail address, to a performance's waitlist.
 ///
 /// # Errors
-/// `not-sold-out` while there are tickets; `line-full` if too many people wait; `invalid` for what is no address; `rate-limited` for
-/// guests of whom too many come from a network.
+/// `not-sold-out` while tickets are available; `line-full` if the waitlist is full; `invalid` for an invalid
+/// e-mail address; `rate-limited` after too many guest requests from one network.
 pub async fn wish(
     app: &App,
     (caller, Client(address)): (&Caller, Client),
@@ -57,7 +57,7 @@ pub async fn wish(
         None => {
             let email = email.unwrap_or_default().parse::<EmailAddress>();
             let email = email.map_err(|error| Problem::invalid("/email", &error.to_string()))?;
-            // Nobody fills the mailboxes of others.
+            // Rate-limit guests so that this cannot be used to flood other people's inboxes.
             app.limits.sign_up(address)?;
             Wisher::Guest(email)
         }
@@ -70,11 +70,12 @@ pub async fn wish(
     wished.map_err(|refusal| Problem::new(kinds::LINE_FULL).detail(refusal.to_string()))
 }
 
-/// Ask to hear when tickets come back
+/// Join a performance's waitlist
 ///
-/// For a date that is sold out, not on sale yet, or whose box office is cut off. You are written to once each time that seats come back, in the order in which people asked: five people
-/// for each seat, and others half an hour later if it is free still. It ends when you buy, when the date is over, or when you refuse by
-/// the link in such an e-mail.
+/// For a performance that is sold out, not on sale yet, or whose box office is offline. You get one e-mail
+/// each time seats become available. People are notified in the order in which they joined: five per seat,
+/// and more after half an hour if the seat is still available. You leave the waitlist when you buy, when the
+/// performance is over, or through the unsubscribe link in the e-mail.
 #[utoipa::path(
     post, path = routes::PERFORMANCE_RETURNS_POST.path, tag = "performances",
     params(("id" = String, Path, description = "The performance")),
@@ -87,7 +88,7 @@ async fn ask(
     caller: Caller,
     address: Client,
     headers: HeaderMap,
-    // Who asks twice stands in the line once, with a key or without.
+    // Joining twice adds one entry, with or without an idempotency key.
     _key: Idempotency,
     Json(form): Json<ReturnsForm>,
 ) -> Result<StatusCode, Problem> {
@@ -96,7 +97,7 @@ async fn ask(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Ask to hear no more of returned tickets
+/// Leave a performance's waitlist
 #[utoipa::path(
     delete, path = routes::PERFORMANCE_RETURNS_DELETE.path, tag = "performances",
     params(("id" = String, Path, description = "The performance")),

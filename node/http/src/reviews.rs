@@ -1,4 +1,4 @@
-//! Reviews of events. They are where the events are: these requests are answered at that home.
+//! Event reviews. They are stored with the events, so the leader of that group handles these requests.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -33,19 +33,19 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::EVENT_REVIEW_HIDDEN_DELETE, routes!(show))
 }
 
-/// What reviews say of an event.
+/// The aggregate rating of an event.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Rating)]
 pub struct RatingBody {
-    /// The mean of the stars, from 1 to 5.
+    /// Average number of stars, from 1 to 5.
     #[schema(example = 4.4)]
     pub mean: Option<f64>,
-    /// How many reviews there are.
+    /// Number of reviews.
     pub(crate) count: u64,
-    /// What events are ranked by: the mean drawn towards everybody's, the more so the fewer reviews there are.
+    /// Ranking score: the average, weighted toward the overall average when there are few reviews.
     #[schema(example = 4.1)]
     pub(crate) score: f64,
-    /// How many have one star, two, and so on.
+    /// Number of reviews with one star, two stars, and so on.
     #[schema(value_type = Vec<u32>)]
     pub(crate) counts: [u32; 5],
 }
@@ -67,33 +67,33 @@ impl RatingBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Review)]
 pub(crate) struct ReviewBody {
-    /// Its number among the event's.
+    /// Number of the review within its event.
     pub(crate) number: u64,
-    /// A first name and an initial.
+    /// The author's first name and last initial.
     #[schema(example = "Ada L.")]
     pub(crate) author: String,
-    /// One to five.
+    /// Number of stars, from 1 to 5.
     pub(crate) stars: u8,
     /// The text of the review.
     pub(crate) text: String,
-    /// When it was written.
+    /// Creation time.
     pub(crate) created_at: String,
-    /// When it was written anew.
+    /// Time of the last edit.
     pub(crate) updated_at: String,
-    /// What the organizer says to it.
+    /// The organizer's reply.
     pub(crate) answer: Option<AnswerBody>,
-    /// Why it is hidden; for support and for its author.
+    /// Reason why the review is hidden. Visible to support and to the author.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) hidden_because: Option<String>,
 }
 
-/// What an organizer says to a review.
+/// An organizer's reply to a review.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ReviewAnswer)]
 pub(crate) struct AnswerBody {
-    /// The text of the answer.
+    /// The text of the reply.
     pub(crate) text: String,
-    /// When it was said.
+    /// Time of the reply.
     pub(crate) at: String,
 }
 
@@ -117,42 +117,42 @@ impl From<Review> for ReviewBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Reviews)]
 pub(crate) struct ReviewsBody {
-    /// All of them together.
+    /// The rating across all reviews of the event.
     rating: RatingBody,
-    /// The reviews, the latest first.
+    /// The reviews, newest first.
     items: Vec<ReviewBody>,
     /// The cursor of the next page.
     next: Option<String>,
 }
 
-/// What somebody thinks.
+/// A review to create or replace.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReviewForm {
-    /// The more the better.
+    /// Number of stars; more is better.
     stars: u8,
-    /// In one's own words; none are needed.
+    /// Optional review text.
     #[serde(default)]
     text: String,
 }
 
-/// Some words.
+/// A reply to a review.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct AnswerForm {
-    /// What the organizer says to it.
+    /// The text of the reply.
     text: String,
 }
 
-/// Why a review is hidden.
+/// A request to hide a review.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct HideForm {
-    /// Kept, and shown to its author.
+    /// The reason, which is stored and shown to the author.
     because: String,
 }
 
-/// A page of an event's reviews as somebody sees them.
+/// Returns a page of an event's reviews and the position of the next page.
 pub(crate) fn page_of(
     app: &App,
     event: EventId,
@@ -169,7 +169,7 @@ pub(crate) fn page_of(
 
 /// List an event's reviews
 ///
-/// The latest first. Support sees hidden ones as well.
+/// Newest first. Support also sees hidden reviews.
 #[utoipa::path(
     operation_id = "list_reviews",
     get, path = routes::EVENT_REVIEWS.path, tag = "reviews",
@@ -191,11 +191,11 @@ async fn list(
     let next = super::extract::List::<()>::new(Vec::new(), next).next;
     let rating = RatingBody::of(&app.replica.catalog_copy().read(), event);
     let body = ReviewsBody { rating, items, next };
-    // What is hidden is not for caches.
+    // Responses that include hidden reviews must not be cached.
     if with_hidden { Ok(axum::Json(body).into_response()) } else { plain(&has, &body) }
 }
 
-/// Read your review of an event
+/// Get your review of an event
 #[utoipa::path(
     get, path = routes::EVENT_REVIEW_OWN.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id")),
@@ -215,7 +215,8 @@ async fn read_own(
 
 /// Review an event
 ///
-/// For who had a ticket to a performance that is over. You have one review of an event; this writes it, or writes it anew.
+/// Requires a ticket for a past performance of the event. You can have one review per event; this creates or
+/// replaces it.
 #[utoipa::path(
     put, path = routes::EVENT_REVIEW_OWN_PUT.path, tag = "reviews", request_body = ReviewForm,
     params(("id" = String, Path, description = "The event's id")),
@@ -234,7 +235,7 @@ async fn put_own(
     Ok(axum::Json(review.into()))
 }
 
-/// Take your review of an event back
+/// Delete your review of an event
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_OWN_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id")),
@@ -249,9 +250,9 @@ async fn delete_own(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Answer a review
+/// Reply to a review
 ///
-/// For the event's organizer, once; another answer takes its place.
+/// For the event's organizer. A review has one reply; a new reply replaces it.
 #[utoipa::path(
     put, path = routes::EVENT_REVIEW_ANSWER_PUT.path, tag = "reviews", request_body = AnswerForm,
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
@@ -269,7 +270,7 @@ async fn put_answer(
     Ok(axum::Json(review.into()))
 }
 
-/// Take an answer back
+/// Delete the reply to a review
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_ANSWER_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
@@ -287,7 +288,7 @@ async fn delete_answer(
 
 /// Hide a review
 ///
-/// For support. It does not count any more; its author reads why.
+/// For support. The review no longer counts toward the rating, and its author sees the reason.
 #[utoipa::path(
     put, path = routes::EVENT_REVIEW_HIDDEN_PUT.path, tag = "reviews", request_body = HideForm,
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
@@ -305,7 +306,7 @@ async fn hide(
     Ok(axum::Json(review.into()))
 }
 
-/// Show a hidden review again
+/// Unhide a review
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_HIDDEN_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
@@ -332,7 +333,8 @@ fn named(Path((event, number)): &Path<(String, String)>) -> Result<(EventId, u64
     Ok((event, number))
 }
 
-/// Words as they are kept: lines may break, and what nobody sees is left out.
+/// Normalizes review text for storage and checks its length. Keeps line breaks and removes invisible
+/// characters.
 pub fn sound(pointer: &str, text: &str) -> Result<String, Problem> {
     let text = visible(text).trim().to_owned();
     if text.chars().count() > TEXT_MAX {

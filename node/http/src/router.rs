@@ -1,4 +1,4 @@
-//! The API's router: every resource's own, and the documentation.
+//! The API router: the routers of all resources, plus the documentation routes.
 
 use axum::{Router, middleware};
 use utoipa_axum::routes;
@@ -13,10 +13,10 @@ use super::{
     timed_messages, venues, wallets, webhook_endpoints, webhooks,
 };
 
-/// The API and its documentation.
+/// Builds the router for the API and its documentation.
 ///
 /// # Errors
-/// When the documentation cannot be written, which a test would notice.
+/// If the OpenAPI document cannot be generated, which is a bug that tests would catch.
 pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
     let (api, documented) = api(app).split();
     let mut document = openapi::base();
@@ -40,7 +40,7 @@ pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
     Ok(api.merge(documentation.merge(files).split().0))
 }
 
-/// The API: one `router()` per resource.
+/// Merges the `router()` of every resource.
 fn api(app: &App) -> Routes {
     Routes::new(app)
         .api(&routes::HEALTH, routes!(health))
@@ -79,9 +79,9 @@ fn api(app: &App) -> Routes {
         .merge(payments::router(app))
 }
 
-/// Whether the node answers
+/// Check that the node is running
 ///
-/// For load balancers and scripts that wait for the node.
+/// For load balancers and for scripts that wait for the node to start.
 #[utoipa::path(get, path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "It does")))]
 async fn health() -> axum::http::StatusCode {
     axum::http::StatusCode::NO_CONTENT

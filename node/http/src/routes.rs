@@ -1,8 +1,8 @@
-//! Every route, in one place: a line for each says all that is decided before its handler runs.
+//! The route table. Each line lists everything that is decided before the route's handler runs.
 //!
-//! The columns are method and path; whose home answers ([`Decider`]); who may use it ([`Who`]); how often it may be tried
-//! ([`Rate`]); how large a body may be ([`Body`]); and the name that its handler is put behind. `docs/routes.md` is written
-//! from this table.
+//! The columns are the method, the path, the node that handles the request ([`Decider`]), the required
+//! authorization ([`Who`]), the rate limit ([`Rate`]), the body size limit ([`Body`]), and the name under
+//! which the handler is registered. `docs/routes.md` is generated from this table.
 
 use axum::http::Method;
 use axum::routing::MethodFilter;
@@ -24,13 +24,13 @@ macro_rules! routes {
             };
         )*
 
-        /// All of them.
+        /// Every route, in table order.
         pub static ALL: &[&Route] = &[$(&$name),*];
     };
 }
 
 routes! {
-    // What the node says of itself.
+    // Node information and documentation.
     GET    "/openapi.json"                                   Anywhere      Anyone    Usual Small => OPENAPI;
     GET    "/docs"                                           Anywhere      Anyone    Usual Small => DOCS;
     GET    "/docs/style.css"                                 Anywhere      Anyone    Usual Small => DOCS_STYLE;
@@ -144,7 +144,7 @@ routes! {
     GET    "/v1/accounts/me/bookings"                        FullNode      SignedIn  Usual Small => MY_BOOKINGS;
     GET    "/v1/accounts/me/tickets"                         FullNode      SignedIn  Usual Small => MY_TICKETS;
 
-    // What organizers' own programs hear of their sales.
+    // Webhook endpoints of organizers.
     GET    "/v1/webhook-endpoints"                            Session       Organizer Usual Small => WEBHOOK_ENDPOINTS;
     POST   "/v1/webhook-endpoints"                            Session       Organizer Usual Small => WEBHOOK_ENDPOINTS_POST;
     GET    "/v1/webhook-endpoints/{id}"                       Session       Organizer Usual Small => WEBHOOK_ENDPOINT;
@@ -219,7 +219,7 @@ routes! {
     GET    "/v1/halls/{id}/seat-map"                         Copy          Anyone    Usual Small => HALL_SEAT_MAP;
     PUT    "/v1/halls/{id}/seat-map"                         Id            Organizer Usual Large => HALL_SEAT_MAP_PUT;
 
-    // Pictures. An upload is decoded where it arrives.
+    // Images. An upload is decoded on the node that receives it.
     GET    "/pictures/{hash}/{file}"                         Anywhere      Anyone    Usual Small => PICTURE;
     GET    "/v1/events/{id}/pictures"                        Events        Organizer Usual Small => EVENT_PICTURES;
     POST   "/v1/events/{id}/pictures"                        Anywhere      Organizer Usual Photo => EVENT_PICTURES_POST;
@@ -234,7 +234,7 @@ routes! {
     PATCH  "/v1/venues/{id}/pictures/{hash}"                 Id            Organizer Usual Small => VENUE_PICTURE_PATCH;
     DELETE "/v1/venues/{id}/pictures/{hash}"                 Id            Organizer Usual Small => VENUE_PICTURE_DELETE;
 
-    // How sales went.
+    // Sales analytics.
     GET    "/v1/analytics"                                   Anywhere      Organizer Usual Small => ANALYTICS;
 
     // Performances and their seats.
@@ -287,7 +287,7 @@ routes! {
     DELETE "/v1/tickets/{id}/transfer"                       Id            Holder    Usual Small => TICKET_TRANSFER_DELETE;
     POST   "/v1/tickets/{id}/acceptance"                     Id            Holder    Usual Small => TICKET_ACCEPTANCE;
 
-    // Help.
+    // Support.
     GET    "/v1/support"                                     Anywhere      SignedIn  Usual Small => SUPPORT;
     POST   "/v1/support"                                     Anywhere      Anyone    Usual Small => SUPPORT_POST;
     GET    "/v1/support/waiting"                             Anywhere      SignedIn  Usual Small => SUPPORT_WAITING;
@@ -370,7 +370,7 @@ routes! {
     GET    "/organizer/orders/{id}/buyer"                    Id            Organizer Usual Small => ORGANIZER_ORDER_BUYER;
     POST   "/organizer/orders/{id}/buyer"                    Id            Organizer Usual Small => ORGANIZER_ORDER_BUYER_POST;
 
-    // Pages that are somebody's own.
+    // Personal pages.
     GET    "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT;
     POST   "/checkout/{id}"                                  Id            Holder    Usual Small => PAGE_CHECKOUT_POST;
     POST   "/checkout/{id}/extension"                        Id            Holder    Usual Small => PAGE_EXTENSION;
@@ -432,7 +432,7 @@ routes! {
     GET    "/operator/cluster"                               Anywhere      Operator  Usual Small => PAGE_CLUSTER;
     GET    "/session"                                        Anywhere      Anyone    Usual Small => PAGE_SESSION;
 
-    // Pages for everybody.
+    // Public pages.
     GET    "/assets/{hash}/{*name}"                          Anywhere      Anyone    Usual Small => ASSET;
     GET    "/switch-worker.js"                               Anywhere      Anyone    Usual Small => SWITCH_WORKER;
     GET    "/door"                                           Anywhere      Anyone    Usual Small => PAGE_DOOR;
@@ -472,7 +472,7 @@ routes! {
     GET    "/robots.txt"                                     Anywhere      Anyone    Usual Small => ROBOTS;
 }
 
-/// What the addresses of pages begin with that are somebody's own: no cache keeps them, no search engine shows them.
+/// Path prefixes of personal pages, which must be neither cached nor indexed by search engines.
 pub const PAGES_PERSONAL: [&str; 11] = [
     "/account",
     "/bookings",
@@ -486,5 +486,6 @@ pub const PAGES_PERSONAL: [&str; 11] = [
     "/support",
     "/tickets",
 ];
-/// The same of what anybody may see, but nobody searches for: an event's page stands for all its performances.
+/// Path prefixes that are public but not indexed. An event's page represents all its performances in search
+/// engines.
 pub const PAGES_UNLISTED: [&str; 3] = ["/performances", "/styleguide", "/v1"];

@@ -1,4 +1,5 @@
-//! What a customer wants to hold, as they write it; and what was refused of it, in the ids that they used.
+//! Seat selections in requests: converts seat ids for the ledger, and converts the ledger's errors back to
+//! ids.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,31 +18,31 @@ use super::App;
 use super::kinds;
 use super::problem::Problem;
 
-/// So many places are asked for without a look at how many one hold can have.
+/// Selections up to this size skip the early check of the seats-per-hold limit.
 const FEW_PLACES: u64 = 10;
 
-/// What to hold: exactly one of the three.
+/// The seats to hold. Specify exactly one of the three fields.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = Selection)]
 pub(crate) struct SelectionBody {
-    /// These seats, all or none.
+    /// Specific seats, all or none.
     #[schema(value_type = Option<Vec<SeatWishSchema>>)]
     pub(crate) seats: Option<Vec<SeatWish>>,
-    /// The best seats side by side.
+    /// The best available adjacent seats.
     pub(crate) best_available: Option<BestWish>,
-    /// Places in general-admission areas.
+    /// General-admission tickets.
     pub(crate) areas: Option<Vec<AreaPlaces>>,
 }
 
-/// A seat: its id alone, or with a concession.
+/// A seat id, optionally with a concession.
 #[derive(Debug)]
 pub(crate) struct SeatWish {
     id: String,
     concession: Option<String>,
 }
 
-/// A seat: its id alone, or with a concession.
+/// A seat id, optionally with a concession.
 #[derive(Deserialize, ToSchema)]
 #[serde(untagged)]
 #[schema(as = SeatWish)]
@@ -50,7 +51,7 @@ pub(crate) enum SeatWishSchema {
     /// The seat's id, at the price of the performance's first concession.
     #[schema(example = "k7m2-118")]
     Id(String),
-    /// A seat for a concession.
+    /// A seat with a concession.
     WithConcession {
         /// The seat's id.
         id: String,
@@ -59,39 +60,39 @@ pub(crate) enum SeatWishSchema {
     },
 }
 
-/// The best seats side by side.
+/// A request for the best available adjacent seats.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BestWish {
-    /// How many places.
+    /// Number of seats.
     #[schema(minimum = 1, example = 2)]
     quantity: u64,
     /// Only in this section, by name or key.
     section: Option<String>,
-    /// Only of this price category, by key.
+    /// Only in this price category, by key.
     price_category: Option<String>,
-    /// Whether one of the seats must be a wheelchair place.
+    /// Whether one of the seats must be a wheelchair space.
     #[serde(default)]
     accessible: bool,
-    /// A concession's key for each seat; the first of the performance's concessions if it is left out.
+    /// One concession key per seat. Defaults to the performance's first concession.
     concessions: Option<Vec<String>>,
 }
 
-/// Places in a general-admission area.
+/// Tickets for a general-admission area.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AreaPlaces {
     /// The area's id.
     #[schema(example = "k7m2-a0")]
     area: String,
-    /// How many places.
+    /// Number of tickets.
     #[schema(minimum = 1, example = 2)]
     quantity: u64,
-    /// The concession's key; the first of the performance's concessions if it is left out.
+    /// The concession's key. Defaults to the performance's first concession.
     concession: Option<String>,
 }
 
-/// A performance, and the map by which its seats are named.
+/// A performance with its seat map, for converting between seat ids and ledger indexes.
 pub(crate) struct Shop {
     pub(crate) performance: Arc<Performance>,
     pub(crate) map: Arc<HallMap>,
@@ -130,12 +131,13 @@ impl<'de> Visitor<'de> for SeatWishVisitor {
 }
 
 impl Shop {
-    /// Where the seats of a performance are sold.
+    /// Loads a published performance and its seat map.
     pub(crate) fn open(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
         Self::of(app, app.selling.performance(performance))
     }
 
-    /// The same for what was sold, which is admitted and printed even if this copy of the catalog has not heard of the publication.
+    /// Like `open`, but also finds drafts. Sold tickets must scan and print even if the local catalog has not
+    /// received the publication yet.
     pub(crate) fn of_sold(app: &App, performance: PerformanceId) -> Result<Self, Problem> {
         let performance = app.replica.catalog_copy().read().performance_or_draft(performance).cloned();
         Self::of(app, performance)
@@ -147,7 +149,7 @@ impl Shop {
         Ok(Self { performance, map, selling: app.selling.clone() })
     }
 
-    /// What the ledger is asked for. Sizes are checked before anything is made of them.
+    /// Converts the request into a ledger selection. Quantities are checked before anything is allocated.
     pub(crate) fn selection(&self, body: &SelectionBody) -> Result<Selection, Problem> {
         match (&body.seats, &body.best_available, &body.areas) {
             (Some(seats), None, None) => self.seats(seats),
@@ -177,7 +179,7 @@ impl Shop {
         self.check_quantity(wish.quantity, "/best_available/quantity")?;
         let pointer = |member: &str| format!("/best_available/{member}");
         let concessions = match &wish.concessions {
-            // The quantity is at most that of one hold.
+            // The quantity was checked against the seats-per-hold limit above.
             None => vec![0; wish.quantity as usize],
             Some(keys) if keys.len() as u64 != wish.quantity => {
                 let words = "name one concession for each seat, or none at all";
@@ -227,7 +229,7 @@ impl Shop {
             Ok(AreaWish {
                 area,
                 concession: self.concession(concession, || format!("/areas/{at}/concession"))?,
-                // At most that of one hold.
+                // Fits, because it was checked against the seats-per-hold limit.
                 quantity: wish.quantity as u16,
             })
         });
@@ -238,7 +240,7 @@ impl Shop {
         if quantity == 0 {
             return Err(Problem::new(kinds::EMPTY_SELECTION).error(pointer, "at least one"));
         }
-        // The ledger decides; a few places are not worth looking up how many it allows.
+        // The ledger enforces the limit anyway, so skip the lookup for small selections.
         if quantity <= FEW_PLACES {
             return Ok(());
         }
@@ -261,7 +263,7 @@ impl Shop {
         })
     }
 
-    /// The problem that a refusal is, with seats and areas by their ids.
+    /// Converts a ledger error into a problem, with seat and area indexes replaced by their ids.
     pub(crate) fn problem(&self, not_done: NotDone) -> Problem {
         let tag = self.map.tag();
         let refusal = match not_done {

@@ -1,4 +1,4 @@
-//! The listener: accepts connections, speaks HTTP/1.1 and HTTP/2 on them, and stops without dropping what is in flight.
+//! The HTTP listener: accepts connections, serves HTTP/1.1 and HTTP/2, and shuts down gracefully.
 
 use std::io::{self, Write};
 use std::net::{IpAddr, SocketAddr};
@@ -20,13 +20,14 @@ use tokio_util::sync::CancellationToken;
 use super::front::{self, Answers, Peer};
 use super::group_servers::{GroupServer, GroupServers};
 
-/// How long the TLS handshake may take.
+/// Timeout for the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The most requests at once on one HTTP/2 connection.
+/// Maximum number of concurrent requests on one HTTP/2 connection.
 const STREAMS_MAX: u32 = 200;
 
-/// Serves until the app's `stopping` is cancelled; resolves when every request in flight has been answered, or
-/// `limits.shutdown_timeout` later. At most `limits.connections` are open; more wait in the system's backlog.
+/// Serves until the app's `stopping` token is cancelled. Then returns when all requests in flight have
+/// finished, or after `limits.shutdown_timeout`. At most `limits.connections` connections are open; further
+/// ones wait in the listen backlog.
 pub async fn serve(
     listener: TcpListener,
     tls: Option<Arc<rustls::ServerConfig>>,
@@ -68,18 +69,18 @@ pub async fn serve(
     }
 }
 
-/// Ends a connection at once. Who speaks plain HTTP is told why, if they listen; a handshake to tell others would cost what is to be
-/// saved.
+/// Closes a connection immediately. A plain HTTP client gets a best-effort 429. A TLS client gets nothing,
+/// because the handshake would cost the resources that the limit protects.
 fn refuse(stream: TcpStream, is_tls: bool) {
     const ANSWER: &[u8] = b"HTTP/1.1 429 Too Many Requests\r\ncontent-type: text/plain\r\nretry-after: 5\r\n\
         connection: close\r\n\r\nYour network has too many connections open. Close some, or wait until they end.\n";
     if !is_tls && let Ok(mut stream) = stream.into_std() {
-        // It does not block, and its buffer is empty.
+        // The socket is non-blocking and its send buffer is empty.
         _ = stream.write(ANSWER);
     }
 }
 
-/// The next connection; none when the node stops.
+/// Accepts the next connection. Returns `None` on shutdown.
 async fn accept(
     listener: &TcpListener,
     stopping: &CancellationToken,
@@ -94,8 +95,8 @@ async fn accept(
         match accepted {
             Ok(accepted) => return Some(accepted),
             Err(error) => {
-                // A client that is gone already is no news. Without file descriptors there is nothing to do but to
-                // wait until connections end.
+                // A client that has already disconnected is not worth logging. If file descriptors ran out,
+                // the only remedy is to wait for connections to close.
                 if !matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::ConnectionReset)
                 {
                     tracing::warn!(%error, "cannot accept a connection");
@@ -116,7 +117,7 @@ async fn connection<S>(
 ) where
     S: Answers,
 {
-    // Without it small answers wait for the client's acknowledgement of the one before.
+    // Otherwise Nagle's algorithm delays a small response until the previous one is acknowledged.
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
@@ -130,7 +131,7 @@ async fn connection<S>(
     }
 }
 
-/// Answers the requests of one connection until it ends.
+/// Serves the requests of one connection until it closes.
 async fn exchange<I, S>(
     stream: I,
     peer: IpAddr,
@@ -160,7 +161,7 @@ async fn exchange<I, S>(
         .keep_alive_interval(head_timeout)
         .keep_alive_timeout(head_timeout);
     let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), handler));
-    // Until it has read enough to tell HTTP/1.1 from HTTP/2, hyper has no deadline of its own.
+    // hyper has no timeout until it has read enough to distinguish HTTP/1.1 from HTTP/2.
     let mut silence = std::pin::pin!(tokio::time::sleep(head_timeout));
     let (mut is_silent, mut is_stopping) = (true, false);
     let ended = loop {
@@ -179,7 +180,7 @@ async fn exchange<I, S>(
         }
     };
     if let Err(error) = ended {
-        // Clients vanish in many ways; none of them is ours to repair.
+        // Clients disconnect in many ways, and none of them is a server fault.
         tracing::debug!(%error, "a connection broke");
     }
 }

@@ -1,4 +1,4 @@
-//! Sessions: sign in, go on, sign out.
+//! Session routes: sign-in, token refresh and sign-out.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -27,7 +27,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::SESSION, routes!(end))
 }
 
-/// Who signs in.
+/// Sign-in credentials.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SignIn {
@@ -38,11 +38,11 @@ struct SignIn {
     password: Password,
 }
 
-/// What continues a session.
+/// A request to refresh a session's tokens.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Refresh {
-    /// The refresh token of the last answer, from signing in or from here.
+    /// The refresh token from the last sign-in or refresh.
     refresh_token: String,
 }
 
@@ -50,34 +50,34 @@ struct Refresh {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Session)]
 struct SessionBody {
-    /// Proves who asks: send it as `Authorization: Bearer ...`.
+    /// Authenticates requests. Send it as `Authorization: Bearer ...`.
     access_token: String,
-    /// Good for one exchange against new tokens. Keep it as safe as a password.
+    /// Can be exchanged once for new tokens. Protect it like a password.
     refresh_token: String,
-    /// When the access token expires.
+    /// Expiry time of the access token.
     #[schema(example = "2026-12-05T19:30:00Z")]
     expires_at: String,
     #[schema(example = "acc_01hqj8p6q80000040000000080")]
     account_id: String,
 }
 
-/// A stay: begins with a sign-in, ends with a sign-out or some time after the last visit.
+/// A session. It begins at sign-in and ends at sign-out or after a period of inactivity.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OpenSession)]
 pub(crate) struct StayBody {
-    /// Its id.
+    /// Unique id of the session.
     #[schema(example = "ses_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
     id: String,
-    /// Whether it is the one that asks.
+    /// Whether this is the caller's current session.
     is_current: bool,
-    /// What it was begun with, as that named itself; empty if it did not.
+    /// The `User-Agent` of the sign-in; empty if none was sent.
     #[schema(example = "curl/8.5.0")]
     user_agent: String,
-    /// When it began.
+    /// Time of the sign-in.
     begun_at: String,
-    /// When it was continued last.
+    /// Time of the last refresh.
     continued_at: String,
-    /// When it ends unless it is continued.
+    /// Time at which the session expires unless it is refreshed.
     ends_at: String,
 }
 
@@ -94,21 +94,21 @@ impl StayBody {
     }
 }
 
-/// Your sessions
+/// Your active sessions.
 #[derive(Debug, Serialize, ToSchema)]
 struct Stays {
-    /// Those that go on, at most 20, the one that was used last first.
+    /// Up to 20 sessions, most recently used first.
     items: Vec<StayBody>,
 }
 
-/// What a program says that it is.
+/// Returns the request's `User-Agent`.
 pub fn agent(headers: &HeaderMap) -> UserAgent {
     headers.get(header::USER_AGENT).map(|said| UserAgent::new(said.as_bytes())).unwrap_or_default()
 }
 
 /// List your sessions
 ///
-/// Where you are signed in.
+/// Lists the devices on which you are signed in.
 #[utoipa::path(
     operation_id = "list_sessions",
     get, path = routes::SESSIONS.path, tag = "accounts",
@@ -122,7 +122,7 @@ async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<Stays
 
 /// End one of your sessions
 ///
-/// Signs out there. It is no mistake if it has ended already.
+/// Signs out that device. Succeeds even if the session has already ended.
 #[utoipa::path(
     delete, path = routes::SESSION.path, tag = "accounts",
     params(("id" = String, Path, description = "The session")),
@@ -137,8 +137,9 @@ async fn end(State(app): State<App>, Path(id): Path<String>, caller: Caller) -> 
 
 /// Sign in
 ///
-/// Begins a session. An account has at most 20; another one ends the one that was used least recently. The account's address is told of a
-/// device that it has not signed in with before: one without the cookie that comes with the answer, or a program of another name or network.
+/// Starts a session. An account can have 20 sessions; a further one ends the least recently used. A sign-in
+/// from a new device triggers an e-mail to the account. A device is new if it lacks the cookie set by this
+/// response or, for API clients, if its user agent or network is new.
 #[utoipa::path(
     post, path = routes::SESSIONS_POST.path, tag = "accounts",
     request_body = SignIn,
@@ -168,21 +169,22 @@ async fn sign_in(
     Ok((StatusCode::CREATED, [location], cookie, axum::Json(wire(signed_in))).into_response())
 }
 
-/// The forms under which the account of somebody who signs in may be kept, and the one that their attempts are counted by.
+/// Returns the spellings under which the e-mail address may be stored, and the normalized form used for rate
+/// limiting.
 ///
 /// # Errors
-/// `credentials-wrong` when it is no address.
+/// `credentials-wrong` if it is not an e-mail address.
 pub fn sign_in_forms(email: &str) -> Result<(Vec<EmailAddress>, String), Problem> {
     let wrong = |_no_address| Problem::new(kinds::CREDENTIALS_WRONG);
-    // Whichever form is typed, it is one account that is tried.
+    // All spellings count against the same account's limit.
     let folded = email.parse::<EmailAddress>().map_err(wrong)?.folded();
     Ok((EmailAddress::known_as(email).map_err(wrong)?, folded))
 }
 
-/// Continue a session
+/// Refresh a session
 ///
-/// Exchanges the refresh token against new tokens. If the answer is lost, the exchange can be repeated for half a minute;
-/// after that a token that was exchanged already ends its session, since somebody else must have a copy of it.
+/// Exchanges the refresh token for new tokens. If the response is lost, you can repeat the request within 30
+/// seconds. After that, reusing the token ends the session, because it indicates that the token was stolen.
 #[utoipa::path(
     post, path = routes::SESSION_REFRESH.path, tag = "accounts",
     request_body = Refresh,
@@ -200,7 +202,7 @@ async fn refresh(
 
 /// Sign out
 ///
-/// Ends the session of the access token; its tokens are not accepted any more.
+/// Ends the current session. Its tokens are no longer accepted.
 #[utoipa::path(
     delete, path = routes::SESSION_CURRENT.path, tag = "accounts",
     responses((status = 204, description = "It has ended")),
@@ -213,7 +215,7 @@ async fn sign_out(State(app): State<App>, caller: Caller) -> Result<StatusCode, 
 
 /// Sign out everywhere
 ///
-/// Ends all of your sessions, this one too.
+/// Ends all your sessions, including the current one.
 #[utoipa::path(
     delete, path = routes::SESSIONS_DELETE.path, tag = "accounts",
     responses((status = 204, description = "All have ended")),

@@ -1,7 +1,7 @@
-//! Answers that are the same for everyone, so that caches in between may keep them for a moment.
+//! Public responses that shared caches may store briefly.
 //!
-//! An answer has a tag and is written once: lists of the catalog are kept encoded while the catalog does not change,
-//! for a few seconds, since what is next depends on the time.
+//! Each response has an `ETag`. Encoded catalog lists are also cached here until the catalog changes, but
+//! only for a few seconds, because the next performance depends on the current time.
 
 use axum::http::{HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
@@ -13,30 +13,30 @@ use super::App;
 use super::extract::{ETag, IfNoneMatch};
 use super::problem::Problem;
 
-/// How many bytes of lists are kept.
+/// Maximum total size of the cached lists.
 const KEPT_BYTES_MAX: u64 = 32 << 20;
-/// For so long a list is the same as long as the catalog is.
+/// Maximum time that a list is cached while the catalog is unchanged.
 const LIST_SAME_MS: u64 = 5_000;
 
-/// A moment during which nobody notices, and half a minute during which a cache may answer while it asks.
+/// Fresh for five seconds; a cache may then serve it for 30 more seconds while it revalidates.
 pub(crate) const FOR_A_MOMENT: HeaderValue =
     HeaderValue::from_static("public, max-age=5, stale-while-revalidate=30");
 
-/// An answer about a thing that has versions.
+/// Builds a cacheable response for a versioned resource.
 pub(crate) fn entity<T: Serialize>(has: &IfNoneMatch, version: u64, body: &T) -> Result<Response, Problem> {
     let bytes = encoded(body)?;
     let tag = ETag::of_version(version, &bytes);
     Ok(shared(has, &tag, bytes))
 }
 
-/// An answer without a version.
+/// Builds a cacheable response for unversioned data.
 pub(crate) fn plain<T: Serialize>(has: &IfNoneMatch, body: &T) -> Result<Response, Problem> {
     let bytes = encoded(body)?;
     let tag = ETag::of(&[&bytes]);
     Ok(shared(has, &tag, bytes))
 }
 
-/// The lists that were asked for, by address, generation of the catalog and time.
+/// Cache of encoded lists, keyed by URL, catalog generation and time slot.
 #[derive(Clone)]
 pub(crate) struct Lists(Cache<(String, u64, u64), (ETag, Bytes)>);
 
@@ -48,7 +48,7 @@ impl Lists {
         Self(Cache::builder().weigher(weigh).max_capacity(KEPT_BYTES_MAX).build())
     }
 
-    /// The list at this address; made if it is not known.
+    /// Returns the cached list for this URL, calling `make` on a miss.
     pub(crate) fn answer<T: Serialize>(
         &self,
         app: &App,
@@ -70,7 +70,8 @@ impl Lists {
 }
 
 impl Lists {
-    /// The same of what is made beside: `generation` grows when the answer may be another one.
+    /// Like `answer`, for a list that is built asynchronously. `generation` must increase whenever the result
+    /// may change.
     pub(crate) async fn answer_by<T: Serialize>(
         &self,
         app: &App,
@@ -91,7 +92,7 @@ impl Lists {
     }
 }
 
-/// An answer for nobody but who asks.
+/// Builds a private response that must not be cached.
 pub(crate) fn encoded_private<T: Serialize>(body: &T) -> Result<Response, Problem> {
     let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "private, no-store")];
     Ok((headers, encoded(body)?).into_response())

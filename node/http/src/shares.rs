@@ -1,4 +1,4 @@
-//! How much of something a network has at the same time: connections, live seat maps.
+//! Per-network concurrency limits for connections and live seat streams.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -9,20 +9,20 @@ use parking_lot::Mutex;
 
 use super::limits::Network;
 
-/// At most a quarter of all is one network's, but so few are nobody's excess.
+/// Floor for the cap of a quarter of the total: this many is never excessive.
 const FEW: u32 = 8;
-/// A /48 of IPv6, which one customer may have all of, gets so many times what a /64 of it gets.
+/// An IPv6 /48, which one customer may own entirely, gets this many times the limit of a /64.
 const SITE: u32 = 4;
 
-/// What all networks have. It knows those only that have something.
+/// Slots in use, per network. Networks without any are not stored.
 #[derive(Debug)]
 pub(crate) struct Shares {
     max: u32,
-    // By network, and by the /48 around it.
+    // Keyed by network; the flag marks the entry for an enclosing /48.
     taken: Mutex<HashMap<(Network, bool), u32>>,
 }
 
-/// One of what a network has, until it is dropped.
+/// One slot of a network, released on drop.
 #[derive(Debug)]
 pub(crate) struct Share {
     shares: Arc<Shares>,
@@ -30,17 +30,18 @@ pub(crate) struct Share {
 }
 
 impl Shares {
-    /// Nothing is taken. A network may have `each` of them, and never more than a quarter of `all`.
+    /// Creates the limiter. A network gets `each` slots, capped at a quarter of `all` (but the cap is at
+    /// least `FEW`).
     pub(crate) fn new(each: u32, all: u32) -> Arc<Self> {
         Arc::new(Self { max: each.min((all / 4).max(FEW)), taken: Mutex::default() })
     }
 
-    /// How many a network may have.
+    /// Returns the limit per network.
     pub(crate) const fn max(&self) -> u32 {
         self.max
     }
 
-    /// Takes one for who is at this address; none if their network has as many as it may.
+    /// Takes a slot for this IP address. Returns `None` if its network is at the limit.
     pub(crate) fn take(self: &Arc<Self>, address: IpAddr) -> Option<Share> {
         let network = Network::of(address);
         let mut taken = self.taken.lock();
@@ -55,7 +56,7 @@ impl Shares {
     }
 }
 
-/// Under what a network counts.
+/// Returns the keys that a network counts against: its own and, for IPv6, its /48.
 fn keys(network: Network) -> impl Iterator<Item = (Network, bool)> {
     let site = network.site().map(|(first, _last)| (first, true));
     std::iter::once((network, false)).chain(site)

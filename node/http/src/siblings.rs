@@ -1,11 +1,10 @@
-//! The other nodes of the cluster, as browsers know them.
+//! Cross-origin access between the nodes of a cluster (*siblings*).
 //!
-//! A page goes on working when its node dies: its scripts then ask the next node, from the origin of the dead one. So the
-//! pages of a node may connect to its siblings (their content security policy says so), and a node answers what the pages
-//! of its siblings ask (cross-origin resource sharing), with the browser's cookies if it has any for this host. Nobody
-//! else's pages may.
+//! A page keeps working when its node fails: its scripts then call the next node, from the failed node's
+//! origin. A node's content security policy therefore allows connections to its siblings, and every node
+//! accepts CORS requests with credentials from its siblings' origins. No other origin is allowed.
 //!
-//! Which these are changes with the cluster, seldom: it is worked out anew when the cluster's list is another one.
+//! The origins change rarely, so they are cached and recomputed when the cluster's node list changes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,62 +15,64 @@ use marquee_cluster::geo::{Candidate, Geo, Nodes};
 use marquee_payments::{FormSources, PaymentForm};
 use parking_lot::RwLock;
 
-/// How many siblings a page may connect to: the nearest, since the policy is sent with every page.
+/// Maximum number of siblings, nearest first, in the content security policy. The policy is sent with every
+/// page.
 const CONNECT_MAX: usize = 16;
 
-/// What scripts of a sibling's page may send, and read of the answer.
+/// Request headers that a sibling's page may send.
 const SENT_HEADERS: HeaderValue = HeaderValue::from_static(
     "content-type, idempotency-key, if-match, prefer, x-csrf-token, x-hold-token, x-order-token, x-ticket-token",
 );
 const METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PUT, PATCH, DELETE");
 const READ_HEADERS: HeaderValue = HeaderValue::from_static("etag, location, retry-after, x-request-id");
-/// For how long a browser need not ask again.
+/// How long a browser may cache a preflight response.
 const PREFLIGHT_SECONDS: HeaderValue = HeaderValue::from_static("600");
 
-/// The other nodes of the cluster, as browsers know them.
+/// The origins of the other nodes, and the content security policy that allows them.
 pub struct Siblings {
-    /// The sources of style that pages have.
+    /// The `style-src` sources of the pages.
     styles: &'static str,
     known: RwLock<Known>,
 }
 
 #[derive(Default, Clone)]
 struct Known {
-    /// The list that the rest was made of.
+    /// The node list from which the other fields were computed.
     all: Option<Nodes>,
     origins: Arc<BTreeSet<String>>,
     policy: Option<HeaderValue>,
 }
 
 impl Siblings {
-    /// `styles` are the sources of style that a page's policy allows, as the policy writes them.
+    /// Creates an empty cache. `styles` lists the allowed `style-src` sources, in policy syntax.
     #[must_use]
     pub fn new(styles: &'static str) -> Self {
         Self { styles, known: RwLock::default() }
     }
 
-    /// The policy of pages: everything comes from this node, nothing is inline but our sheets, nobody frames us, and
-    /// scripts may ask this node and its siblings.
+    /// Returns the content security policy for pages. Resources must come from this node, the only inline
+    /// content is the built-in style sheets, framing is forbidden, and scripts may connect to this node and
+    /// its siblings.
     pub(crate) fn page_policy(&self, geo: &Geo) -> Option<HeaderValue> {
         self.known(geo).policy
     }
 
-    /// The same for a page that shows a gateway's form.
+    /// Returns the page policy extended for a payment gateway's form.
     pub fn payment_policy(&self, geo: &Geo, form: &PaymentForm) -> Option<HeaderValue> {
         let policy = self.page_policy(geo)?;
         let FormSources { scripts, frames, connections } = &form.sources;
-        // The last directive of the policy says where scripts may connect to.
+        // The policy ends with `connect-src`, so appending extends that directive.
         let policy = [policy.to_str().ok()?, connections].join(" ");
         HeaderValue::try_from(format!("{policy}; script-src 'self' {scripts}; frame-src {frames}")).ok()
     }
 
-    /// The origin of the page that asks, if it is a sibling's.
+    /// Returns the request's `Origin` if it belongs to a sibling.
     pub(crate) fn origin(&self, geo: &Geo, headers: &HeaderMap) -> Option<HeaderValue> {
         let origin = headers.get(header::ORIGIN)?;
         self.known(geo).origins.contains(origin.to_str().ok()?).then(|| origin.clone())
     }
 
-    /// Whether there are any.
+    /// Returns whether this node has any siblings.
     pub fn exist(&self, geo: &Geo) -> bool {
         !self.known(geo).origins.is_empty()
     }
@@ -91,7 +92,7 @@ impl Siblings {
 impl Known {
     fn new(geo: &Geo, all: Nodes, styles: &str) -> Self {
         let own = geo.own();
-        // A node that is down just now may be up when a page needs it, so health does not matter here.
+        // Ignore health: a node that is down now may be up when a page needs it.
         let is_own = |url: &str| all.iter().any(|node| node.node == own && node.url == url);
         let others = all.iter().filter(|node| node.node != own && !is_own(&node.url));
         let others: Vec<Arc<Candidate>> =
@@ -109,14 +110,14 @@ impl Known {
     }
 }
 
-/// An address as browsers write it in `Origin`: in lower case, without the port that its scheme implies.
+/// Normalizes a URL as browsers do for `Origin`: lowercase, and without the default port.
 fn origin(url: &str) -> String {
     let url = url.to_ascii_lowercase();
     let usual_port = if url.starts_with("https://") { ":443" } else { ":80" };
     url.strip_suffix(usual_port).unwrap_or(&url).to_owned()
 }
 
-/// The answer to a browser that asks whether a sibling's page may ask; none if that is not the question.
+/// Returns the response to a CORS preflight request, or `None` if the request is not one.
 pub(crate) fn preflight(method: &Method, headers: &HeaderMap) -> Option<Response> {
     let asks = method == Method::OPTIONS && headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
     asks.then(|| {
@@ -129,7 +130,7 @@ pub(crate) fn preflight(method: &Method, headers: &HeaderMap) -> Option<Response
     })
 }
 
-/// Lets the sibling's page read the answer.
+/// Adds the CORS headers that let a sibling's page read the response.
 pub(crate) fn allow(headers: &mut HeaderMap, origin: HeaderValue) {
     headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));

@@ -1,8 +1,9 @@
-//! How old what this node knows is, when it is cut off from where things are decided.
+//! Reports how stale this node's data is when it cannot reach other groups' leaders.
 //!
-//! Lists and details are answered from this node's copy, which the feed keeps current within a moment. When the homes of
-//! others have not been heard for longer than that, the answers say so: programs read `Age` (RFC 9111) and `Warning`,
-//! people a banner. A request that is answered from a replica since nobody is home says the same.
+//! Catalog reads are served from the local copy, which the change feed normally keeps current. If a leader's
+//! feed has been silent for too long, responses are marked: API clients get `Age` (RFC 9111) and `Warning`
+//! headers, and pages show a banner. A read that is served from a replica because no leader is reachable is
+//! marked in the same way.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,14 +19,14 @@ use tokio::time::Instant;
 use super::routing::{self, Decider};
 use super::{App, dispatch};
 
-/// News that are no older are current.
+/// Data up to this age counts as current.
 const CURRENT: Duration = Duration::from_secs(5);
-/// A request waits so long for a home before it is answered without.
+/// How long a read waits for a leader before it falls back to a replica.
 const WAITED: Duration = Duration::from_secs(2);
-/// How often it is looked at.
+/// How long a computed age is cached.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The age of the oldest news, looked at now and then.
+/// The cached age of the stalest change feed.
 pub struct Staleness {
     since: Instant,
     seen: Mutex<Option<(Instant, Duration)>>,
@@ -38,14 +39,15 @@ impl Default for Staleness {
 }
 
 impl Staleness {
-    /// How long the node has run.
+    /// Returns the node's uptime.
     #[must_use]
     pub fn since_start(&self) -> Duration {
         self.since.elapsed()
     }
 
     fn oldest(&self, look: impl FnOnce() -> Duration) -> Duration {
-        // Not locked while it is looked: that reads the catalog, and a reader of the catalog may be asking here.
+        // Do not hold the lock during `look`. It reads the catalog, and a catalog reader may be calling this
+        // function.
         let seen = *self.seen.lock();
         match seen {
             Some((at, age)) if at.elapsed() < LOOK => age,
@@ -58,7 +60,7 @@ impl Staleness {
     }
 }
 
-/// For how long this node has known nothing newer; none when it is current.
+/// Returns the age of this node's data, or `None` if it is current.
 pub fn behind(app: &App) -> Option<Duration> {
     let oldest = app.staleness.oldest(|| oldest_news(app));
     if dispatch::is_stale() {
@@ -67,7 +69,7 @@ pub fn behind(app: &App) -> Option<Duration> {
     (oldest > CURRENT).then_some(oldest)
 }
 
-/// The age of the oldest news of those groups that have something to tell.
+/// Returns the age of the stalest feed among the remote groups that own venues or the directory.
 fn oldest_news(app: &App) -> Duration {
     let context = app.replica.context();
     let Some(feed) = context.spread.feed() else { return Duration::ZERO };
@@ -84,7 +86,7 @@ fn oldest_news(app: &App) -> Duration {
     others.map(age).max().unwrap_or_default()
 }
 
-/// Says in the answer how old it may be.
+/// Middleware that adds `Age` and `Warning` headers to stale responses.
 pub(crate) async fn mark(State(app): State<App>, request: Request, next: Next) -> Response {
     let is_read = request.method().is_safe();
     let is_copy = is_read && is_answered_from_the_copy(request.method(), request.uri().path());

@@ -1,4 +1,5 @@
-//! Conversations with support. Any node answers: each conversation is read and written at the home of its shard.
+//! Support conversations. Any node handles these requests, and reads or writes each conversation on the
+//! leader of its shard.
 
 use axum::Extension;
 use axum::extract::State;
@@ -46,56 +47,56 @@ struct ConversationBody {
     /// The conversation's id.
     #[schema(example = "cnv_01kc0000000000000000000000")]
     id: String,
-    /// What it is about.
+    /// Subject of the conversation.
     subject: String,
-    /// `open` while the requester waits for an answer, `answered` or `closed`.
+    /// `open` while the requester waits for a reply, `answered` or `closed`.
     state: &'static str,
-    /// Since when it is in that state.
+    /// Time of the last state change.
     since: String,
-    /// When it began.
+    /// Time at which the conversation was opened.
     opened_at: String,
-    /// The booking that it is about.
+    /// The related booking.
     order_id: Option<String>,
-    /// Who asked; for those who help.
+    /// The requester. Visible only to support agents.
     #[serde(skip_serializing_if = "Option::is_none")]
     requester: Option<RequesterBody>,
-    /// The account that sees to it; for those who help.
+    /// Account of the assigned agent. Visible only to support agents.
     #[serde(skip_serializing_if = "Option::is_none")]
     assignee: Option<String>,
-    /// What was said, the first first; not in lists.
+    /// The messages, oldest first. Omitted in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<MessageBody>>,
-    /// What a guest sends as `X-Conversation-Token` to read on; in the answer that begins the conversation only.
+    /// A guest's token for `X-Conversation-Token`. Returned only when the conversation is created.
     #[serde(skip_serializing_if = "Option::is_none")]
     token: Option<String>,
 }
 
-/// Who asked for help.
+/// The person who opened a conversation.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Requester)]
 struct RequesterBody {
-    /// Their account; none of guests.
+    /// The requester's account; null for guests.
     account_id: Option<String>,
-    /// Their address.
+    /// The requester's e-mail address.
     email: String,
-    /// Their name; may be empty.
+    /// The requester's name; may be empty.
     name: String,
 }
 
-/// What somebody said.
+/// A message in a conversation.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = ConversationMessage)]
 struct MessageBody {
-    /// Its number in the conversation.
+    /// Number of the message within its conversation.
     number: u16,
-    /// `requester`, `support`, or `note`: that is for support only, and for who wrote it.
+    /// `requester`, `support`, or `note` for an internal note that only support and its author see.
     by: &'static str,
-    /// Who of those who help; for them only.
+    /// Account of the agent who wrote it. Visible only to support agents.
     #[serde(skip_serializing_if = "Option::is_none")]
     account_id: Option<String>,
     /// The text.
     text: String,
-    /// When it was said.
+    /// Time at which the message was sent.
     at: String,
 }
 
@@ -141,91 +142,91 @@ impl ConversationBody {
     }
 }
 
-/// A question.
+/// A new support request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct QuestionForm {
-    /// What it is about, in at most 150 characters.
+    /// Subject, at most 150 characters.
     #[schema(example = "My ticket did not come")]
     subject: String,
-    /// The question, in at most 4,000 characters.
+    /// The question, at most 4,000 characters.
     message: String,
-    /// The booking that it is about.
+    /// The related booking.
     #[schema(value_type = Option<String>)]
     order_id: Option<OrderId>,
-    /// Where the answer goes. Guests need it; accounts have their own.
+    /// E-mail address for replies. Required for guests; defaults to the account's.
     email: Option<String>,
-    /// How you want to be called.
+    /// Your name.
     name: Option<String>,
 }
 
-/// Something to say.
+/// A message to add to a conversation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MessageForm {
-    /// The text, of at most 4,000 characters.
+    /// The text, at most 4,000 characters.
     message: String,
-    /// For those who help: whether only they read it.
+    /// For agents: whether this is an internal note that the requester cannot see.
     #[serde(default)]
     note: bool,
-    /// For those who help: the number of the last message that they have read. What was asked later stays open.
+    /// For agents: number of the last message read. A newer question keeps the conversation open.
     seen: Option<u16>,
 }
 
-/// What changes of a conversation.
+/// Conversation fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ChangeForm {
-    /// `open`, `answered` or `closed`. Who asked can close it.
+    /// `open`, `answered` or `closed`. The requester can only set `closed`.
     state: Option<String>,
-    /// The number of the last message that you have read: nothing is closed over something newer.
+    /// Number of the last message that you read. Closing fails if there is a newer one.
     seen: Option<u16>,
-    /// For those who help: `me` or `nobody` sees to it.
+    /// For agents: assign the conversation to `me` or `nobody`.
     assignee: Option<String>,
 }
 
-/// Which conversations are listed.
+/// Filters for the conversation list.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct ListQuery {
-    /// For those who help: `true` lists all with which they can help, not their own.
+    /// For agents: `true` lists all conversations that you can handle, instead of your own.
     #[serde(default)]
     all: bool,
-    /// With `all`: `open` (unless it is said; who waits longest comes first), `answered` or `closed`.
+    /// With `all`: `open` (the default, longest waiting first), `answered` or `closed`.
     state: Option<String>,
-    /// With `all`: words in a name, an address, a subject or the number of a booking.
+    /// With `all`: words to find in the name, e-mail address, subject or booking number.
     q: Option<String>,
-    /// With `all`: only those that you see to.
+    /// With `all`: only conversations assigned to you.
     #[serde(default)]
     mine: bool,
-    /// At most so many: 50 unless it is said.
+    /// Maximum number of items. Defaults to 50.
     #[serde(rename = "limit")]
     _limit: Option<usize>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     #[serde(rename = "cursor")]
     _cursor: Option<String>,
 }
 
-/// What somebody asks for help with.
+/// An unvalidated support request.
 #[derive(Debug, Default)]
 pub struct Question {
-    /// What it is about.
+    /// Subject of the conversation.
     pub subject: String,
     /// The question.
     pub message: String,
-    /// The number of a booking or of a ticket; may be empty.
+    /// A booking or ticket number; may be empty.
     pub order: String,
-    /// A guest's address.
+    /// A guest's e-mail address.
     pub email: Option<String>,
-    /// How they want to be called.
+    /// The requester's name.
     pub name: Option<String>,
 }
 
-/// Begins a conversation for who asks.
+/// Validates a support request and opens a conversation for the caller.
 ///
 /// # Errors
-/// When something of it cannot be, each at its pointer.
+/// `invalid` with a pointer to the field.
 pub async fn begin(
     app: &App,
     (caller, Client(address)): (&Caller, Client),
@@ -239,12 +240,12 @@ pub async fn begin(
     }
     let mut text = text_of(&question.message)?;
     if caller.account_id().is_none() {
-        // Whoever asks gets a letter: nobody fills the mailboxes of others.
+        // The requester gets an e-mail, so rate-limit guests to protect other people's inboxes.
         app.limits.sign_up(address)?;
     }
     let (order, unanswered) = order_of(app, question.order.trim()).await?;
     if let Some(number) = unanswered {
-        // Whoever helps reads the number at least.
+        // The booking could not be looked up, so put its number in the message for the agent.
         text = text_of(&format!("{number}\n\n{text}"))?;
     }
     let buyer = bookings::buyer(app, caller, question.email.as_deref(), question.name).await?;
@@ -256,7 +257,8 @@ pub async fn begin(
     Ok(service::open(&app.replica, key, opening).await?)
 }
 
-/// The order that a question names; or its number alone while the venue's home gives no answer.
+/// Resolves a booking or ticket number to an order. Returns only the booking number if the venue's leader is
+/// unavailable.
 async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<BookingNumber>), Problem> {
     if named.is_empty() {
         return Ok((None, None));
@@ -275,10 +277,10 @@ async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<Boo
     Ok((Some(found.ok_or_else(unknown)?), None))
 }
 
-/// What somebody says, as it is kept.
+/// Normalizes a message for storage.
 ///
 /// # Errors
-/// When it is empty or too long.
+/// `invalid` if it is empty or too long.
 pub fn text_of(message: &str) -> Result<String, Problem> {
     let text = visible(message).trim().to_owned();
     match text.chars().count() {
@@ -288,10 +290,10 @@ pub fn text_of(message: &str) -> Result<String, Problem> {
     }
 }
 
-/// Ask for help
+/// Open a support conversation
 ///
-/// Begins a conversation. The answer comes to your address, and is read with `GET /v1/support/{id}`. If it is about a booking, that
-/// event's organizer can help as well. At most ten a day.
+/// Replies are sent to your e-mail address and are available from `GET /v1/support/{id}`. If the conversation
+/// is about a booking, the event's organizer can reply too. You can open ten conversations a day.
 #[utoipa::path(
     post, path = routes::SUPPORT_POST.path, tag = "support", request_body = QuestionForm,
     responses((status = 201, description = "The conversation", body = ConversationBody)),
@@ -325,7 +327,8 @@ async fn open(
 
 /// List conversations
 ///
-/// Your own, the latest first. Support lists everybody's with `all=true`, organizers those about bookings of their events.
+/// Lists your own conversations, newest first. With `all=true`, support gets all conversations, and
+/// organizers get those about bookings for their events.
 #[utoipa::path(
     operation_id = "list_conversations",
     get, path = routes::SUPPORT.path, tag = "support", params(ListQuery),
@@ -366,17 +369,17 @@ async fn list(
     Ok(axum::Json(List::new(items, listed.next)))
 }
 
-/// How many wait for an answer.
+/// The number of conversations that await a reply.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WaitingConversations)]
 struct WaitingBody {
-    /// The number, as of a moment ago; at most 100.
+    /// A recent count, capped at 100.
     open: usize,
 }
 
-/// Count who waits for an answer
+/// Count conversations that await a reply
 ///
-/// For those who help: all who wait, or for organizers those with a question about a booking of their events. For all others it is 0.
+/// Support gets the total. Organizers get the number about bookings for their events. Everyone else gets 0.
 #[utoipa::path(
     get, path = routes::SUPPORT_WAITING.path, tag = "support",
     responses((status = 200, description = "The number", body = WaitingBody)),
@@ -390,10 +393,10 @@ async fn waiting(
     Ok(axum::Json(WaitingBody { open }))
 }
 
-/// Read a conversation
+/// Get a conversation
 ///
-/// For who began it (signed in, or with a guest's `X-Conversation-Token`), for support, and for the organizer of the event that it is
-/// about.
+/// For the requester (signed in, or with a guest's `X-Conversation-Token`), support, and the organizer of the
+/// related event.
 #[utoipa::path(
     operation_id = "read_conversation",
     get, path = routes::CONVERSATION.path, tag = "support",
@@ -413,9 +416,9 @@ async fn read(
     Ok(axum::Json(ConversationBody::whole(&said, helper.is_some())))
 }
 
-/// Say something in a conversation
+/// Add a message to a conversation
 ///
-/// Who began it asks on; those who help answer, or leave a note for each other.
+/// The requester can follow up. Agents can reply or leave an internal note.
 #[utoipa::path(
     post, path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
     params(
@@ -448,7 +451,7 @@ async fn say(
     Ok((StatusCode::CREATED, axum::Json(body)).into_response())
 }
 
-/// Close a conversation, or see to it
+/// Close, reopen or assign a conversation
 #[utoipa::path(
     operation_id = "update_conversation",
     patch, path = routes::CONVERSATION_PATCH.path, tag = "support", request_body = ChangeForm,
@@ -486,7 +489,8 @@ async fn change(
     Ok(axum::Json(ConversationBody::whole(&said, helper.is_some())))
 }
 
-/// A conversation for who may read it, and their account if they help. Who asked does not help themselves.
+/// Loads a conversation that the caller may read, plus the caller's account if they act as an agent. Nobody
+/// is an agent in their own conversation.
 async fn find(
     app: &App,
     id: ConversationId,
@@ -516,7 +520,7 @@ fn standing(word: &str) -> Result<Standing, Problem> {
     known.ok_or_else(|| Problem::invalid("/state", "must be \"open\", \"answered\" or \"closed\""))
 }
 
-/// A conversation with what was said, for who asked: a part of what is kept about a person.
+/// A conversation as its requester sees it, for the personal data export.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct OwnConversation(ConversationBody);
 

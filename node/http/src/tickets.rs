@@ -1,5 +1,4 @@
-//! Tickets: looked at, shown as a picture, printed, offered to somebody else, accepted, called back; and the keys that doors
-//! check them with.
+//! Ticket routes: details, QR code, PDF and transfers, and the public keys that doors use to verify codes.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
@@ -27,7 +26,7 @@ use super::references::local_time;
 use super::routing::Routes;
 use super::{App, routes, tokens};
 
-/// What a code is drawn with: a quarter of it may be damaged.
+/// QR error correction level; a quarter of the code may be damaged.
 const CORRECTION: EcLevel = EcLevel::Q;
 const PICTURE_PIXELS_MIN: u32 = 256;
 
@@ -43,13 +42,13 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::MY_TICKETS, routes!(list_given))
 }
 
-/// A ticket by itself.
+/// A single ticket with its performance.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = LoneTicket)]
 pub(crate) struct LoneTicketBody {
-    /// Proves a guest's right to a ticket that they accepted; only in the answer to that.
+    /// A guest's access token for the ticket. Returned only when a guest accepts a transfer.
     token: Option<String>,
-    /// The order that it belongs to.
+    /// The ticket's order.
     #[schema(value_type = String)]
     order_id: OrderId,
     /// The performance.
@@ -58,71 +57,72 @@ pub(crate) struct LoneTicketBody {
     /// The event.
     #[schema(value_type = String)]
     event_id: EventId,
-    /// Its title.
+    /// Title of the event.
     event_title: String,
     /// The venue's name.
     venue_name: String,
     /// The hall's name.
     hall_name: String,
-    /// When it starts.
+    /// Start time of the performance.
     starts_at: String,
-    /// When it starts by the venue's clocks.
+    /// Start time in the venue's time zone.
     local_starts_at: String,
     #[serde(flatten)]
     ticket: TicketBody,
 }
 
-/// Who gets a ticket.
+/// The recipient of a ticket transfer.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Transfer {
-    /// Their e-mail address.
+    /// The recipient's e-mail address.
     #[schema(example = "grace@example.com")]
     email: String,
     /// The name on the ticket.
     name: String,
 }
 
-/// Who accepts a ticket.
+/// Details for accepting a ticket transfer.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Acceptance {
-    /// The offer's token.
+    /// The transfer's token.
     #[schema(example = "3q2-7wAAAAAAAAAAAAAAAA")]
     token: String,
-    /// Their e-mail address. Guests need it; accounts have their own.
+    /// Your e-mail address. Required for guests; defaults to the account's.
     email: Option<String>,
     /// The name on the ticket.
     name: Option<String>,
 }
 
-/// The keys of ticket codes.
+/// The public keys that verify ticket codes.
 #[derive(Debug, Serialize, ToSchema)]
 struct TicketKeys {
-    /// All that verify.
+    /// All currently valid keys.
     keys: Vec<TicketKey>,
 }
 
 /// A public key.
 #[derive(Debug, Serialize, ToSchema)]
 struct TicketKey {
-    /// Its number, which stands in the code.
+    /// Key number, as contained in ticket codes.
     #[schema(format = Int64)]
     number: u32,
     /// `Ed25519`.
     algorithm: &'static str,
     /// 32 bytes in base64url.
     public_key: String,
-    /// The venues that the key of a box office is good for; without it, a key is good for all.
+    /// For a box office's key, the venues for which it is valid. Omitted if it is valid for all venues.
     #[serde(skip_serializing_if = "Option::is_none")]
     venues: Option<Vec<String>>,
 }
 
-/// The keys of ticket codes
+/// Get the ticket verification keys
 ///
-/// A ticket's code is `MQ1.` and, in base64url without padding: version (1 byte, 1), number of the key (4), ticket (16),
-/// performance (16), serial (4), start in milliseconds since 1970 (6), all big-endian, and an Ed25519 signature (64) over
-/// `marquee ticket v1`, a zero byte and these bytes. With the keys a door checks codes without the network.
+/// With these keys, a door can verify ticket codes offline. A code is `MQ1.` followed by these big-endian
+/// fields in unpadded base64url: version (1 byte, value 1), key number (4), ticket id (16), performance id
+/// (16), serial (4), start time in Unix milliseconds (6), and an Ed25519 signature (64). The signature covers
+/// `marquee ticket v1`, a zero byte and the preceding fields.
 #[utoipa::path(
     get, path = routes::TICKET_KEYS.path, tag = "selling",
     responses((status = 200, description = "The public keys", body = TicketKeys)),
@@ -150,10 +150,11 @@ async fn keys(State(app): State<App>, has: IfNoneMatch) -> impl IntoResponse {
     response
 }
 
-/// Look at a ticket
+/// Get a ticket
 ///
-/// For who has it or offers it (signed in, or with a guest's token), whom it is offered to (with the offer's token), the
-/// order's buyer, the event's organizer and support. Its code is shown to who has it only.
+/// For the ticket's holder or the sender of its transfer (signed in, or with a guest's token), the transfer's
+/// recipient (with the transfer's token), the order's buyer, the event's organizer and support. Only the
+/// holder sees the code.
 #[utoipa::path(
     operation_id = "read_ticket",
     get, path = routes::TICKET.path, tag = "selling",
@@ -175,9 +176,9 @@ async fn read(
     Ok(axum::Json(body(&app, &order, index, &asker)?))
 }
 
-/// A ticket's code as a picture
+/// Get a ticket's QR code
 ///
-/// A QR code of a valid ticket's code, as SVG; for who may come with it.
+/// Returns the code of a valid ticket as an SVG image. For the ticket's holder.
 #[utoipa::path(
     get, path = routes::TICKET_QR.path, tag = "selling",
     params(
@@ -201,9 +202,9 @@ async fn picture(
     Ok(([(header::CONTENT_TYPE, "image/svg+xml")], qr_svg(&code)?))
 }
 
-/// Print a ticket
+/// Download a ticket as PDF
 ///
-/// As PDF, for who may come with it. In the first language of `Accept-Language` that we have.
+/// For the ticket's holder. Uses the first supported language in `Accept-Language`.
 #[utoipa::path(
     get, path = routes::TICKET_PDF.path, tag = "selling",
     params(
@@ -227,11 +228,12 @@ async fn ticket_pdf(
     printing::pdf(&app, &order, Some(index), &asker, &query, texts).await
 }
 
-/// Give a ticket to somebody else
+/// Transfer a ticket
 ///
-/// It is offered to them: send them `offer.link`, or the token for `POST /v1/tickets/{id}/acceptance`. Its code until then
-/// admits nobody any more; until they accept it, or it is called back, nobody has another. Offered once more, it is offered
-/// to the last only. For who has it (signed in, or with a guest's token), and support.
+/// Starts a transfer. Send the recipient `offer.link`, or the token for `POST /v1/tickets/{id}/acceptance`.
+/// The ticket's code stops working immediately, and no new code is issued until the transfer is accepted or
+/// cancelled. A new transfer replaces a pending one. For the ticket's holder (signed in, or with a guest's
+/// token) and support.
 #[utoipa::path(
     post, path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
     params(
@@ -252,16 +254,16 @@ async fn transfer(
 ) -> Result<axum::Json<LoneTicketBody>, Problem> {
     let asker = tokens::asker(&caller, &headers);
     may_pass_on(&app, id, &asker)?;
-    // Who gives it says in which language, until they accept.
+    // Use the sender's language until the recipient accepts.
     let to = Buyer { language: language(&app, &headers), ..person(&to.email, Some(to.name))? };
     app.selling.transfer(idempotency.key(), id, to).await?;
     answer(&app, id, &asker)
 }
 
-/// Take an offer back
+/// Cancel a ticket transfer
 ///
-/// Who offered the ticket has it again, with another code than before; the offer's token is spent. For who offers it, and
-/// support.
+/// The sender gets the ticket back with a new code, and the transfer's token stops working. For the sender
+/// and support.
 #[utoipa::path(
     delete, path = routes::TICKET_TRANSFER_DELETE.path, tag = "selling",
     params(
@@ -284,10 +286,11 @@ async fn call_back(
     answer(&app, id, &asker)
 }
 
-/// Accept a ticket
+/// Accept a ticket transfer
 ///
-/// Who has the offer's token has the ticket from then on, with a code that nobody has seen; the token is spent. Signed in,
-/// the account has it; a guest says who they are, and gets a token of their own in the answer.
+/// Uses up the transfer's token and makes you the holder, with a new ticket code. If you are signed in, the
+/// ticket is added to your account. A guest provides an e-mail address and gets a ticket token in the
+/// response.
 #[utoipa::path(
     post, path = routes::TICKET_ACCEPTANCE.path, tag = "selling",
     params(("id" = String, Path, description = "The ticket")),
@@ -314,9 +317,9 @@ async fn accept(
     Ok(axum::Json(body))
 }
 
-/// List the tickets that I was given
+/// List tickets transferred to you
 ///
-/// Those that the account that asks accepted from others, the latest orders first.
+/// Lists the tickets that your account has accepted, newest order first.
 #[utoipa::path(
     get, path = routes::MY_TICKETS.path, tag = "selling",
     params(
@@ -332,7 +335,7 @@ async fn list_given(
 ) -> Result<axum::Json<List<LoneTicketBody>>, Problem> {
     let signed = caller.account()?;
     let before = page.position::<OrderId>()?;
-    // One more tells whether there are more.
+    // Fetch one extra item to find out whether there is another page.
     let mut orders = app.selling.given_to(signed.account, before, page.limit + 1).await?;
     let has_more = orders.len() > page.limit;
     orders.truncate(page.limit);
@@ -344,16 +347,17 @@ async fn list_given(
     Ok(axum::Json(List::new(items, last)))
 }
 
-/// The tickets of an order that somebody was given.
+/// Renders the tickets of an order that were transferred to the caller.
 pub(crate) fn given_bodies(app: &App, order: &Order, by: &Signed) -> Result<Vec<LoneTicketBody>, Problem> {
     let asker = Asker::signed(by);
     given(order, by.account).map(|index| body(app, order, index, &asker)).collect()
 }
 
-/// Makes somebody the holder of a ticket that was offered with this token. Sent again with its key, it is so already.
+/// Accepts a transfer, making `holder` the ticket's holder. A retry with the same idempotency key succeeds
+/// without a change.
 ///
 /// # Errors
-/// `unknown-ticket` when the token is not the one of an offer that stands.
+/// `unknown-ticket` if the token does not match a pending transfer.
 pub async fn accepted(
     app: &App,
     id: TicketId,
@@ -376,15 +380,15 @@ pub async fn accepted(
     Ok(app.selling.accept(key, (id, ticket.serial), holder, secret).await?)
 }
 
-/// A code as a picture.
+/// Renders a ticket code as an SVG QR code.
 pub(crate) fn qr_svg(code: &str) -> Result<String, Problem> {
-    // Codes are far shorter than what a QR code holds.
+    // Ticket codes are far below the capacity of a QR code.
     let code =
         QrCode::with_error_correction_level(code, CORRECTION).map_err(|error| Problem::internal(&error))?;
     Ok(code.render::<svg::Color<'_>>().min_dimensions(PICTURE_PIXELS_MIN, PICTURE_PIXELS_MIN).build())
 }
 
-/// A ticket's order, its index there, and what who asks is to it.
+/// Loads a ticket's order, the ticket's index in it, and the caller's relation to the ticket.
 pub fn find(app: &App, id: TicketId, asker: &Asker) -> Result<(Order, u8, Hand), Problem> {
     let unknown = || Problem::not_found("ticket");
     let index = id.index().ok_or_else(unknown)?;
@@ -399,7 +403,7 @@ pub fn find(app: &App, id: TicketId, asker: &Asker) -> Result<(Order, u8, Hand),
     Ok((order, index, hand))
 }
 
-/// Refuses who may not offer a ticket to others.
+/// Checks that the caller may transfer the ticket.
 ///
 /// # Errors
 /// `unknown-ticket` or `forbidden`.

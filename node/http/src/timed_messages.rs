@@ -1,5 +1,5 @@
-//! What organizers write to who has tickets at a set time before or after each date. Answered at the home of the organizer's account,
-//! where it is kept.
+//! Scheduled messages, sent to ticket holders at a set time before or after each performance. They are stored
+//! with the organizer's account, whose leader handles these requests.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
 
-/// Among how many dates of an event its price categories are looked for.
+/// Maximum number of an event's performances scanned for price categories.
 const DATES_LOOKED: usize = 500;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -38,7 +38,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::EVENT_MESSAGE_DELETE, routes!(delete))
 }
 
-/// What you want to say to who has tickets, and when.
+/// A message to ticket holders and its schedule.
 #[derive(Debug, Clone, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = TimedMessageForm)]
@@ -46,51 +46,51 @@ pub struct TimedMessageForm {
     /// Plain text.
     #[schema(example = "Doors open at 18:30.")]
     pub text: String,
-    /// Where answers go: your account's address unless you name another.
+    /// Reply-to e-mail address. Defaults to your account's.
     pub reply_to: Option<String>,
-    /// How many days after the date it goes out; less than 0 is before it.
+    /// Days after the performance on which to send it; negative for days before.
     #[schema(example = -3)]
     pub days: i16,
-    /// The time of day, by the clock of the venue.
+    /// Time of day in the venue's time zone.
     #[schema(example = "10:00")]
     pub time: String,
-    /// `holders`, who have the tickets (unless it is said), or `buyers`, also when they gave them to others.
+    /// `holders` (the default) for current ticket holders, or `buyers`, even after a transfer.
     pub readers: Option<String>,
-    /// The keys of the price categories of their tickets; all if none is named.
+    /// Keys of the price categories whose tickets are included. Defaults to all.
     #[serde(default)]
     pub categories: Vec<String>,
-    /// For one date only; for all if none is named, also those that are added later.
+    /// Limits it to one performance. Defaults to all performances, including those added later.
     pub performance_id: Option<String>,
 }
 
-/// A message with a set time.
+/// A scheduled message.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TimedMessage)]
 pub(crate) struct TimedMessageBody {
-    /// Its id.
+    /// Unique id of the message.
     #[schema(example = "msg_8f0000000000000000000000000000a1")]
     id: String,
-    /// What it says.
+    /// Text of the message.
     text: String,
-    /// Where answers go.
+    /// Reply-to e-mail address.
     reply_to: String,
-    /// How many days after the date it goes out; less than 0 is before it.
+    /// Days after the performance on which it is sent; negative for days before.
     days: i16,
-    /// The time of day, by the clock of the venue.
+    /// Time of day in the venue's time zone.
     time: String,
     /// `holders` or `buyers`.
     readers: &'static str,
-    /// The keys of the price categories of their tickets; all if there are none.
+    /// Keys of the price categories whose tickets are included; empty for all.
     categories: Vec<String>,
-    /// The only date that it is for; null if it is for all.
+    /// The only performance that it applies to; null for all.
     performance_id: Option<String>,
-    /// When it goes out next; null if there is no such date.
+    /// Time at which it is next sent; null if no performance remains.
     next_at: Option<String>,
-    /// For which date that is.
+    /// The performance for which it is next sent.
     next_performance_id: Option<String>,
-    /// For how many dates it went out.
+    /// Number of performances for which it has been sent.
     dates: u32,
-    /// To how many people, each counted once for a date.
+    /// Number of recipients, counting each person once per performance.
     recipients: u32,
 }
 
@@ -115,13 +115,13 @@ impl TimedMessageBody {
     }
 }
 
-/// `09:30`, of a minute of the day.
+/// Formats a minute of the day as `09:30`.
 #[must_use]
 pub fn clock(minute: u16) -> String {
     format!("{:02}:{:02}", minute / 60, minute % 60)
 }
 
-/// The word for who reads a message.
+/// Returns the API name of a message's audience.
 #[must_use]
 pub const fn word_of(readers: Readers) -> &'static str {
     match readers {
@@ -130,7 +130,7 @@ pub const fn word_of(readers: Readers) -> &'static str {
     }
 }
 
-/// The price categories that the dates of an event have, each key once.
+/// Returns the distinct price categories of an event's performances.
 #[must_use]
 pub fn categories_of(catalog: &CatalogIndex, event: EventId) -> Vec<Category> {
     let (mut maps, mut keys, mut found) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
@@ -144,10 +144,11 @@ pub fn categories_of(catalog: &CatalogIndex, event: EventId) -> Vec<Category> {
     found
 }
 
-/// What somebody who sells an event wants to say, as it will be kept.
+/// Validates a scheduled message, and checks that the caller owns the event.
 ///
 /// # Errors
-/// `forbidden` for other organizers; `invalid` with the place of what is wrong; `not-found` where nobody is written to.
+/// `forbidden` for other organizers; `invalid` with a pointer to the field; `not-found` if e-mail is
+/// disabled.
 pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) -> Result<Timed, Problem> {
     sends(app)?;
     let text = visible(&form.text).trim().to_owned();
@@ -209,10 +210,10 @@ fn minute_of(text: &str) -> Result<u16, String> {
     Ok(u16::from(time.hour().unsigned_abs()) * 60 + u16::from(time.minute().unsigned_abs()))
 }
 
-/// Keeps it, under the id of one that is there or of another one.
+/// Creates or replaces the scheduled message with this id.
 ///
 /// # Errors
-/// `messages-enough` if there are too many.
+/// `messages-enough` if the limit is reached.
 pub async fn put(app: &App, by: &Signed, id: u128, timed: Timed) -> Result<(), Problem> {
     timing::put(&app.replica, by.account, id, timed).await?.map_err(|refusal| match refusal {
         Refusal::EnoughTimed => Problem::new(kinds::MESSAGES_ENOUGH).detail(refusal.to_string()),
@@ -225,10 +226,10 @@ pub async fn put(app: &App, by: &Signed, id: u128, timed: Timed) -> Result<(), P
     })
 }
 
-/// What somebody has written to who has tickets of an event.
+/// Returns the caller's scheduled messages for an event, in sending order.
 ///
 /// # Errors
-/// When the storage failed.
+/// If the storage fails.
 pub fn written(app: &App, by: &Signed, event: EventId) -> Result<Vec<TimedMessage>, Failure> {
     let mut written = app.replica.snapshot()?.messages().timed(by.account)?;
     written.retain(|message| message.timed.event == event);
@@ -236,20 +237,20 @@ pub fn written(app: &App, by: &Signed, event: EventId) -> Result<Vec<TimedMessag
     Ok(written)
 }
 
-/// One of them.
+/// Returns one of the caller's scheduled messages for an event.
 ///
 /// # Errors
-/// `not-found` if there is none.
+/// `not-found` if it does not exist.
 pub fn one(app: &App, by: &Signed, event: EventId, id: &str) -> Result<TimedMessage, Problem> {
     let unknown = || Problem::not_found("message");
     let id: MessageId = id.parse().map_err(|_no_id| unknown())?;
     written(app, by, event)?.into_iter().find(|message| message.id == id.0).ok_or_else(unknown)
 }
 
-/// Forgets one. Where it went stays.
+/// Deletes a scheduled message. Messages already sent are unaffected.
 ///
 /// # Errors
-/// When there is no answer.
+/// If the leader is unavailable.
 pub async fn remove(app: &App, by: &Signed, message: &TimedMessage) -> Result<(), Problem> {
     Ok(timing::remove(&app.replica, by.account, message.id).await?)
 }
@@ -262,9 +263,9 @@ fn named(Path((event, message)): Path<(String, String)>) -> Result<(EventId, Str
     Ok((event.parse().map_err(|_no_id| Problem::not_found("event"))?, message))
 }
 
-/// List what ticket holders are written at set times
+/// List scheduled messages
 ///
-/// What you have written for an event, each with its next time and to how many people it went.
+/// Lists your scheduled messages for an event, each with its next sending time and its number of recipients.
 #[utoipa::path(
     operation_id = "list_scheduled_messages",
     get, path = routes::EVENT_MESSAGES.path, tag = "organizing",
@@ -281,10 +282,12 @@ async fn list(
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Write to ticket holders at a set time
+/// Schedule a message to ticket holders
 ///
-/// It goes out so many days before or after each date of the event, also those that are added later, or of one date. A date that is
-/// moved has its next time; one that is cancelled has none. Nobody gets it twice for a date. Who refuses announcements does not get it.
+/// The message is sent a set number of days before or after one performance, or every performance of the
+/// event, including those added later. It follows a rescheduled performance and is not sent for a cancelled
+/// one. Each person gets it at most once per performance. People who opted out of announcements do not get
+/// it.
 #[utoipa::path(
     operation_id = "create_scheduled_message",
     post, path = routes::EVENT_MESSAGES_POST.path, tag = "organizing",
@@ -309,9 +312,9 @@ async fn write(
     Ok((StatusCode::CREATED, axum::Json(body(&app, &message))))
 }
 
-/// Change what ticket holders are written
+/// Update a scheduled message
 ///
-/// Dates for which it went out do not get it again.
+/// It is not sent again for performances for which it was already sent.
 #[utoipa::path(
     operation_id = "update_scheduled_message",
     put, path = routes::EVENT_MESSAGE_PUT.path, tag = "organizing",
@@ -333,7 +336,7 @@ async fn change(
     Ok(axum::Json(body(&app, &one(&app, by, event, &id)?)))
 }
 
-/// Delete what ticket holders are written
+/// Delete a scheduled message
 #[utoipa::path(
     operation_id = "delete_scheduled_message",
     delete, path = routes::EVENT_MESSAGE_DELETE.path, tag = "organizing",

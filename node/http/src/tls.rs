@@ -1,7 +1,7 @@
-//! TLS for the listener: a certificate chain and its key, from PEM files.
+//! TLS for the listener, with the certificate chain and key loaded from PEM files.
 //!
-//! Certificates live for weeks, and whoever renews them replaces the files. So they are looked at again while connections
-//! come in, and what has changed is served from then on.
+//! Certificates expire within weeks, and renewal tools replace the files. The files are therefore rechecked
+//! as connections arrive, and a changed certificate is served without a restart.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,32 +16,33 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use zeroize::Zeroizing;
 
-/// How often the files are looked at, at most: reading them is nothing once in a while, and too much for each connection.
+/// Minimum interval between checks of the files. Reading them for every connection would be too expensive.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// A certificate or key that cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// The file cannot be read, or is no PEM file of this kind.
+    /// The file cannot be read, or does not contain the expected PEM data.
     #[error("cannot read {} from {}: {source}", what, path.display())]
     Pem {
-        /// What was looked for.
+        /// The expected content: a certificate or a private key.
         what: &'static str,
-        /// In which file.
+        /// Path of the file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: PemError,
     },
-    /// The key is not the certificate's, or of a kind that is not supported.
+    /// The key does not match the certificate, or its type is not supported.
     #[error("the certificate and the key cannot be used together: {0}")]
     Mismatch(#[from] rustls::Error),
 }
 
-/// TLS 1.2 and 1.3 with this certificate, offering HTTP/2 before HTTP/1.1. Another pair that takes its place in the files is
-/// served some seconds later; one that cannot be used is told in the log, and the pair before is served on.
+/// Builds a TLS 1.2 and 1.3 configuration that prefers HTTP/2 to HTTP/1.1. If the files change, the new
+/// certificate is served within seconds. If the new files are unusable, a warning is logged and the previous
+/// certificate stays in use.
 ///
 /// # Errors
-/// When a file cannot be read or the key is not the certificate's.
+/// If a file cannot be read or the key does not match the certificate.
 pub fn server_config(certificates: &Path, key: &Path) -> Result<Arc<ServerConfig>, TlsError> {
     let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()?
@@ -51,7 +52,7 @@ pub fn server_config(certificates: &Path, key: &Path) -> Result<Arc<ServerConfig
     Ok(Arc::new(config))
 }
 
-/// The pair that lies in two files.
+/// A certificate resolver that reloads the certificate and key from their files.
 #[derive(Debug)]
 struct Renewed {
     files: Files,
@@ -59,7 +60,7 @@ struct Renewed {
     looked: Mutex<Looked>,
 }
 
-/// When the files were looked at last, and what was in them, or what was wrong with them: each state is told once.
+/// The time of the last check, and a hash of the contents or error found, so that each change is logged once.
 #[derive(Debug)]
 struct Looked {
     at: Instant,
@@ -75,7 +76,7 @@ impl Renewed {
         Ok(Self { files, served, looked })
     }
 
-    /// Takes what is in the files, if that has changed and can be used.
+    /// Reloads the certificate if the files have changed and are valid.
     fn look(&self, looked: &mut Looked) {
         let found = self.files.read();
         let seen = match &found {
@@ -100,7 +101,7 @@ impl Renewed {
 
 impl ResolvesServerCert for Renewed {
     fn resolve(&self, _client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        // Whoever comes while somebody looks does not wait for it.
+        // Other handshakes do not wait while one of them checks the files.
         if let Some(mut looked) = self.looked.try_lock()
             && looked.at.elapsed() >= LOOK_EVERY
         {
@@ -111,14 +112,14 @@ impl ResolvesServerCert for Renewed {
     }
 }
 
-/// Where a certificate with its intermediates lies, and where its key.
+/// Paths of the certificate chain and its key.
 #[derive(Debug)]
 struct Files {
     certificates: PathBuf,
     key: PathBuf,
 }
 
-/// What is in the files.
+/// The contents of both files.
 struct Contents {
     certificates: Vec<u8>,
     key: Zeroizing<Vec<u8>>,
@@ -162,7 +163,7 @@ impl Files {
 mod tests {
     use super::*;
 
-    /// A certificate and its key, as PEM.
+    /// Generates a certificate and its key, as PEM.
     fn made() -> (String, String) {
         let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
         (made.cert.pem(), made.signing_key.serialize_pem())

@@ -1,4 +1,4 @@
-//! The tokens that prove a guest's right to a hold, an order or a ticket.
+//! Bearer tokens that give a guest access to a hold, an order, a ticket or a support conversation.
 
 use axum::http::HeaderMap;
 use data_encoding::BASE64URL_NOPAD;
@@ -16,12 +16,12 @@ pub(crate) const X_TICKET_TOKEN: &str = "x-ticket-token";
 /// The header with the token of a conversation with support.
 pub(crate) const X_CONVERSATION_TOKEN: &str = "x-conversation-token";
 
-/// A secret as its owner gets it.
+/// Encodes a secret as a token.
 pub fn text(secret: Secret) -> String {
     BASE64URL_NOPAD.encode(&secret.0.to_be_bytes())
 }
 
-/// The secret in a token. Text that is none proves as much as a token that was guessed: nothing.
+/// Decodes a token. Returns `None` for malformed text, which callers treat like a wrong token.
 pub fn secret(text: &str) -> Option<Secret> {
     let mut bytes = [0; 16];
     let is_token = text.len() == 22
@@ -29,19 +29,20 @@ pub fn secret(text: &str) -> Option<Secret> {
     is_token.then(|| Secret(u128::from_be_bytes(bytes)))
 }
 
-/// The secret in a header.
+/// Decodes the token in the header `name`.
 pub(crate) fn in_header(headers: &HeaderMap, name: &str) -> Option<Secret> {
     secret(headers.get(name)?.to_str().ok()?.trim())
 }
 
-/// A secret for what the request makes; a repetition gets the same.
+/// Returns a secret for a resource that the request creates. A retry with the same idempotency key gets the
+/// same secret.
 pub(crate) fn fresh(idempotency: &Idempotency) -> Secret {
     let mut half = [0; 16];
     half.copy_from_slice(&idempotency.secret("hold")[..16]);
     Secret(u128::from_be_bytes(half))
 }
 
-/// Who asks for an order or a ticket.
+/// Collects the caller's credentials for an order or a ticket.
 pub(crate) fn asker(caller: &Caller, headers: &HeaderMap) -> Asker {
     let account = caller.account().ok().map(|signed| (signed.account, signed.roles));
     let [token, ticket_token] = [X_ORDER_TOKEN, X_TICKET_TOKEN].map(|name| in_header(headers, name));

@@ -1,4 +1,4 @@
-//! What accounts were told, in words.
+//! Renders notifications as localized text.
 
 use marquee_ledger::change::{Notice, TicketNotice};
 use marquee_ledger::order::GatewayAct;
@@ -13,23 +13,23 @@ use super::App;
 use super::notifications::page_of_held;
 use super::wording::venue_words;
 
-/// A notification in words.
+/// A rendered notification.
 pub struct Told {
-    /// The word for programs.
+    /// Machine-readable notification type.
     pub kind: &'static str,
-    /// What it is.
+    /// Localized title.
     pub title: String,
-    /// What there is to know.
+    /// Lines of the body.
     pub lines: Vec<ToldLine>,
-    /// The page where there is more.
+    /// Path of the page with more details.
     pub path: Option<String>,
 }
 
 /// A line of a notification.
 pub struct ToldLine {
-    /// What it says.
+    /// Localized text.
     pub words: String,
-    /// The page that it has.
+    /// Path of the page that the line links to.
     pub path: Option<String>,
 }
 
@@ -39,7 +39,7 @@ impl From<String> for ToldLine {
     }
 }
 
-/// Puts a notification in words. What was on and is gone from the catalog has no name any more.
+/// Renders a notification. An event that is no longer in the catalog gets a placeholder title.
 #[must_use]
 pub fn told(app: &App, texts: Texts, noted: &Noted) -> Told {
     let showing = noted.performance.and_then(|performance| app.selling.showing(performance));
@@ -158,7 +158,7 @@ pub fn told(app: &App, texts: Texts, noted: &Noted) -> Told {
     }
 }
 
-/// What somebody signed in with: `Firefox, Linux`
+/// Describes the browser and operating system of a sign-in: `Firefox, Linux`.
 #[must_use]
 pub fn device_words(texts: Texts, agent: &UserAgent) -> String {
     let known = [agent.program(), agent.system()].into_iter().flatten().collect::<Vec<_>>().join(", ");
@@ -189,13 +189,13 @@ fn page_of_order(order: OrderId) -> String {
     format!("/bookings/{order}")
 }
 
-/// `Sat, Dec 5, 7:30 PM EST, Music Hall, Cleveland`
+/// Formats the time and venue: `Sat, Dec 5, 7:30 PM EST, Music Hall, Cleveland`.
 fn place_of(app: &App, texts: Texts, showing: &Showing) -> String {
     let when = texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, app.now_ms());
     format!("{}, {}", when.text, venue_words(showing))
 }
 
-/// A date of something that is followed, as far as it takes place.
+/// Renders one performance for a follower notification. Returns `None` if it is cancelled or unknown.
 #[must_use]
 pub fn date_of(app: &App, texts: Texts, performance: PerformanceId) -> Option<ToldLine> {
     let showing = app.selling.showing(performance)?;

@@ -1,4 +1,4 @@
-//! Venues, which are theaters too.
+//! Venue routes. The theater routes are aliases for them.
 
 use axum::Extension;
 use axum::extract::State;
@@ -28,11 +28,11 @@ use super::routing::Routes;
 use super::shared_cache::{Lists, entity};
 use super::{App, kinds, routes};
 
-/// How far from a zip code things are, unless the request says.
+/// Default search radius around a postal code.
 const RADIUS_KM_USUAL: f64 = 50.0;
-/// With how many movies a venue is listed.
+/// Maximum number of movies listed with a venue.
 const MOVIES_MAX: usize = 10;
-/// Half the way around the earth.
+/// Half the circumference of the earth.
 pub(crate) const RADIUS_KM_MAX: f64 = 20_040.0;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -53,62 +53,63 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Venue)]
 pub(crate) struct VenueBody {
-    /// Its id.
+    /// Unique id of the venue.
     id: String,
-    /// What is told of it.
+    /// The venue's editable fields.
     #[serde(flatten)]
     told: VenueForm,
-    /// How far it is from the zip code that was asked for.
+    /// Distance from the requested postal code, in kilometers.
     distance_km: Option<f64>,
-    /// Its halls.
+    /// The venue's halls.
     halls: Vec<VenueHall>,
-    /// Its pictures, in the order of the gallery; left out if it has none.
+    /// Images in gallery order. Omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pictures: Vec<PictureBody>,
-    /// In lists around a zip code: the movies that are shown there next, at most ten. `GET /v1/theaters/{id}/movies` has all.
+    /// Up to ten upcoming movies; only in lists filtered by postal code.
+    /// `GET /v1/theaters/{id}/movies` lists all of them.
     #[serde(skip_serializing_if = "Option::is_none")]
     movies: Option<Vec<VenueMovie>>,
-    /// Counts its changes.
+    /// Version number, incremented by every change.
     version: u64,
 }
 
-/// A movie that is shown in a venue.
+/// A movie showing at a venue.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct VenueMovie {
-    /// Its id.
+    /// The movie's event id.
     id: String,
-    /// Its title.
+    /// Title of the movie.
     title: String,
-    /// When it is shown there next.
+    /// Start of its next performance at this venue.
     next_starts_at: String,
 }
 
 /// A hall of a venue.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct VenueHall {
-    /// Its id.
+    /// Unique id of the hall.
     id: String,
-    /// Its name.
+    /// Name of the hall.
     name: String,
-    /// How many people it admits.
+    /// Total capacity, seated and standing.
     capacity: u64,
 }
 
-/// Which venues.
+/// Filters for the venue list.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct VenueQuery {
-    /// Only those whose name or city has these words, or words that begin with them.
+    /// Words to find in the name or city. Word prefixes also match.
     q: Option<String>,
-    /// In this city: `Portland`, `Portland, ME`.
+    /// Only venues in this city: `Portland`, `Portland, ME`.
     city: Option<String>,
-    /// Under this zip code, or near it.
+    /// Only venues in or near this postal code.
     zip: Option<String>,
-    /// How far from the zip code, in kilometres; 50 unless it is said.
+    /// Radius around the postal code, in kilometers. Defaults to 50.
     radius_km: Option<String>,
 }
 
-/// Where, as a query says it.
+/// The location parameters of a query string.
 pub(crate) struct Place<'q> {
     pub(crate) city: &'q Option<String>,
     pub(crate) zip: &'q Option<String>,
@@ -116,10 +117,10 @@ pub(crate) struct Place<'q> {
 }
 
 impl Place<'_> {
-    /// The place that is meant.
+    /// Resolves the parameters into a location filter.
     ///
     /// # Errors
-    /// `unknown-zip` with near ones; `invalid-query` for a radius that is none.
+    /// `unknown-zip`, with nearby codes; `invalid-query` for an invalid radius.
     pub(crate) fn filter(&self, app: &App) -> Result<PlaceFilter, Problem> {
         let radius_km = match said(self.radius_km) {
             None => RADIUS_KM_USUAL,
@@ -133,7 +134,7 @@ impl Place<'_> {
             let found = crate::places::of_zip(zip, &*app.replica.catalog_copy().read());
             let centre = match found {
                 Ok(found) => found.place.point,
-                // A venue may carry what looks like no postal code.
+                // A venue may have a postal code that the place data does not recognize.
                 Err(_unknown) if has_venue(app, zip) => None,
                 Err(unknown) => return Err(unknown),
             };
@@ -146,12 +147,12 @@ impl Place<'_> {
     }
 }
 
-/// What a parameter says; forms send empty ones.
+/// Returns a trimmed parameter. An empty value, which HTML forms send, counts as absent.
 pub(crate) fn said(parameter: &Option<String>) -> Option<&str> {
     parameter.as_deref().map(str::trim).filter(|text| !text.is_empty())
 }
 
-/// A parameter that cannot be understood.
+/// Returns the `invalid-query` problem for a parameter.
 pub(crate) fn strange(parameter: &str, detail: &str) -> Problem {
     Problem::new(kinds::INVALID_QUERY).detail(format!("{parameter}: {detail}"))
 }
@@ -172,7 +173,7 @@ impl VenueBody {
         Self {
             id: venue.id.to_string(),
             told: VenueForm::of(venue),
-            // To a hundred metres: the zip code's centre is no better known.
+            // Round to 100 meters, because the center of a postal code is only approximate.
             distance_km: distance_km.map(|distance| (distance * 10.0).round() / 10.0),
             halls: halls.collect(),
             pictures: PictureBody::all(&venue.pictures),
@@ -181,7 +182,7 @@ impl VenueBody {
         }
     }
 
-    /// With the movies that are shown there next.
+    /// Adds the venue's upcoming movies.
     fn with_movies(mut self, index: &CatalogIndex, venue: VenueId, now_ms: u64) -> Self {
         let from = Some(Moment::Instant(now_ms));
         let filter =
@@ -211,7 +212,8 @@ impl VenueBody {
 
 /// List venues
 ///
-/// With a zip code the nearest come first, with the movies that are shown there; else in the order in which they were made.
+/// With `zip`, venues are sorted by distance and include their upcoming movies. Otherwise they are sorted by
+/// creation time.
 #[utoipa::path(
     operation_id = "list_venues",
     get, path = routes::VENUES.path, tag = "catalog", params(VenueQuery, Page),
@@ -242,7 +244,7 @@ async fn list(
 
 /// List theaters
 ///
-/// Theaters are venues: see `GET /v1/venues`.
+/// Alias of `GET /v1/venues`.
 #[utoipa::path(
     get, path = routes::THEATERS.path, tag = "catalog", params(VenueQuery, Page),
     responses((status = 200, description = "A page of venues", body = List<VenueBody>)),
@@ -258,7 +260,7 @@ async fn list_theaters(
     list(app, lists, uri, has, query, page).await
 }
 
-/// Read a venue
+/// Get a venue
 #[utoipa::path(
     operation_id = "read_venue",
     get, path = routes::VENUE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
@@ -269,7 +271,7 @@ async fn read(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> 
     entity(&has, body.version, &body)
 }
 
-/// Read a theater
+/// Get a theater
 #[utoipa::path(
     get, path = routes::THEATER.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The venue", body = VenueBody)),
@@ -278,7 +280,7 @@ async fn read_theater(app: State<App>, id: Id<VenueId>, has: IfNoneMatch) -> Res
     read(app, id, has).await
 }
 
-/// List what is on in a venue
+/// List a venue's events
 #[utoipa::path(
     get, path = routes::VENUE_EVENTS.path, tag = "catalog",
     params(("id" = String, Path, description = "Its id"), EventQuery, Page),
@@ -299,7 +301,7 @@ async fn events(
     })
 }
 
-/// List the movies of a theater
+/// List a theater's movies
 #[utoipa::path(
     get, path = routes::THEATER_MOVIES.path, tag = "catalog",
     params(("id" = String, Path, description = "Its id"), EventQuery, Page),
@@ -320,9 +322,9 @@ async fn theater_movies(
     })
 }
 
-/// Make a venue
+/// Create a venue
 ///
-/// For organizers; the venue is yours.
+/// Requires the organizer role. You become the venue's owner.
 #[utoipa::path(
     operation_id = "create_venue",
     post, path = routes::VENUES_POST.path, tag = "organizing", request_body = VenueForm,
@@ -343,7 +345,7 @@ async fn create(
     Ok(made(&format!("{}/{id}", routes::VENUES.path), body.version, body))
 }
 
-/// Write a venue anew
+/// Update a venue
 #[utoipa::path(
     operation_id = "update_venue",
     put, path = routes::VENUE_PUT.path, tag = "organizing", request_body = VenueForm,
@@ -369,9 +371,9 @@ async fn put(
     Ok(changed(body.version, body))
 }
 
-/// Remove a venue and its halls
+/// Delete a venue and its halls
 ///
-/// Refused while it has performances.
+/// Fails while the venue has performances.
 #[utoipa::path(
     operation_id = "delete_venue",
     delete, path = routes::VENUE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),

@@ -1,4 +1,5 @@
-//! Where organizers' own programs are that hear of their sales. Answered at the home of the organizer's account, where they are kept.
+//! Organizers' webhook endpoints. They are stored with the organizer's account, whose leader handles these
+//! requests.
 
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
@@ -38,100 +39,100 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::WEBHOOK_REPLAY, routes!(replay_since))
 }
 
-/// A program that is to hear of your sales.
+/// Details of a new webhook endpoint.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = WebhookEndpointForm)]
 struct EndpointForm {
-    /// Where it is: a public address that begins with `https://`.
+    /// A public URL that begins with `https://`.
     #[schema(example = "https://example.com/webhooks")]
     url: String,
-    /// What it hears of; everything unless you say it.
+    /// Event types to send. Defaults to all.
     kinds: Option<Vec<String>>,
 }
 
-/// What changes of an endpoint.
+/// Webhook endpoint fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = WebhookEndpointPatch)]
 struct EndpointPatch {
-    /// Where it is.
+    /// URL of the endpoint.
     #[schema(example = "https://example.com/webhooks")]
     url: Option<String>,
-    /// What it hears of.
+    /// Event types to send.
     kinds: Option<Vec<String>>,
-    /// Whether anything is sent there. What happens while nothing is, is sent afterwards.
+    /// Whether deliveries are sent. Events that occur while it is disabled are sent once it is enabled.
     enabled: Option<bool>,
 }
 
-/// From when on everything is sent again.
+/// The start of the period to replay.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = WebhookReplayForm)]
 struct ReplayForm {
-    /// An instant in RFC 3339.
+    /// An RFC 3339 timestamp.
     #[schema(example = "2026-12-05T19:30:00Z")]
     since: String,
 }
 
-/// A program that hears of your sales.
+/// A webhook endpoint.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WebhookEndpoint)]
 pub(crate) struct EndpointBody {
-    /// Its id.
+    /// Unique id of the endpoint.
     #[schema(example = "whe_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
     id: String,
-    /// Where it is.
+    /// URL of the endpoint.
     url: String,
-    /// What it hears of.
+    /// Event types sent to the endpoint.
     kinds: Vec<&'static str>,
-    /// `on`, `off`, or `gone`: it answered 410.
+    /// `on`, `off`, or `gone` if the endpoint responded with 410.
     status: &'static str,
-    /// When it was added.
+    /// Creation time.
     added_at: String,
-    /// What signs for it: only in the answer that made it.
+    /// The signing secret. Returned only when it is created or rotated.
     #[serde(skip_serializing_if = "Option::is_none")]
     secret: Option<String>,
 }
 
-/// Something that a program was told, or is to be told.
+/// A webhook delivery, sent or pending.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WebhookDelivery)]
 struct DeliveryBody {
-    /// Its id, which the program finds in the header `webhook-id`.
+    /// Unique id of the delivery, sent in the `webhook-id` header.
     #[schema(example = "whd_0197f3a0b2c44d5e8f90a1b2c3d4e5f6")]
     id: String,
-    /// What happened.
+    /// The event type.
     r#type: &'static str,
-    /// When it was to be told first.
+    /// Time at which the delivery was queued.
     at: String,
     /// `waiting`, `delivered` or `given_up`.
     status: &'static str,
-    /// When it is sent next, while it waits.
+    /// Time of the next attempt, while the delivery is waiting.
     next_at: Option<String>,
-    /// The last attempts, the first first.
+    /// The most recent attempts, oldest first.
     attempts: Vec<AttemptBody>,
 }
 
-/// An attempt to tell a program something.
+/// One attempt to deliver a webhook.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WebhookAttempt)]
 struct AttemptBody {
-    /// When.
+    /// Time of the attempt.
     at: String,
-    /// How long it took, in milliseconds.
+    /// Duration in milliseconds.
     took_ms: u32,
-    /// The HTTP status of the answer; null if there was none.
+    /// HTTP status of the response; null if there was no response.
     status: Option<u16>,
-    /// The beginning of the answer, or why there was none.
+    /// The start of the response body, or the reason why there was no response.
     answer: String,
 }
 
-/// How much is sent again.
+/// The result of a replay request.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = WebhookReplay)]
 struct ReplayBody {
-    /// How many deliveries.
+    /// Number of deliveries queued again.
     count: u32,
 }
 
@@ -197,7 +198,7 @@ impl From<Error> for Problem {
     }
 }
 
-/// Where programs may be by the settings; none if nobody is told anything.
+/// Returns the network destinations that the configuration allows, or `None` if webhooks are disabled.
 #[must_use]
 pub const fn reach(receivers: Receivers) -> Option<Reach> {
     match receivers {
@@ -207,10 +208,10 @@ pub const fn reach(receivers: Receivers) -> Option<Reach> {
     }
 }
 
-/// The webhooks of who asks, who must organize.
+/// Returns the webhook service for the caller, who must be an organizer.
 ///
 /// # Errors
-/// `forbidden` for others; `not-found` where no programs are told anything.
+/// `forbidden` without the organizer role; `not-found` if webhooks are disabled.
 pub fn own<'a>(app: &'a App, caller: &Caller) -> Result<Webhooks<'a>, Problem> {
     let by = caller.require(Role::Organizer)?;
     if reach(app.settings.cluster.webhooks.receivers).is_none() {
@@ -221,10 +222,10 @@ pub fn own<'a>(app: &'a App, caller: &Caller) -> Result<Webhooks<'a>, Problem> {
     Ok(Webhooks::of(&app.replica, by.account))
 }
 
-/// An address as it is kept.
+/// Validates and normalizes an endpoint URL.
 ///
 /// # Errors
-/// `invalid` if no program may be there.
+/// `invalid` if the URL is malformed or not allowed.
 pub fn address(app: &App, url: &str) -> Result<String, Problem> {
     let url = visible(url).trim().to_owned();
     if url.len() > URL_BYTES_MAX {
@@ -235,10 +236,10 @@ pub fn address(app: &App, url: &str) -> Result<String, Problem> {
     Ok(url)
 }
 
-/// The kinds that these words are.
+/// Parses a list of event type names.
 ///
 /// # Errors
-/// `invalid` if one is none, or there is none.
+/// `invalid` if the list is empty or contains an unknown name.
 pub fn chosen(words: &[String]) -> Result<Kinds, Problem> {
     let known = Kind::ALL.map(Kind::word).join(", ");
     let kinds: Option<Kinds> = words.iter().map(|word| Kind::by_word(word)).collect();
@@ -257,10 +258,11 @@ async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Add a webhook endpoint
+/// Create a webhook endpoint
 ///
-/// From then on the program at that address hears of what happens to the bookings and dates of your events, signed by the scheme of
-/// Standard Webhooks. The answer has the secret, which is not shown again. At most ten.
+/// The endpoint receives changes to the bookings and performances of your events, signed according to
+/// Standard Webhooks. The response contains the signing secret, which is not shown again. An account can have
+/// up to ten endpoints.
 #[utoipa::path(
     post, path = routes::WEBHOOK_ENDPOINTS_POST.path, tag = "organizing", request_body = EndpointForm,
     responses((status = 201, description = "The endpoint with its secret", body = EndpointBody)),
@@ -282,7 +284,7 @@ async fn add(
     Ok((StatusCode::CREATED, [(header::LOCATION, location)], body).into_response())
 }
 
-/// Read a webhook endpoint
+/// Get a webhook endpoint
 #[utoipa::path(
     operation_id = "read_webhook_endpoint",
     get, path = routes::WEBHOOK_ENDPOINT.path, tag = "organizing",
@@ -297,7 +299,7 @@ async fn read(
     Ok(axum::Json(own(&app, &caller)?.find(named(&id)?)?.into()))
 }
 
-/// Change a webhook endpoint
+/// Update a webhook endpoint
 #[utoipa::path(
     operation_id = "update_webhook_endpoint",
     patch, path = routes::WEBHOOK_ENDPOINT_PATCH.path, tag = "organizing", request_body = EndpointPatch,
@@ -318,9 +320,9 @@ async fn change(
     Ok(axum::Json(own(&app, &caller)?.change(named(&id)?, changes).await?.into()))
 }
 
-/// Remove a webhook endpoint
+/// Delete a webhook endpoint
 ///
-/// With all that is kept of what it was told.
+/// Also deletes its delivery log.
 #[utoipa::path(
     operation_id = "delete_webhook_endpoint",
     delete, path = routes::WEBHOOK_ENDPOINT_DELETE.path, tag = "organizing",
@@ -336,9 +338,9 @@ async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Replace the secret of a webhook endpoint
+/// Rotate a webhook endpoint's secret
 ///
-/// For a day, what is sent carries signatures by both secrets.
+/// For one day, deliveries are signed with both the old and the new secret.
 #[utoipa::path(
     post, path = routes::WEBHOOK_SECRET.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
@@ -355,9 +357,9 @@ async fn roll(
     Ok(axum::Json(EndpointBody::with_secret(endpoint)))
 }
 
-/// Send a test to a webhook endpoint
+/// Send a test webhook
 ///
-/// Of the type `test`, with no data. Its log says what came back.
+/// Sends an event of type `test` without data. The delivery log shows the endpoint's response.
 #[utoipa::path(
     post, path = routes::WEBHOOK_TEST.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
@@ -368,9 +370,10 @@ async fn test(State(app): State<App>, Path(id): Path<String>, caller: Caller) ->
     Ok(StatusCode::ACCEPTED)
 }
 
-/// List what a webhook endpoint was told
+/// List a webhook endpoint's deliveries
 ///
-/// With the answers to the last attempts. It is kept for 30 days, and of the latest 50,000 deliveries.
+/// Includes the responses to the latest attempts. The log is retained for 30 days, up to the latest 50,000
+/// deliveries.
 #[utoipa::path(
     get, path = routes::WEBHOOK_DELIVERIES.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint"), Page),
@@ -390,9 +393,9 @@ async fn log(
     Ok(axum::Json(List::new(told.into_iter().map(DeliveryBody::from).collect(), next)))
 }
 
-/// Send something again
+/// Replay a webhook delivery
 ///
-/// Under the same id, to the endpoint that it was told to.
+/// Sends the delivery to its endpoint again, with the same id.
 #[utoipa::path(
     post, path = routes::WEBHOOK_DELIVERY_REPLAY.path, tag = "organizing",
     params(
@@ -412,9 +415,9 @@ async fn replay(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Send everything again
+/// Replay all webhook deliveries since a given time
 ///
-/// All that the endpoint was told since an instant, each under the same id as before.
+/// Each delivery is sent again with its original id.
 #[utoipa::path(
     post, path = routes::WEBHOOK_REPLAY.path, tag = "organizing", request_body = ReplayForm,
     params(("id" = String, Path, description = "The endpoint")),
@@ -435,10 +438,10 @@ async fn replay_since(
     Ok((StatusCode::ACCEPTED, axum::Json(ReplayBody { count })))
 }
 
-/// The endpoint that a path names. Text that is no id names none.
+/// Parses the endpoint id in a path.
 ///
 /// # Errors
-/// `not-found`.
+/// `not-found` if the text is not an endpoint id.
 pub fn named(id: &str) -> Result<EndpointId, Problem> {
     id.parse().map_err(|_no_id| Error::Refused(Refusal::UnknownEndpoint).into())
 }

@@ -1,4 +1,4 @@
-//! What payment gateways and mail servers tell by themselves.
+//! Incoming webhooks from payment gateways and mail servers.
 
 use axum::extract::{Path, State};
 use axum::http::header::AUTHORIZATION;
@@ -17,11 +17,11 @@ pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app).api(&routes::WEBHOOK, routes!(deliver)).api(&routes::WEBHOOK_MAIL, routes!(take_back))
 }
 
-/// Deliver a letter that came back
+/// Report a bounced e-mail
 ///
-/// For mail servers only: a delivery report (RFC 3464) or a complaint (RFC 5965) as it came, with the password of the settings
-/// (`cluster.mail.webhook_secret`) by HTTP Basic authentication, under any name. What is neither, or names no letter of ours, is taken
-/// and changes nothing.
+/// For mail servers only. Send the unmodified delivery status notification (RFC 3464) or complaint (RFC
+/// 5965). Use HTTP Basic authentication with any user name and `cluster.mail.webhook_secret` as the password.
+/// Other messages, and reports about e-mails that Marquee did not send, are accepted and ignored.
 #[utoipa::path(
     post, path = routes::WEBHOOK_MAIL.path, tag = "node",
     request_body(content = String, content_type = "message/rfc822", description = "The whole message"),
@@ -34,7 +34,7 @@ async fn take_back(
 ) -> Result<StatusCode, Problem> {
     let secret = app.mail_secret.as_ref().ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let given = headers.get(AUTHORIZATION).and_then(|value| password(value.to_str().ok()?));
-    // Hashes are compared in the same time wherever they differ.
+    // Comparing the hashes takes constant time.
     if given.is_none_or(|given| blake3::hash(&given) != blake3::hash(secret.expose().as_bytes())) {
         tracing::warn!("who tells of letters that came back has another password");
         return Err(Problem::new(kinds::WEBHOOK_NOT_BELIEVED)
@@ -44,7 +44,7 @@ async fn take_back(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The password of HTTP Basic authentication.
+/// Extracts the password from an HTTP Basic `Authorization` header.
 fn password(authorization: &str) -> Option<Vec<u8>> {
     let (scheme, told) = authorization.split_once(' ')?;
     let told = BASE64.decode(told.trim().as_bytes()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
@@ -52,10 +52,10 @@ fn password(authorization: &str) -> Option<Vec<u8>> {
     Some(told[colon + 1..].to_vec())
 }
 
-/// Deliver a gateway's webhook
+/// Receive a payment gateway webhook
 ///
-/// For payment gateways only: the delivery must carry the gateway's signature. It is answered when the ledger knows all
-/// of it, so a delivery that is not answered by 204 must be repeated.
+/// For payment gateways only. The request must carry the gateway's signature. The response is sent once the
+/// ledger has recorded the whole delivery, so the gateway must retry any delivery that does not get a 204.
 #[utoipa::path(
     post, path = routes::WEBHOOK.path, tag = "node",
     params(("gateway" = String, Path, description = "The gateway's name, such as `stripe`")),

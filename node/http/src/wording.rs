@@ -1,4 +1,4 @@
-//! Places, halls and refund policies as people read them, on pages and on paper.
+//! Localized display text for seats, halls and refund policies, used on pages and in print.
 
 use marquee_ledger::Order;
 use marquee_ledger::command::{Place, PricedPlace};
@@ -7,17 +7,17 @@ use marquee_services::selling::hall::{HallMap, SeatLabel};
 use marquee_state::catalog::entity::{Performance, Sale, VenueFacts};
 use marquee_texts::{Texts, When};
 
-/// A place and what it costs.
+/// A line item: one seat or general-admission ticket with its price.
 pub struct Line {
-    /// Where it is.
+    /// The seat or area.
     pub place: String,
-    /// Concession, price category, and what to know of the view.
+    /// Concession, price category and any restricted-view notice.
     pub kind: String,
-    /// What it costs.
+    /// The formatted price.
     pub price: String,
 }
 
-/// A place in words, with what it costs.
+/// Formats a priced seat as a line item.
 pub fn line(texts: Texts, hall: &HallMap, sale: &Sale, priced: &PricedPlace) -> Line {
     let concession = sale.concessions.get(usize::from(priced.concession));
     let concession = concession.map_or_else(String::new, |key| texts.word("concession", key));
@@ -36,7 +36,7 @@ pub fn line(texts: Texts, hall: &HallMap, sale: &Sale, priced: &PricedPlace) -> 
     }
 }
 
-/// What one should know of the view before one pays; empty for most places.
+/// Returns the restricted-view notice, or an empty string if the view is not restricted.
 fn view_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     let is_restricted = match place {
         Place::Seat(seat) => hall.seat(seat).is_some_and(|seat| seat.flags.is_restricted()),
@@ -45,7 +45,7 @@ fn view_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     if is_restricted { texts.t("seat-is-restricted").into_owned() } else { String::new() }
 }
 
-/// `Stalls, row C, seat 12`, `Room, Table 1, seat 2`, or an area's name.
+/// Formats a seat as `Stalls, row C, seat 12` or `Room, Table 1, seat 2`, or returns the area's name.
 pub fn place_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     match place {
         Place::Seat(seat) => hall.seat(seat).map_or_else(String::new, |seat| {
@@ -56,7 +56,8 @@ pub fn place_words(texts: Texts, hall: &HallMap, place: Place) -> String {
     }
 }
 
-/// Section, row or table, and seat as a ticket lists them: each with the key of its heading.
+/// Returns the section, the row or table, and the seat number, each with the text key of its label on a
+/// ticket.
 pub const fn seat_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
     let section = ("printed-section", seat.section);
     match seat.table {
@@ -65,16 +66,16 @@ pub const fn seat_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
     }
 }
 
-/// A map with the venue on it, from where one gets directions.
+/// Returns a map link for directions to the venue.
 pub fn map_link(facts: &VenueFacts) -> String {
-    // Its point may be no more than the middle of its postal code; the address leads to the door.
+    // Search by street address, because the coordinates may be only the center of the postal code.
     let first = if facts.address.is_empty() { &facts.name } else { &facts.address };
     let place = [first.as_str(), facts.city.as_str(), facts.country.as_str()].join(", ");
     let query: String = form_urlencoded::byte_serialize(place.as_bytes()).collect();
     format!("https://www.openstreetmap.org/search?query={query}")
 }
 
-/// A refund policy in a sentence.
+/// Formats a refund policy as a sentence.
 pub fn refund_words(texts: Texts, share_basis_points: u16, until: &When, is_open: bool) -> String {
     if share_basis_points == 0 || !is_open {
         return texts.t("no-refund").into_owned();
@@ -82,7 +83,7 @@ pub fn refund_words(texts: Texts, share_basis_points: u16, until: &When, is_open
     texts.with2("refund-until", "until", &until.text, "share", texts.share(share_basis_points))
 }
 
-/// What the buyer gets back of an order just now, in a sentence.
+/// Formats the refund terms that currently apply to an order as a sentence.
 pub fn refund_words_of(texts: Texts, order: &Order, when: impl Fn(u64) -> When, now_ms: u64) -> String {
     if now_ms < order.whole_until_ms {
         return texts.with("refund-after-move", "until", when(order.whole_until_ms).text);
@@ -94,13 +95,13 @@ pub fn refund_words_of(texts: Texts, order: &Order, when: impl Fn(u64) -> When, 
     refund_words(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)
 }
 
-/// When the doors open, if that is known: `Doors open at 6:30 PM.`
+/// Formats the door time, if there is one: `Doors open at 6:30 PM.`
 pub fn doors_words(texts: Texts, showing: &Showing) -> Option<String> {
     let doors_at_ms = showing.performance.schedule.doors_at_ms?;
     Some(texts.with("doors-open-at", "time", texts.when(doors_at_ms, &showing.zone, 0).time))
 }
 
-/// `3D, Original version`; empty for most performances.
+/// Lists the performance's formats, such as `3D, Original version`. Empty for most performances.
 pub fn format_words(texts: Texts, performance: &Performance) -> String {
     performance
         .formats
@@ -110,18 +111,18 @@ pub fn format_words(texts: Texts, performance: &Performance) -> String {
         .join(", ")
 }
 
-/// The title with the version that is shown: `Metropolis (3D)`.
+/// Returns the title with the performance's formats: `Metropolis (3D)`.
 pub fn title_words(texts: Texts, showing: &Showing) -> String {
     let (title, formats) = (&showing.event.facts.title, format_words(texts, &showing.performance));
     if formats.is_empty() { title.clone() } else { format!("{title} ({formats})") }
 }
 
-/// `Music Hall, Cleveland`
+/// Formats the venue as `Music Hall, Cleveland`.
 pub fn venue_words(showing: &Showing) -> String {
     format!("{}, {}", showing.venue.facts.name, showing.venue.facts.city)
 }
 
-/// The hall's name, if it says more than the venue's.
+/// Returns the hall's name, or an empty string if it equals the venue's name.
 pub fn hall_words(showing: &Showing) -> String {
     let name = &showing.hall.name;
     if *name == showing.venue.facts.name { String::new() } else { name.clone() }

@@ -1,4 +1,4 @@
-//! Long answers that are written once and compressed once, however many people ask for them.
+//! Large responses that are serialized once and compressed once for all clients.
 
 use std::io::Write;
 
@@ -13,7 +13,7 @@ use super::codings::takes;
 use super::extract::{ETag, IfNoneMatch};
 use super::problem::Problem;
 
-/// A JSON document as it is sent.
+/// A serialized JSON document with its `ETag` and a lazily compressed copy.
 pub(crate) struct Written {
     tag: ETag,
     json: Bytes,
@@ -26,17 +26,18 @@ impl Written {
         Self { tag, json, gzip: OnceCell::const_new(), said: None }
     }
 
-    /// With a header beside the usual ones.
+    /// Sets an additional response header.
     pub(crate) fn saying(self, said: Option<(HeaderName, HeaderValue)>) -> Self {
         Self { said, ..self }
     }
 
-    /// How many bytes it takes. Compressed it takes another tenth or so.
+    /// Returns the cache weight in bytes, with an allowance for the compressed copy (about a tenth of the
+    /// size).
     pub(crate) fn weight(&self) -> u32 {
         u32::try_from(self.json.len() * 5 / 4).unwrap_or(u32::MAX)
     }
 
-    /// The document; or, if the client has it, that nothing changed.
+    /// Returns the document, or 304 if the client already has it.
     pub(crate) async fn answer(
         &self,
         has: &IfNoneMatch,
@@ -59,7 +60,7 @@ impl Written {
         Ok(response)
     }
 
-    /// The document, compressed by whoever asks first.
+    /// Returns the gzipped document, compressing it on first use.
     async fn gzip(&self) -> Result<Bytes, Problem> {
         let compress = || async {
             let json = self.json.clone();

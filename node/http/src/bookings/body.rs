@@ -1,4 +1,4 @@
-//! Orders and tickets as the API writes them.
+//! JSON representations of orders and tickets.
 
 use marquee_ledger::command::Place;
 use marquee_ledger::order::{
@@ -24,13 +24,13 @@ use crate::tokens;
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Order)]
 pub(crate) struct OrderBody {
-    /// Its id.
+    /// Unique id of the order.
     #[schema(value_type = String, example = "ord_01kc0000000000000000000000")]
     id: OrderId,
-    /// The booking number: short enough to be read out, and no proof of any right.
+    /// Booking number, short enough to read aloud. It does not grant access to the order.
     #[schema(example = "7-4K2PQ")]
     number: String,
-    /// Proves a guest's right to the order; only in the answer that made it.
+    /// A guest's access token for the order. Returned only when the order is created.
     token: Option<String>,
     /// `awaiting_payment`, `lapsed`, `booked`, `declined`, `unfulfilled` or `cancelled`.
     #[schema(example = "booked")]
@@ -41,54 +41,54 @@ pub(crate) struct OrderBody {
     /// The event.
     #[schema(value_type = String)]
     event_id: EventId,
-    /// Its title.
+    /// Title of the event.
     event_title: String,
     /// The venue's name.
     venue_name: String,
-    /// When the performance starts.
+    /// Start time of the performance.
     starts_at: String,
-    /// When it starts by the venue's clocks.
+    /// Start time in the venue's time zone.
     local_starts_at: String,
-    /// When the order was placed.
+    /// Time at which the order was placed.
     placed_at: String,
-    /// What it costs.
+    /// Total price.
     total: MoneyBody,
-    /// Who sells.
+    /// Name of the seller.
     #[serde(skip_serializing_if = "Option::is_none")]
     seller: Option<String>,
-    /// Where its payment stands.
+    /// Status of the payment.
     payment: PaymentBody,
-    /// Its tickets.
+    /// The order's tickets.
     tickets: Vec<TicketBody>,
-    /// Money that goes back.
+    /// The order's refunds.
     refunds: Vec<RefundBody>,
-    /// What was done to it that moved no money: for the event's organizer and support.
+    /// Changes that moved no money. Visible to the event's organizer and support.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     remarks: Vec<RemarkBody>,
-    /// What was agreed about cancelling.
+    /// The refund policy agreed at purchase.
     refund_policy: RefundPolicyBody,
-    /// Until when the buyer can cancel.
+    /// Deadline for cancellation by the buyer.
     cancel_until: String,
-    /// What comes back if the buyer cancels everything now.
+    /// Amount refunded if the buyer cancels all tickets now.
     refund_if_cancelled_now: MoneyBody,
-    /// Proves how the order stands.
+    /// Journal position and hash that prove the order's current state.
     receipt: Option<ReceiptBody>,
 }
 
-/// Where a payment stands.
+/// The status of a payment.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Payment)]
 struct PaymentBody {
     /// `free`, `pending`, `action_required`, `captured` or `declined`.
     #[schema(example = "captured")]
     status: &'static str,
-    /// Where the buyer must do something.
+    /// URL at which the buyer must complete the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     url: Option<String>,
-    /// Why it was declined: a word.
+    /// Machine-readable reason for a declined payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
-    /// Why it was declined: for the buyer.
+    /// Reason for a declined payment, to show to the buyer.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
 }
@@ -97,10 +97,10 @@ struct PaymentBody {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Ticket)]
 pub struct TicketBody {
-    /// Its id.
+    /// Unique id of the ticket.
     #[schema(value_type = String, example = "tkt_01kc0000000000000000000001")]
     id: TicketId,
-    /// `pending`, `valid`, `cancelled`, or `blocked`: the buyer disputes the payment.
+    /// `pending`, `valid`, `cancelled`, or `blocked` if the buyer disputes the payment.
     #[schema(example = "valid")]
     status: &'static str,
     /// The section's name.
@@ -115,104 +115,104 @@ pub struct TicketBody {
     price_category: String,
     /// The concession's key.
     concession: String,
-    /// What it costs.
+    /// Price of the ticket.
     price: MoneyBody,
-    /// What a door checks; null unless it is valid, not on offer, and whoever asks may come with it: a ticket that was
-    /// given away shows its code to its holder only.
+    /// The code scanned at the door. Null unless the ticket is valid and the caller holds it.
+    /// Also null during a pending transfer. After a transfer, only the new holder sees the code.
     code: Option<String>,
-    /// Who has it, if not the buyer.
+    /// The ticket holder, if not the buyer.
     holder: Option<HolderBody>,
-    /// Who gave it to who has it.
+    /// Name of the person who transferred the ticket to its holder.
     given_by: Option<String>,
-    /// To whom it is offered; for who offers it, whom it is offered to, the seller and support.
+    /// The pending transfer. Visible to its sender, its recipient, the seller and support.
     offer: Option<OfferBody>,
 }
 
-/// Who has a ticket.
+/// The holder of a transferred ticket.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TicketHolder)]
 struct HolderBody {
-    /// Their name.
+    /// The holder's name.
     name: String,
-    /// Their e-mail address; null for who gave them the ticket.
+    /// The holder's e-mail address. Visible only to the holder, the seller and support.
     email: Option<String>,
 }
 
-/// A ticket that waits to be accepted. Nobody can come with it meanwhile.
+/// A pending ticket transfer. The ticket admits nobody until it is accepted or cancelled.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TicketOffer)]
 struct OfferBody {
-    /// The name of whom it is offered to.
+    /// The recipient's name.
     name: String,
-    /// Their e-mail address; null for whoever comes by the link.
+    /// The recipient's e-mail address. Null if the caller uses the transfer link.
     email: Option<String>,
-    /// What accepts it: send it to them. Only for who offers it.
+    /// Token that accepts the transfer; send it to the recipient. Visible only to the sender.
     token: Option<String>,
-    /// The page where it is accepted. Only for who offers it.
+    /// Path of the page that accepts the transfer. Visible only to the sender.
     #[schema(example = "/tickets/tkt_01kc0000000000000000000001?key=3q2-7wAAAAAAAAAAAAAAAA")]
     link: Option<String>,
 }
 
-/// Money that goes back.
+/// A refund.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Refund)]
 struct RefundBody {
-    /// Counted within the order.
+    /// Number of the refund within its order.
     id: u16,
-    /// The amount that is paid back.
+    /// The refunded amount.
     amount: MoneyBody,
-    /// The reason, as the buyer reads it.
+    /// The reason shown to the buyer.
     reason: String,
-    /// `requested`, `settled` or `failed`; of what was done at the gateway also `disputed`, `dispute_won` or `dispute_lost`.
+    /// `requested`, `settled` or `failed`; for chargebacks `disputed`, `dispute_won` or `dispute_lost`.
     #[schema(example = "settled")]
     status: &'static str,
-    /// When it was asked for.
+    /// Time at which the refund was requested.
     requested_at: String,
-    /// The account of who had it paid, if that was not the buyer: for the event's organizer and support.
+    /// Account that issued the refund, if not the buyer. Visible to the event's organizer and support.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     by: Option<AccountId>,
 }
 
-/// Something that was done to an order and moved no money.
+/// A change to an order that moved no money.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OrderRemark)]
 struct RemarkBody {
-    /// `cancelled`: tickets for which nothing came back; or `buyer_changed`: it got another name or address.
+    /// `cancelled` (tickets cancelled without a refund) or `buyer_changed` (new name or e-mail address).
     #[schema(example = "buyer_changed")]
     what: &'static str,
     /// The reason that was given.
     reason: String,
-    /// When.
+    /// Time of the change.
     at: String,
-    /// The account of who did it, if that was not the buyer.
+    /// Account that made the change, if not the buyer.
     #[schema(value_type = Option<String>)]
     by: Option<AccountId>,
 }
 
-/// Until when a buyer can cancel, and what comes back.
+/// The cancellation deadline and refund share for a buyer.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OrderRefundPolicy)]
 struct RefundPolicyBody {
-    /// How long before the start.
+    /// Cancellation deadline, in hours before the start.
     #[schema(value_type = f64, example = 48)]
     until_hours_before: Number,
-    /// How much of the price.
+    /// Percentage of the price that is refunded.
     #[schema(value_type = f64, example = 100)]
     share_percent: Number,
 }
 
-/// Where the journal says how the order stands, and its hash chain there.
+/// The journal entry that records the order's current state, with the hash chain at that entry.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Receipt)]
 struct ReceiptBody {
-    /// The journal's entry.
+    /// Index of the journal entry.
     index: u64,
     /// The chain's hash, in hexadecimal.
     chain: String,
 }
 
-/// What an order is shown with.
+/// The performance, venue and seat map needed to render an order.
 pub struct Frame<'a> {
     app: &'a App,
     showing: Showing,
@@ -221,14 +221,14 @@ pub struct Frame<'a> {
 
 impl<'a> Frame<'a> {
     pub(crate) fn of(app: &'a App, performance: PerformanceId) -> Result<Self, Problem> {
-        // What has orders is never removed from the catalog.
+        // A performance that has orders is never removed from the catalog.
         let showing =
             app.selling.showing_or_draft(performance).ok_or_else(|| Problem::not_found("performance"))?;
         let map = app.selling.map_of(&showing.performance)?;
         Ok(Self { app, showing, map })
     }
 
-    /// The order, for who asks. Its token is for the guest who has just made it.
+    /// Renders the order for the caller. Set `with_token` only for the guest who has just placed it.
     pub(crate) fn order(&self, proved: &Proved, asker: &Asker, with_token: bool) -> OrderBody {
         let Proved { order, receipt } = proved;
         let money = |amount| MoneyBody::new(amount, order.currency);
@@ -267,7 +267,7 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// One of its tickets, for who asks.
+    /// Renders one ticket for the caller.
     pub(crate) fn ticket(&self, order: &Order, index: u8, ticket: &Ticket, asker: &Asker) -> TicketBody {
         let place = &ticket.place;
         let performance = &self.showing.performance;
@@ -318,7 +318,8 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// An offer, as far as it is anything to who asks. Who gave a ticket away has nothing to do with what becomes of it.
+/// Renders the parts of a pending transfer that the caller may see. A buyer who transferred the ticket cannot
+/// see later transfers.
 fn offer(order: &Order, index: u8, ticket: &Ticket, hand: Hand) -> Option<OfferBody> {
     let to = ticket.offered.as_ref().filter(|_to| hand != Hand::Of(Standing::Buyer))?;
     let token = invitation(order, index).filter(|_token| hand == Hand::Holder).map(tokens::text);
@@ -330,12 +331,12 @@ fn offer(order: &Order, index: u8, ticket: &Ticket, hand: Hand) -> Option<OfferB
     })
 }
 
-/// The page of a ticket, for who has this token of it.
+/// Returns the path of a ticket's page, including its access token.
 pub fn ticket_link(id: TicketId, token: &str) -> String {
     format!("/tickets/{id}?key={token}")
 }
 
-/// An order's status as programs read it.
+/// Returns the API name of an order status.
 pub const fn order_status(status: OrderStatus) -> &'static str {
     match status {
         OrderStatus::AwaitingPayment => "awaiting_payment",
@@ -347,7 +348,7 @@ pub const fn order_status(status: OrderStatus) -> &'static str {
     }
 }
 
-/// A ticket's status as programs read it.
+/// Returns the API name of a ticket status.
 pub const fn ticket_status(status: TicketStatus) -> &'static str {
     match status {
         TicketStatus::Pending => "pending",
@@ -414,7 +415,7 @@ fn refund_policy(policy: RefundPolicy) -> RefundPolicyBody {
     }
 }
 
-/// A whole number where it is one.
+/// Divides, returning an integer if the result is exact.
 fn quotient(number: u64, by: u64) -> Number {
     let exact = || number.is_multiple_of(by).then(|| Number::from(number / by));
     exact().or_else(|| Number::from_f64(number as f64 / by as f64)).unwrap_or_else(|| Number::from(0))

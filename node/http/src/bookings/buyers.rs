@@ -1,4 +1,4 @@
-//! Another name or address for an order, by the event's organizer and support.
+//! Changing the buyer's name or e-mail address on an order, for the event's organizer and support.
 
 use axum::extract::State;
 use axum::http::HeaderMap;
@@ -13,7 +13,7 @@ use super::{REASON_CHARS_MAX, answer, find, person, short};
 use crate::extract::{Caller, Id, Idempotency, Json};
 use crate::{App, Problem, routes, tokens};
 
-/// What changes of who has an order. What is left out stays.
+/// Buyer details to change. Omitted fields are unchanged.
 #[derive(Debug, Clone, Deserialize, ToSchema)]
 #[schema(as = BuyerChange)]
 #[serde(deny_unknown_fields)]
@@ -21,11 +21,11 @@ pub struct BuyerWish {
     /// The name on the tickets.
     #[schema(example = "Ada Lovelace")]
     pub name: Option<String>,
-    /// Where the tickets go.
+    /// E-mail address that receives the tickets.
     #[schema(example = "ada@example.com")]
     pub email: Option<String>,
-    /// Whether the account that bought has the order no more: somebody else comes. Whoever gets the tickets sees the order by the
-    /// link in their e-mail.
+    /// Whether to detach the order from the buyer's account because someone else will attend.
+    /// The new recipient opens the order through the link in their e-mail.
     #[serde(default)]
     pub leaves_account: bool,
     /// The reason, for the order's history.
@@ -34,10 +34,10 @@ pub struct BuyerWish {
 }
 
 impl BuyerWish {
-    /// Who has the order from then on, and why.
+    /// Validates the change and returns the new buyer and the reason.
     ///
     /// # Errors
-    /// When something of it cannot be, at its pointer.
+    /// `invalid` with a pointer to the field.
     pub fn read(&self, app: &App, order: &Order) -> Result<(Buyer, String), Problem> {
         let before = &order.buyer;
         let reason = short(&self.reason, "/reason", REASON_CHARS_MAX)?.trim().to_owned();
@@ -46,7 +46,7 @@ impl BuyerWish {
         }
         let name = self.name.clone().unwrap_or_else(|| before.name.clone());
         let account = before.account.filter(|_account| !self.leaves_account);
-        // Whose address was removed with their account is written to in English until they say otherwise.
+        // Deleting an account clears the buyer's language, so fall back to English.
         let language =
             if before.language.is_empty() { app.selling.language("en") } else { before.language.clone() };
         let changed = person(self.email.as_ref().unwrap_or(&before.email), Some(name))?;
@@ -54,10 +54,10 @@ impl BuyerWish {
     }
 }
 
-/// Gives an order another name or address, and has its buyer written the tickets.
+/// Changes the buyer of an order and e-mails the tickets to the new buyer.
 ///
 /// # Errors
-/// When the ledger refuses or does not answer.
+/// If the ledger rejects the command or is unavailable.
 pub async fn change(
     app: &App,
     (key, secret): (Option<Key>, Secret),
@@ -68,11 +68,11 @@ pub async fn change(
     Ok(app.selling.change_buyer(key, BuyerChange { order, buyer, secret, reason, by }).await?)
 }
 
-/// Give an order another name or address
+/// Change an order's name or e-mail address
 ///
-/// For the event's organizer and support: the address was mistyped, or somebody else comes. The order's link and the codes of its tickets
-/// are other ones from then on, tickets that were on offer are not any more, and the tickets are sent to the address that it has then.
-/// Tickets that were given away stay with who has them.
+/// For the event's organizer and support, when the e-mail address was mistyped or someone else will attend.
+/// The order gets a new link and new ticket codes, pending transfers are cancelled, and the tickets are sent
+/// to the order's new e-mail address. Tickets that were already transferred stay with their holders.
 #[utoipa::path(
     patch, path = routes::BOOKING_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),

@@ -1,4 +1,4 @@
-//! Bookings: orders, their payment, cancelling and refunds.
+//! Booking routes: orders, payment, cancellation and refunds.
 
 pub mod body;
 pub mod buyers;
@@ -30,14 +30,14 @@ use super::selection::{AreaPlaces, BestWish, SeatWish, SeatWishSchema, Selection
 use super::{App, kinds, routes, tokens};
 use crate::printing::{self, PaperQuery};
 
-/// How long an answer waits for the payment unless the client prefers otherwise.
+/// Default time that a response waits for the payment. The `Prefer` header overrides it.
 const WAIT_USUAL: Duration = Duration::from_secs(5);
 const WAIT_LONGEST: Duration = Duration::from_secs(30);
-/// The longest token for a means of payment.
+/// Maximum length of a payment method token.
 pub const METHOD_BYTES_MAX: usize = 200;
-/// The longest name on a ticket.
+/// Maximum length of the name on a ticket.
 pub(crate) const NAME_CHARS_MAX: usize = 200;
-/// The longest reason that a buyer reads.
+/// Maximum length of a reason shown to the buyer.
 pub(crate) const REASON_CHARS_MAX: usize = 500;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -52,84 +52,86 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::BOOKING_REFUNDS, routes!(refund))
 }
 
-/// What is ordered, and how it is paid.
+/// A hold to book, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Booking {
     /// The hold.
     #[schema(value_type = String, example = "hld_01kc0000000000000000000000")]
     hold_id: HoldId,
-    /// The hold's token, unless it is in the `X-Hold-Token` header or the account made the hold.
+    /// The hold's token. Omit it if you send `X-Hold-Token` or your account placed the hold.
     hold_token: Option<String>,
-    /// The way to pay.
+    /// The payment method.
     payment: PaymentWish,
-    /// Where the tickets go. Guests need it; accounts have their own.
+    /// E-mail address for the tickets. Required for guests; defaults to the account's.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
     /// The name on the tickets.
     name: Option<String>,
 }
 
-/// What is bought, and how it is paid.
+/// Seats to buy in one step, with payment details.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Purchase {
-    /// The performance, one of the event's.
+    /// A performance of the event.
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// These seats, all or none.
+    /// Specific seats, all or none.
     #[schema(value_type = Option<Vec<SeatWishSchema>>)]
     seats: Option<Vec<SeatWish>>,
-    /// Or the best seats side by side.
+    /// Alternatively, the best available adjacent seats.
     best_available: Option<BestWish>,
-    /// Or places in general-admission areas.
+    /// Alternatively, general-admission tickets.
     areas: Option<Vec<AreaPlaces>>,
-    /// The way to pay.
+    /// The payment method.
     payment: PaymentWish,
-    /// Where the tickets go. Guests need it; accounts have their own.
+    /// E-mail address for the tickets. Required for guests; defaults to the account's.
     email: Option<String>,
     /// The name on the tickets.
     name: Option<String>,
 }
 
-/// How an order is paid.
+/// The payment method of an order.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PaymentWish {
-    /// The gateway's token for the means of payment; never card data. With the sandbox: `card_ok` and its like. With `hosted` the
-    /// buyer chooses on a page of the gateway, whose `url` comes with the order.
+    /// The gateway's payment method token, never card data.
+    /// The sandbox accepts test tokens such as `card_ok`. With `hosted`, the buyer pays on the gateway's
+    /// page, whose `url` is returned with the order.
     #[schema(example = "card_ok")]
     method: String,
-    /// The gateway; the node has one.
+    /// Name of the gateway. If given, it must be the node's configured gateway.
     gateway: Option<String>,
 }
 
-/// Which tickets are given back.
+/// Tickets to cancel.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Cancellation {
-    /// All valid ones if it is left out.
+    /// Ticket ids. Defaults to all valid tickets.
     #[schema(value_type = Option<Vec<String>>)]
     tickets: Option<Vec<TicketId>>,
-    /// The reason, as the buyer reads it.
+    /// The reason shown to the buyer.
     reason: Option<String>,
 }
 
-/// What is paid back.
+/// A refund to issue.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RefundWish {
-    /// Minor units; all that can be paid back if it is left out.
+    /// Amount in minor units. Defaults to the whole refundable amount.
     amount: Option<i64>,
-    /// The reason, as the buyer reads it.
+    /// The reason shown to the buyer.
     reason: String,
 }
 
-/// Book what a hold keeps
+/// Book a hold
 ///
-/// Orders the held places and waits for the payment: five seconds, or as long as `Prefer: wait=SECONDS` says, at the most
-/// thirty. The order is answered as it is then; while its payment is under way, read it again. If the payment is
-/// `action_required`, send the buyer to its `url`. A declined payment leaves the hold as it was: it can be booked again.
+/// Places an order for the held seats and waits for the payment: five seconds by default, or up to thirty
+/// with `Prefer: wait=SECONDS`. Returns the order in its current state; poll it while the payment is pending.
+/// If the payment is `action_required`, redirect the buyer to its `url`. After a declined payment the hold is
+/// unchanged and can be booked again.
 #[utoipa::path(
     post, path = routes::BOOKINGS.path, tag = "selling",
     params(
@@ -149,7 +151,7 @@ async fn order(
     Json(body): Json<Booking>,
 ) -> Result<Response, Problem> {
     let token = match &body.hold_token {
-        // Text that is no token is a token that fits no hold.
+        // A malformed token is treated like a token that matches no hold.
         Some(text) => Some(tokens::secret(text).ok_or_else(Problem::hold_lapsed)?),
         None => tokens::in_header(&headers, tokens::X_HOLD_TOKEN),
     };
@@ -164,7 +166,7 @@ async fn order(
 
 /// Hold and book in one step
 ///
-/// As holding and booking one after the other; if either is refused, nothing happens.
+/// Equivalent to placing a hold and booking it. If either step is rejected, nothing changes.
 #[utoipa::path(
     post, path = routes::EVENT_BOOKINGS.path, tag = "selling",
     params(
@@ -204,9 +206,9 @@ async fn buy(
     placed(&app, id, &caller, prefer).await
 }
 
-/// Look at a booking
+/// Get a booking
 ///
-/// For its buyer (signed in, or with a guest's `X-Order-Token`), the event's organizer and support.
+/// For the buyer (signed in, or with a guest's `X-Order-Token`), the event's organizer and support.
 #[utoipa::path(
     operation_id = "read_booking",
     get, path = routes::BOOKING.path, tag = "selling",
@@ -227,9 +229,10 @@ async fn read(
     Ok(axum::Json(Frame::of(&app, proved.order.performance)?.order(&proved, &asker, false)))
 }
 
-/// List my bookings
+/// List your bookings
 ///
-/// Those that the account that asks placed, the latest first. Tickets that it was given: `GET /v1/accounts/me/tickets`.
+/// Returns the orders that your account placed, newest first. For tickets transferred to you, see
+/// `GET /v1/accounts/me/tickets`.
 #[utoipa::path(
     get, path = routes::MY_BOOKINGS.path, tag = "selling",
     params(
@@ -246,7 +249,7 @@ async fn list_mine(
     let signed = caller.account()?;
     let asker = Asker::signed(signed);
     let before = page.position::<OrderId>()?;
-    // One more tells whether there are more.
+    // Fetch one extra item to find out whether there is another page.
     let mut orders = app.selling.bought_by(signed.account, before, page.limit + 1).await?;
     let has_more = orders.len() > page.limit;
     orders.truncate(page.limit);
@@ -258,8 +261,9 @@ async fn list_mine(
 
 /// Cancel tickets
 ///
-/// All that are valid, or those named. A buyer gets back what was agreed when they bought, until `cancel_until`; the
-/// event's organizer and support give everything back at any time.
+/// Cancels the listed tickets, or all valid ones. A buyer can cancel until `cancel_until` and is refunded
+/// under the policy agreed at purchase. The event's organizer and support can cancel at any time, with a full
+/// refund.
 #[utoipa::path(
     operation_id = "cancel_booking",
     post, path = routes::BOOKING_CANCELLATION.path, tag = "selling",
@@ -281,7 +285,7 @@ async fn cancel(
     let asker = tokens::asker(&caller, &headers);
     let (_order, standing) = find(&app, id, &asker)?;
     let tickets = match body.tickets {
-        // For the ledger, no tickets are all tickets.
+        // The ledger treats an empty list as all tickets.
         Some(none) if none.is_empty() => {
             return Err(Problem::new(kinds::EMPTY_SELECTION).error("/tickets", "at least one"));
         }
@@ -294,9 +298,9 @@ async fn cancel(
     answer(&app, id, &asker)
 }
 
-/// Pay money back
+/// Refund a booking
 ///
-/// While the tickets stay valid: for the event's organizer and support.
+/// For the event's organizer and support. The tickets stay valid.
 #[utoipa::path(
     post, path = routes::BOOKING_REFUNDS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
@@ -322,10 +326,11 @@ async fn refund(
     answer(&app, id, &asker)
 }
 
-/// Print an order's tickets
+/// Download a booking's tickets as PDF
 ///
-/// As PDF, for the same people as the order. Only tickets that admit and that who asks may come with are printed: none
-/// that was given away or is on offer. In the first language of `Accept-Language` that we have.
+/// Available to everyone who can read the booking. The PDF contains only valid tickets that the caller holds,
+/// so transferred tickets and pending transfers are left out. It uses the first supported language in
+/// `Accept-Language`.
 #[utoipa::path(
     get, path = routes::BOOKING_TICKETS.path, tag = "selling",
     params(
@@ -348,7 +353,8 @@ async fn tickets_pdf(
     printing::pdf(&app, &proved.order, None, &asker, &query, texts).await
 }
 
-/// An order, for who may know of it.
+/// Loads an order and the caller's relation to it. An order that the caller may not read is reported as
+/// unknown.
 pub(crate) fn find(app: &App, id: OrderId, asker: &Asker) -> Result<(Proved, Standing), Problem> {
     let unknown = || Problem::not_found("order");
     let proved = app.selling.proved(id)?.ok_or_else(unknown)?;
@@ -359,7 +365,7 @@ pub(crate) fn find(app: &App, id: OrderId, asker: &Asker) -> Result<(Proved, Sta
     Ok((proved, standing))
 }
 
-/// A name or a reason.
+/// Validates a single-line text, such as a name or a reason, and removes invisible characters.
 pub(crate) fn short(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
     let text = visible(text);
     let is_fit = text.chars().take(chars_max + 1).count() <= chars_max && !text.contains('\n');
@@ -367,7 +373,7 @@ pub(crate) fn short(text: &str, pointer: &str, chars_max: usize) -> Result<Strin
     if is_fit { Ok(text) } else { Err(Problem::invalid(pointer, &words())) }
 }
 
-/// Who will have a ticket.
+/// Validates the e-mail address and name of a ticket holder.
 pub(crate) fn person(email: &str, name: Option<String>) -> Result<Buyer, Problem> {
     let email: EmailAddress =
         email.parse().map_err(|wrong: NotAnEmailAddress| Problem::invalid("/email", &wrong.to_string()))?;
@@ -380,7 +386,7 @@ pub(crate) fn person(email: &str, name: Option<String>) -> Result<Buyer, Problem
     })
 }
 
-/// The answer to an order that was placed, once nothing more is to be waited for.
+/// Waits for the payment to settle or the wait to time out, then returns the 201 response for the order.
 async fn placed(app: &App, id: OrderId, caller: &Caller, prefer: Prefer) -> Result<Response, Problem> {
     let longest = WAIT_LONGEST.min(app.settings.limits.request_timeout / 2);
     let settled = app.selling.settled(id, prefer.wait(WAIT_USUAL, longest)).await?;
@@ -420,12 +426,12 @@ fn choice(app: &App, wish: PaymentWish, at: &Storefront) -> Result<PaymentChoice
     Ok(PaymentChoice { gateway, method: wish.method, return_url: at.bookings(), seller })
 }
 
-/// In which language somebody is written to.
+/// Returns the language for the buyer's e-mails.
 pub(crate) fn language(app: &App, headers: &HeaderMap) -> String {
     app.selling.language(Language::of_visit(headers, None).tag())
 }
 
-/// Who buys, or accepts a ticket.
+/// Returns the details of the person who buys or accepts a ticket, from the request or the account.
 pub(crate) async fn buyer(
     app: &App,
     caller: &Caller,

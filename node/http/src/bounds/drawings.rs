@@ -1,4 +1,4 @@
-//! The bounds of a drawing, by schema and field.
+//! Constraints on seat map drawings, by schema and field.
 
 use marquee_formats::drawing::bounds::{
     AISLE, ANGLE, AREA_CAPACITY, AREAS_MAX, BOWL_RANK_MAX, CATEGORIES, CHAIRS, COLUMNS, CORNER, CORNER_PARTS,
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{at_most, chars, like, line, line_or_none, lines_or_none, list, number, with};
 
-/// All of them.
+/// Returns the constraints of every drawing schema.
 pub(super) fn all() -> Vec<(&'static str, Value)> {
     let key = || line(KEY_CHARS_MAX);
     let name = || line(TEXT_CHARS_MAX);

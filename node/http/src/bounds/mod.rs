@@ -1,9 +1,9 @@
-//! What values may be, as the OpenAPI document says it: their lengths, ranges, numbers and patterns.
+//! Value constraints in the OpenAPI document: lengths, ranges, item counts and patterns.
 //!
-//! Each bound is a constant beside the check that enforces it, and stands here under the name of its field. `utoipa`'s
-//! attributes take literals only, which nobody would keep in step with the checks; so the bounds are written into the document once
-//! it is there. A name that the document does not have is a mistake, for which the node does not start. The tests ask a node at
-//! both sides of every bound.
+//! Each limit is a constant next to the check that enforces it, and is referenced here by field name.
+//! `utoipa` attributes accept only literals, which would drift from the checks, so the constraints are merged
+//! into the generated document instead. If a schema or field named here is missing from the document, the
+//! node fails to start. Tests send a node values on both sides of every limit.
 
 mod drawings;
 mod offices;
@@ -14,21 +14,21 @@ use std::ops::RangeInclusive;
 
 use serde_json::{Map, Value, json};
 
-/// Control characters, as a pattern leaves them out.
+/// Control characters, for use in a negated character class.
 const CONTROL: &str = r"\x00-\x1F\x7F-\x9F";
-/// The same, with blanks.
+/// Control characters and whitespace.
 const BLANK: &str = r"\s\x00-\x1F\x7F-\x9F";
 
-/// Writes the bounds into the document.
+/// Adds the constraints to the OpenAPI document.
 ///
 /// # Errors
-/// Names what the document does not have.
+/// A message that names the missing schema or field.
 pub(crate) fn write(document: &mut Value) -> Result<(), String> {
     for (schema, fields) in schemas::all().into_iter().chain(drawings::all()).chain(offices::all()) {
         let known = &mut document["components"]["schemas"][schema];
         let Value::Object(fields) = fields else { return Err(format!("{schema} has no fields")) };
         for (field, bound) in fields {
-            // What is said of the schema itself stands beside its fields.
+            // The empty field name addresses the schema itself.
             let place = match field.as_str() {
                 "" => Some(&mut *known),
                 field => known.pointer_mut(&format!("/properties/{field}")),
@@ -50,9 +50,9 @@ pub(crate) fn write(document: &mut Value) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds what is said of a value to its schema.
+/// Merges a constraint into a schema.
 fn merge(schema: &mut Value, bound: Value) {
-    // What may be null says so beside the schema that is meant.
+    // A nullable value is a `oneOf` of null and the real schema; constrain the latter.
     let choices = schema.get_mut("oneOf").and_then(Value::as_array_mut);
     if let Some(meant) =
         choices.and_then(|choices| choices.iter_mut().find(|choice| choice["type"] != "null"))
@@ -80,40 +80,40 @@ fn merge(schema: &mut Value, bound: Value) {
     }
 }
 
-/// Members of several bounds together.
+/// Combines two constraints.
 fn with(mut bound: Value, more: Value) -> Value {
     merge(&mut bound, more);
     bound
 }
 
-/// So many characters.
+/// A string length in this range.
 fn chars(range: RangeInclusive<usize>) -> Value {
     json!({"minLength": range.start(), "maxLength": range.end()})
 }
 
-/// Text of this pattern, such as the example.
+/// A string that matches `pattern`, with an example.
 fn like(pattern: &str, example: &str) -> Value {
     json!({"pattern": format!("^{pattern}$"), "examples": [example]})
 }
 
-/// One line that says something.
+/// A single line that is not blank.
 fn line(chars_max: usize) -> Value {
     let words = format!("^[^{CONTROL}]*[^{BLANK}][^{CONTROL}]*$");
     with(chars(1..=chars_max), json!({ "pattern": words }))
 }
 
-/// One line, or nothing.
+/// A single line, possibly empty.
 fn line_or_none(chars_max: usize) -> Value {
     json!({"maxLength": chars_max, "pattern": format!("^[^{CONTROL}]*$")})
 }
 
-/// Lines that say something.
+/// Multi-line text that is not blank.
 fn lines(chars_max: usize) -> Value {
     let words = format!(r"^([^{CONTROL}]|\n)*[^{BLANK}]([^{CONTROL}]|\n)*$");
     with(chars(1..=chars_max), json!({ "pattern": words }))
 }
 
-/// Lines, or nothing.
+/// Multi-line text, possibly empty.
 fn lines_or_none(chars_max: usize) -> Value {
     json!({"maxLength": chars_max, "pattern": format!(r"^([^{CONTROL}]|\n)*$")})
 }
@@ -123,31 +123,31 @@ fn one_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
     json!({"enum": words.into_iter().collect::<Vec<_>>()})
 }
 
-/// Some of these words, with commas between them.
+/// A comma-separated list of these words.
 fn some_of<'w>(words: impl IntoIterator<Item = &'w str>) -> Value {
     let words: Vec<_> = words.into_iter().collect();
     let word = words.join("|");
     like(&format!("({word})(,({word}))*"), words.first().unwrap_or(&""))
 }
 
-/// A number of this range.
+/// A number in this range.
 fn number<T: serde::Serialize>(range: RangeInclusive<T>) -> Value {
     json!({"minimum": range.start(), "maximum": range.end()})
 }
 
-/// A number up to this.
+/// A number no greater than `most`.
 fn at_most<T: serde::Serialize>(most: T) -> Value {
     json!({ "maximum": most })
 }
 
-/// So many things, each of which is so.
+/// An array whose length is in `range` and whose items satisfy `each`.
 fn list(range: RangeInclusive<usize>, each: Value) -> Value {
     let mut bound = json!({"minItems": range.start(), "maxItems": range.end()});
     bound["items"] = each;
     bound
 }
 
-/// An id of a kind, by its prefix: see `ledger/src/ids.rs`.
+/// An id with this prefix; see `ledger/src/ids.rs`.
 fn id(prefix: &str) -> Value {
     like(&format!("{prefix}{ID_DIGITS}"), &format!("{prefix}01kc0000000000000000000000"))
 }

@@ -1,4 +1,4 @@
-//! The bounds of what box offices are sent.
+//! Constraints on box office request bodies.
 
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};

@@ -1,4 +1,4 @@
-//! The bounds of what stands in paths, query strings and headers.
+//! Constraints on path, query and header parameters.
 
 use std::ops::RangeInclusive;
 
@@ -24,7 +24,7 @@ use crate::search::{FEED_ITEMS, FEED_KM};
 use crate::venues::RADIUS_KM_MAX;
 use crate::{cluster, payments, routes};
 
-/// What the parameter of a path's operations may be; none where any text will do.
+/// Returns the constraint on parameter `name` of `path`, or `None` if any text is allowed.
 pub(super) fn of(path: &str, name: &str) -> Option<Value> {
     let is = |route: &crate::routing::Route| route.path == path;
     let is_search = is(&routes::SEARCH);
@@ -42,7 +42,7 @@ pub(super) fn of(path: &str, name: &str) -> Option<Value> {
         "days" => integer(payments::DAYS),
         "after" if is(&routes::PAYMENTS_RECONCILIATION) => like("[A-Za-z0-9_]+", "evt_1"),
         "venues" => integer(0..=cluster::VENUES_MAX),
-        // Beside a search's own cursors, those of lists are base64url as well.
+        // Search cursors and list cursors are both base64url.
         "cursor" => like("[A-Za-z0-9_-]+", "kgcB"),
         "after" | "order_id" => id(OrderId::PREFIX),
         "performance_id" if path.starts_with("/v1/offices/") => id(PerformanceId::PREFIX),
@@ -62,7 +62,7 @@ pub(super) fn of(path: &str, name: &str) -> Option<Value> {
             let lon = lon.replace("DEGREES", "(1[0-7][0-9]|[0-9]?[0-9])");
             like(&format!("{lat},{lon}"), "40.7,-74.0")
         }
-        // Sales are told by day.
+        // Analytics are reported by day.
         "from" | "to" if is(&routes::ANALYTICS) => json!({"format": "date"}),
         "from" | "to" => json!({
             "type": null,
@@ -89,7 +89,7 @@ fn integer(range: RangeInclusive<usize>) -> Value {
     with(json!({"type": "integer"}), number(range))
 }
 
-/// What `{id}` names in a path.
+/// Returns the constraint on `{id}` in a path.
 fn named(path: &str) -> Option<Value> {
     let resource = path.trim_start_matches("/v1/");
     Some(match resource.split('/').next().unwrap_or_default() {

@@ -1,4 +1,4 @@
-//! The bounds of what requests write down, by schema and field.
+//! Constraints on request bodies, by schema and field.
 
 use marquee_formats::forms::terms::{PACE_MINUTES_MAX, REFUND_HOURS_MAX};
 use marquee_ledger::ids::{EventId, HallId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
@@ -31,16 +31,16 @@ use crate::bookings::{self, METHOD_BYTES_MAX};
 use crate::cluster::{PLACES_PER_HOLD, TOKEN_SECONDS};
 use crate::pictures::ROLES;
 
-/// A day and a time by the clock of a place, or an instant.
+/// A local date and time, optionally with a UTC offset.
 const MOMENT: &str = concat!(
     "(19[7-9][0-9]|2[01][0-9]{2}|2200)-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])",
     "T([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])?",
 );
 
-/// Or nothing.
+/// An HTTP or HTTPS URL, or an empty string.
 const WEB_ADDRESS: &str = " *(https?://[A-Za-z0-9.:-]+([/?#][!-~]*)?)?";
 
-/// All of them. Under the empty name stands what is said of the whole.
+/// Returns the constraints of every schema. The empty field name addresses the schema itself.
 pub(super) fn all() -> Vec<(&'static str, Value)> {
     let password = || chars(PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX);
     let zip = || with(chars(1..=ZIP_CHARS_MAX), like("[A-Za-z0-9-]([A-Za-z0-9 -]*[A-Za-z0-9-])?", "94612"));

@@ -1,4 +1,4 @@
-//! What a box office sold after a venue was taken over from it, and what becomes of that.
+//! Listing and resolving conflicts: sales that a box office made after its venue was taken over.
 
 use std::ops::RangeInclusive;
 
@@ -28,26 +28,28 @@ use crate::instant::instant;
 use crate::problem::Problem;
 use crate::{App, kinds, routes};
 
-/// How many orders are listed unless it is said.
+/// Default number of orders listed.
 const LIMIT_USUAL: usize = 200;
-/// How many can be listed.
+/// Allowed range of `limit`.
 pub(crate) const CONFLICTS: RangeInclusive<usize> = 1..=1_000;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(super) struct ConflictsQuery {
-    /// Those that were placed after this order.
+    /// List only orders placed after the order with this id.
     after: Option<String>,
-    /// How many: 200 unless it is said. What is beyond the range is cut to it.
+    /// Maximum number of orders. Defaults to 200; values outside the range are clamped.
     limit: Option<usize>,
 }
 
-/// What is to become of an order.
+/// The resolution of a conflicting order.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct VerdictForm {
-    /// `refund`: its tickets are cancelled and its money goes back. `keep`: the venue's owner takes it over, if its seats are free
-    /// there. `leave`: it stays as the owner has it; for an order that the owner knew before.
+    /// `refund`, `keep` or `leave`.
+    /// `refund` cancels the tickets and refunds the buyer. `keep` imports the order into the venue's new
+    /// group, if its seats are available there. `leave` keeps the new group's version of an order that it
+    /// already had.
     verdict: VerdictWord,
 }
 
@@ -59,10 +61,11 @@ enum VerdictWord {
     Leave,
 }
 
-/// Read what a box office sold meanwhile
+/// List a venue's conflicts after a takeover
 ///
-/// Every order that it placed or changed after the copy from which the venue was taken over. None is lost without a word: each
-/// stays here until it is settled, what needs no person by itself.
+/// Lists every order that the box office placed or changed after the copy used for the takeover. No order is
+/// dropped silently: each stays listed until it is resolved. Conflicts that need no decision are resolved
+/// automatically.
 #[utoipa::path(
     get, path = routes::VENUE_CONFLICTS.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), ConflictsQuery),
@@ -99,10 +102,11 @@ pub(super) async fn read_conflicts(
     Ok(axum::Json(body(&app, placement, listed, &owners, &items)))
 }
 
-/// Say that everything was seen
+/// Mark a venue's conflicts as resolved
 ///
-/// Once no order is in conflict, what the box office changed of halls and performances besides keeps its rows there: with this
-/// they go. What the venue's owner has is what counts. If the box office was removed for good, what it sold is given up.
+/// After all order conflicts are resolved, the box office still retains the venue's data if it also changed
+/// halls or performances. This call discards that data, and the version in the venue's new group prevails. If
+/// the box office was permanently removed, its unreplicated sales are written off.
 #[utoipa::path(
     post, path = routes::VENUE_SETTLEMENT.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),
@@ -120,12 +124,12 @@ pub(super) async fn settle(
     let Seizure { from, epoch, .. } = placement.seized().ok_or_else(unknown)?;
     let home = office.view.groups().get(&from).and_then(|group| office.view.nodes().get(&group.preferred));
     if home.is_some_and(|home| home.status == NodeStatus::Removed) {
-        // It never comes back, and what only it knew is lost.
+        // The node will never return, so its unreplicated data is lost.
         app.replica.directory(None, directory::Command::Reconcile { venue, epoch }).await??;
         tracing::warn!(account = %office.by.account, venue, "an operator gives up what a lost box office sold");
         return Ok(axum::http::StatusCode::NO_CONTENT);
     }
-    // The home removes the rows itself, once their removal has begun.
+    // This step only starts the removal; the leader deletes the rows by itself.
     let ledger = Step { venue, epoch, act: Act::Forget { limit: 0 } };
     let step = migration::Step { ledger, items: Vec::new(), manifest: None, answers: Vec::new() };
     let by = By { account: office.by.account, operator: true };
@@ -138,10 +142,10 @@ pub(super) async fn settle(
     Ok(axum::http::StatusCode::NO_CONTENT)
 }
 
-/// Say what becomes of an order in conflict
+/// Resolve a conflicting order
 ///
-/// Said once: an order that is to be refunded cannot be kept any more. One that could not be kept, since somebody else has its
-/// seats by now, can be decided again.
+/// The verdict is final: an order marked for refund can no longer be kept. If `keep` fails because the seats
+/// were sold to someone else, you can submit another verdict.
 #[utoipa::path(
     post, path = routes::ORDER_VERDICT.path, tag = "cluster", request_body = VerdictForm,
     params(("id" = String, Path, description = "The order")),
@@ -267,7 +271,7 @@ fn places(app: &App, order: &Order, owners: &[(u8, u128)]) -> Vec<ConflictPlace>
     order.valid_tickets().map(|(_index, ticket)| ticket.place.place).map(place).collect()
 }
 
-/// Who has a seat at the venue's owner.
+/// Returns a seat's status in the venue's new group, and the other order that has it there, if any.
 fn there(order: OrderId, owned: Option<(u8, u128)>) -> (String, Option<String>) {
     let Some((status, owner)) = owned else { return ("unknown".to_owned(), None) };
     match SeatStatus::from_byte(status) {

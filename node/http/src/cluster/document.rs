@@ -1,4 +1,4 @@
-//! The cluster as operators read it: one document for programs, for the commands and for the page.
+//! JSON types for cluster status and changes, shared by the API, the CLI and the operator page.
 
 use std::collections::BTreeMap;
 
@@ -11,84 +11,84 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// The cluster, as the node that answers sees it.
+/// Cluster status as seen by the responding node.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = Cluster)]
 pub struct ClusterBody {
-    /// Its name; null if the node is alone.
+    /// Name of the cluster; null on a standalone node.
     #[schema(example = "stage")]
     pub cluster: Option<String>,
-    /// The node that answers.
+    /// The responding node.
     #[schema(example = "n1")]
     pub answered_by: String,
-    /// The time of the answer.
+    /// Time of the response.
     pub at: String,
-    /// Whether nothing in `findings` needs anybody.
+    /// True if `findings` is empty.
     pub healthy: bool,
-    /// What somebody should look at.
+    /// Problems that need an operator's attention.
     pub findings: Vec<Finding>,
-    /// How many replicas a group should have.
+    /// Target number of replicas per group.
     pub replicas_wanted: usize,
-    /// The nodes that were not removed.
+    /// All nodes that have not been removed.
     pub nodes: Vec<NodeBody>,
-    /// The groups.
+    /// All replication groups.
     pub groups: Vec<GroupBody>,
-    /// How many venues there are.
+    /// Total number of venues.
     pub venues_total: usize,
-    /// The first of them, and where each is decided.
+    /// The first venues, up to the requested limit, with the group that owns each.
     pub venues: Vec<VenueBody>,
-    /// Venues that are taken over from a box office, or were, and are not settled.
+    /// Takeovers from box offices that are in progress or have unresolved conflicts.
     pub takeovers: Vec<TakeoverBody>,
-    /// What this node has counted since its start.
+    /// The responding node's counters since it started.
     pub counters: Counters,
 }
 
-/// A venue that is taken over from a box office, or was, and is not settled.
+/// A takeover of a venue from a box office that is in progress or has unresolved conflicts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterTakeover)]
 pub struct TakeoverBody {
     /// The venue's number.
     pub venue: u32,
-    /// Its name.
+    /// The venue's name.
     pub name: String,
     /// The box office's group.
     #[schema(example = "g3")]
     pub from: String,
-    /// The group that has the venue, or gets it.
+    /// The group that takes over the venue.
     #[schema(example = "g2")]
     pub to: String,
-    /// The node whose copy was taken.
+    /// The node whose copy was used.
     #[schema(example = "n2")]
     pub by: String,
-    /// The last entry of the box office's ledger that is in the copy, once that is known.
+    /// Index of the last box office ledger entry in the copy, once known.
     pub base_index: Option<u64>,
-    /// When that was.
+    /// Time of that entry.
     pub base_at: Option<String>,
-    /// `under-way`; `unheard`, as long as the box office has not told what it sold meanwhile; or `listed`.
+    /// `under-way`; `unheard` until the box office reports its later sales; then `listed`.
     #[schema(example = "listed")]
     pub state: String,
-    /// How many orders are in conflict, once they are listed.
+    /// Number of unresolved conflicts, once they are listed.
     pub open: Option<u64>,
 }
 
-/// What a box office sold after a venue was taken over from it.
+/// Sales that a box office made after its venue was taken over.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = VenueConflicts)]
 pub struct ConflictsBody {
-    /// How the venue was taken over; null if it was not, or all is settled.
+    /// The takeover; null if there was none or it is fully resolved.
     pub takeover: Option<TakeoverBody>,
-    /// The orders, in the order in which they were placed.
+    /// The conflicting orders, oldest first.
     pub conflicts: Vec<ConflictBody>,
-    /// The order after which there are more; null at the end.
+    /// Order id to send as `after` for the next page; null on the last page.
     pub next: Option<String>,
-    /// What else it changed that the venue's owner does not have so.
+    /// Catalog changes at the box office that the venue's new group does not have.
     pub changes: Vec<CatalogChange>,
 }
 
-/// Something of the catalog that a box office changed, and the venue's owner has otherwise or not at all.
+/// A catalog item that the box office changed and that differs or is missing in the venue's new group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = CatalogChange)]
@@ -96,15 +96,15 @@ pub struct CatalogChange {
     /// `venue`, `hall` or `performance`.
     #[schema(example = "performance")]
     pub kind: String,
-    /// Its id.
+    /// Id of the item.
     pub id: String,
-    /// Its name; empty for a performance.
+    /// Name of the item; empty for a performance.
     pub name: String,
     /// The time of the change.
     pub updated_at: String,
 }
 
-/// An order of which the venue's owner knows nothing, or something older.
+/// An order that is missing or outdated in the venue's new group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = OrderConflict)]
@@ -112,86 +112,87 @@ pub struct ConflictBody {
     /// The order.
     #[schema(example = "ord_01kc0000000000000000000000")]
     pub order: String,
-    /// `late` if it was placed after the copy; `changed` if the owner has it as it was before.
+    /// `late` if it was placed after the copy; `changed` if the new group has an older version.
     #[schema(example = "late")]
     pub origin: String,
-    /// How it stands at the box office.
+    /// The order's status at the box office.
     #[schema(example = "booked")]
     pub status: String,
     /// The performance.
     pub performance: String,
-    /// When it was placed.
+    /// Time at which the order was placed.
     pub placed_at: String,
-    /// Where the buyer gets the tickets.
+    /// The buyer's e-mail address.
     pub email: String,
     /// The buyer's name.
     pub name: String,
-    /// The currency of its amounts.
+    /// Currency of the amounts.
     #[schema(example = "USD")]
     pub currency: String,
-    /// What it costs, in minor units.
+    /// Order total, in minor units.
     pub total: i64,
-    /// What came of that and has not gone back.
+    /// Amount captured and not yet refunded.
     pub captured: i64,
-    /// What is on its way back.
+    /// Amount of pending refunds.
     pub refunding: i64,
-    /// The places of its valid tickets, and who has them at the venue's owner.
+    /// Seats of the valid tickets, with their status in the venue's new group.
     pub places: Vec<ConflictPlace>,
-    /// `refund`, `keep` or `leave`, once somebody said so.
+    /// `refund`, `keep` or `leave`; null until a verdict is given.
     pub verdict: Option<String>,
-    /// Why it could not be kept.
+    /// Reason why the order could not be kept.
     pub objection: Option<String>,
-    /// `refunded`, `kept`, `left`, `same` or `void`; null while it is in conflict.
+    /// `refunded`, `kept`, `left`, `same` or `void`; null while unresolved.
     pub end: Option<String>,
 }
 
-/// A place of an order in conflict.
+/// A seat of a conflicting order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ConflictPlace)]
 pub struct ConflictPlace {
-    /// As people call it.
+    /// Display label of the seat or area.
     #[schema(example = "Stalls, row C, seat 12")]
     pub place: String,
-    /// At the venue's owner: `free`, `held`, `booked`, `killed`; `own` if this order has it there; `unknown` for a place in an area,
-    /// and while the owner does not answer.
+    /// Status in the venue's new group: `free`, `held`, `booked`, `killed`, `own` or `unknown`.
+    /// `own` means that this order has the seat there. `unknown` is used for general admission, and while the
+    /// group is unreachable.
     #[schema(example = "booked")]
     pub there: String,
-    /// The order that has it there.
+    /// The other order that has the seat in the new group.
     pub order: Option<String>,
 }
 
-/// Something that somebody should look at.
+/// A problem that needs an operator's attention.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterFinding)]
 pub struct Finding {
-    /// The stable word for its kind.
+    /// Stable machine-readable code.
     #[schema(example = "node-down")]
     pub code: String,
-    /// A sentence.
+    /// Description in English.
     pub words: String,
-    /// The node that it is about.
+    /// The affected node.
     pub node: Option<String>,
-    /// The group that it is about.
+    /// The affected group.
     pub group: Option<String>,
-    /// The same sentence for other languages.
+    /// The description in translatable form.
     #[serde(skip)]
     #[schema(ignore)]
     pub sentence: Sentence,
 }
 
-/// A sentence by its key, with what is put into it.
+/// A translatable message: a text key and its arguments.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Sentence {
-    /// Its key among the texts.
+    /// The message's key in the translation files.
     pub key: &'static str,
-    /// Names and values of what is put into it.
+    /// Names and values of the message's arguments.
     pub arguments: Vec<(&'static str, String)>,
 }
 
 impl Finding {
-    /// What it says in a language.
+    /// Returns the description in the language of `texts`.
     pub fn told(&self, texts: Texts) -> String {
         texts.with_all(self.sentence.key, &self.sentence.arguments)
     }
@@ -202,102 +203,102 @@ impl Finding {
 #[serde(default)]
 #[schema(as = ClusterNode)]
 pub struct NodeBody {
-    /// Its number, never used again.
+    /// Node number; never reused.
     #[schema(example = "n2")]
     pub id: String,
-    /// Its name.
+    /// Name of the node.
     #[schema(example = "london-1")]
     pub name: String,
-    /// Its region.
+    /// Region of the node.
     #[schema(example = "eu-west")]
     pub region: String,
-    /// Its zone.
+    /// Zone of the node.
     pub zone: String,
-    /// The address that customers know it by.
+    /// Public base URL.
     pub http: String,
-    /// Where peers reach it.
+    /// QUIC socket address used by other nodes.
     pub quic: Option<String>,
-    /// `active`, or `draining`: whether it is given work.
+    /// `active`, or `draining` if the node is assigned no new work.
     #[schema(example = "active")]
     pub status: String,
-    /// `alive`, `suspect`, `down`, `left`, or `unknown` if it was not seen since the answering node started.
+    /// `alive`, `suspect`, `down`, `left`, or `unknown` if not seen since the responding node started.
     #[schema(example = "alive")]
     pub liveness: String,
-    /// Whether it is a box office that has none of the cluster's secrets.
+    /// Whether the node is a confined box office, which has none of the cluster's secrets.
     pub confined: bool,
-    /// The round trip from the answering node, in milliseconds.
+    /// Round-trip time from the responding node, in milliseconds.
     pub round_trip_ms: Option<f64>,
-    /// How much it has to do, from 0 to 1,000.
+    /// Load, from 0 to 1,000.
     pub load_permille: Option<u16>,
-    /// The version that it runs.
+    /// Software version.
     pub version: Option<String>,
-    /// When it joined.
+    /// Time at which the node joined.
     pub joined_at: Option<String>,
-    /// Until when its certificate is good; told of the answering node only.
+    /// Expiry of the node's certificate. Reported only for the responding node.
     pub certificate_until: Option<String>,
-    /// By how many seconds its clock is ahead of the others', whose time counts; null if it is right.
+    /// Seconds by which its clock is ahead of the cluster's; negative if behind, null if correct.
     pub clock_ahead_seconds: Option<i64>,
-    /// The groups that it is home of.
+    /// The groups that this node leads.
     pub homes: Vec<String>,
-    /// How many replicas it is to hold.
+    /// Number of replicas assigned to the node.
     pub replicas: usize,
 }
 
-/// A group.
+/// A replication group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterGroup)]
 pub struct GroupBody {
-    /// Its number.
+    /// Group number.
     #[schema(example = "g2")]
     pub id: String,
-    /// `shared`, or `solo`: whether another replica takes over by itself.
+    /// `shared` (automatic failover) or `solo` (no automatic failover).
     pub kind: String,
-    /// Who should be home.
+    /// The preferred leader.
     pub preferred: String,
-    /// Who is home.
+    /// The current leader.
     pub home: Option<String>,
-    /// How many elections there were.
+    /// The current Raft term.
     pub term: u64,
-    /// Who tells what follows: `home`; `replica`, the answering node's own; or `nobody`.
+    /// Source of the status: `home` (the leader), `replica` (the responding node's) or `nobody`.
     pub told_by: String,
-    /// Its replicas.
+    /// The group's replicas.
     pub replicas: Vec<ReplicaBody>,
-    /// The last entry of its log.
+    /// Index of the last log entry.
     pub log_index: u64,
-    /// The last entry in its state.
+    /// Index of the last applied entry.
     pub applied_index: u64,
-    /// The last entry in its state that is on the disk.
+    /// Index of the last applied entry whose state is on disk.
     pub durable_index: u64,
-    /// How many commands wait.
+    /// Number of queued commands.
     pub commands_waiting: u64,
-    /// How many commands the home applied since it was opened.
+    /// Number of commands that the leader has applied since it opened the group.
     pub commands: u64,
-    /// Milliseconds since more than half of its voters were last known to follow.
+    /// Milliseconds since the leader last heard from a quorum.
     pub quorum_silent_ms: Option<u64>,
-    /// By how many milliseconds its time is ahead of the clock: sales end so much too early.
+    /// Milliseconds by which the group's time is ahead of the clock. Sales end that much too early.
     pub time_ahead_ms: u64,
-    /// The level of rules that it goes by: the latest, once all nodes are updated.
+    /// Feature level. It rises to the latest once all nodes are upgraded.
     pub level: u16,
-    /// What it allows; null below level 1, where each node's settings say so.
+    /// Hold limits; null below feature level 1, where each node's configuration applies.
     pub limits: Option<LimitsBody>,
-    /// How many venues it owns.
+    /// Number of venues that the group owns.
     pub venues: usize,
-    /// The account shards that it owns.
+    /// The account shards that the group owns.
     pub account_shards: Vec<u32>,
-    /// What the answering node knows of its news; null if it is alone.
+    /// The responding node's position in the group's change feed; null on a standalone node.
     pub feed: Option<FeedBody>,
 }
 
-/// What a group allows.
+/// A group's hold limits.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterLimits)]
 pub struct LimitsBody {
-    /// The most places in one hold.
+    /// Maximum number of seats in one hold.
     #[schema(example = 50)]
     pub places_per_hold: u32,
-    /// The most holds a buyer may have at a time; 0 for no limit.
+    /// Maximum number of concurrent holds per buyer; 0 for no limit.
     #[schema(example = 5)]
     pub holds_per_buyer: u32,
 }
@@ -308,14 +309,14 @@ impl From<Limits> for LimitsBody {
     }
 }
 
-/// What came of a change of the limits.
+/// The result of changing the hold limits.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterLimitsChange)]
 pub struct LimitsChangeBody {
-    /// Whether it was done, and not only planned.
+    /// True if the change was applied; false for a plan.
     pub decided: bool,
-    /// The groups, each with its limits from then on.
+    /// Each group with its new limits.
     pub groups: Vec<GroupLimitsBody>,
 }
 
@@ -327,9 +328,9 @@ pub struct GroupLimitsBody {
     /// The group.
     #[schema(example = "g2")]
     pub group: String,
-    /// Its limits from then on; null if it was not reached, or refused.
+    /// The new limits; null if the group was unreachable or rejected the change.
     pub limits: Option<LimitsBody>,
-    /// Why it has the limits that it had.
+    /// Reason why the limits were not changed.
     pub unchanged_because: Option<String>,
 }
 
@@ -340,79 +341,81 @@ pub struct GroupLimitsBody {
 pub struct ReplicaBody {
     /// The node.
     pub node: String,
-    /// `voter`; `learner`, which does not count; `joining`, which is named and not there yet; or `leaving`.
+    /// `voter`, `learner` (non-voting), `joining` (assigned but not yet a member) or `leaving`.
     pub role: String,
-    /// How many entries it lacks, if the home tells.
+    /// Number of entries by which the replica is behind, if the leader reports it.
     pub lag: Option<u64>,
-    /// Since which entry its state is not that of the majority, if it is not: it does not serve, and takes the state anew.
+    /// Log index at which the replica diverged from the majority, if it has.
+    /// A diverged replica does not serve requests and copies the state again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parted_since: Option<u64>,
-    /// Since which entry the replicas differ without a majority, if it says so: nobody sells.
+    /// Log index at which the replicas diverged with no majority, if so reported. Sales are stopped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub split_since: Option<u64>,
 }
 
-/// What the answering node knows of a group's news.
+/// The responding node's position in a group's change feed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterFeed)]
 pub struct FeedBody {
-    /// The epoch of its latest news here.
+    /// Epoch of the latest change received.
     pub epoch: u64,
-    /// The entry of its latest news here.
+    /// Log index of the latest change received.
     pub index: u64,
-    /// Milliseconds since its home was last heard and had no more than that; null if never since the start.
+    /// Milliseconds since the leader last confirmed this position; null if not since startup.
     pub silent_ms: Option<u64>,
 }
 
-/// A venue, and where it is decided.
+/// A venue and the group that owns it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterVenue)]
 pub struct VenueBody {
-    /// Its id.
+    /// Unique id of the venue.
     #[schema(example = "ven_01hqj8p6q80000040000000080")]
     pub id: String,
-    /// Its name.
+    /// Name of the venue.
     pub name: String,
-    /// Its city.
+    /// City of the venue.
     pub city: String,
-    /// The group that owns it.
+    /// The group that owns the venue.
     #[schema(example = "g2")]
     pub group: String,
-    /// How often it has moved.
+    /// Number of times the venue has moved.
     pub epoch: u64,
-    /// The group that it moves to.
+    /// Destination group of a move in progress.
     pub moving_to: Option<String>,
 }
 
-/// What a node has counted since its start, by name.
+/// A node's counters since it started, by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterCounters)]
 pub struct Counters {
-    /// Connections with peers.
+    /// Counters of connections with other nodes.
     pub transport: BTreeMap<String, u64>,
-    /// What peers and strangers sent and was refused, by reason.
+    /// Rejected connections and messages, by reason.
     pub refused: BTreeMap<String, u64>,
-    /// Who is there.
+    /// Counters of the membership protocol.
     pub membership: BTreeMap<String, u64>,
-    /// What nodes tell of themselves.
+    /// Counters of the gossip protocol.
     pub gossip: BTreeMap<String, u64>,
-    /// What all nodes know.
+    /// Counters of the change feed.
     pub feed: BTreeMap<String, u64>,
 }
 
-/// What was done, or would be.
+/// A cluster change that was accepted, or the plan for one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterChange)]
 pub struct ChangeBody {
-    /// Whether it was decided: false for a plan. The cluster carries the steps out by itself, one after the other.
+    /// True if the change was accepted; false for a plan.
+    /// The cluster carries out the steps automatically, in order.
     pub decided: bool,
-    /// What comes of it.
+    /// The resulting steps.
     pub steps: Vec<StepBody>,
-    /// What to think of.
+    /// Risks to consider.
     pub warnings: Vec<StepBody>,
 }
 
@@ -421,58 +424,58 @@ pub struct ChangeBody {
 #[serde(default)]
 #[schema(as = ClusterStep)]
 pub struct StepBody {
-    /// The stable word for its kind.
+    /// Stable machine-readable code.
     #[schema(example = "home-moves")]
     pub kind: String,
-    /// A sentence.
+    /// Description in English.
     pub words: String,
-    /// The group that it is about.
+    /// The affected group.
     pub group: Option<String>,
-    /// Whose something was.
+    /// The source node or group.
     pub from: Option<String>,
-    /// Whose it becomes.
+    /// The destination node or group.
     pub to: Option<String>,
 }
 
-/// How far a venue's move is.
+/// Progress of a venue move.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = VenueMove)]
 pub struct VenueMoveBody {
     /// The venue's number.
     pub venue: u32,
-    /// The group that owns it.
+    /// The group that owns the venue.
     #[schema(example = "g1")]
     pub group: String,
-    /// How often it has moved.
+    /// Number of times the venue has moved.
     pub epoch: u64,
-    /// The group that it moves to.
+    /// The destination group.
     #[schema(example = "g2")]
     pub moving_to: Option<String>,
-    /// `copying` while it sells, `frozen`, `clearing` once it sells at its new home, `done`, or `called-off`; null if
-    /// nobody remembers a move.
+    /// `copying`, `frozen`, `clearing`, `done` or `called-off`; null if no node has a record of a move.
+    /// Sales continue during `copying`, pause while `frozen`, and resume in the new group during `clearing`.
     #[schema(example = "copying")]
     pub phase: Option<String>,
-    /// Which attempt it is.
+    /// Number of the current attempt.
     pub attempt: u64,
-    /// How many rows were sent.
+    /// Number of rows sent.
     pub rows_sent: u64,
-    /// For how many milliseconds nobody could buy; null until that is over.
+    /// Duration of the sales pause in milliseconds; null until it has ended.
     pub frozen_ms: Option<u64>,
-    /// Why it stopped last; it goes on by itself.
+    /// Reason for the last interruption. The move resumes automatically.
     pub halted: Option<String>,
 }
 
-/// A token that lets one node join.
+/// A token that lets one node join the cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = JoinToken)]
 pub struct TokenBody {
-    /// The token, told once; null for a plan.
+    /// The token, shown only once; null for a plan.
     pub token: Option<String>,
-    /// Until when it can be used, once.
+    /// Expiry of the single-use token.
     pub expires_at: String,
-    /// An address of the cluster that the newcomer can ask.
+    /// Socket address of a cluster node for the new node to contact.
     #[schema(example = "203.0.113.7:7400")]
     pub address: String,
 }
@@ -494,24 +497,24 @@ impl VenueMoveBody {
     }
 }
 
-/// What came of playing the loss of a venue's box office through on a copy.
+/// The result of a takeover drill, which simulates the loss of a venue's box office on a copy.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ClusterDrill)]
 pub struct DrillBody {
-    /// What a promotion would do just now.
+    /// The plan of a real takeover at this moment.
     pub plan: ChangeBody,
-    /// How many entries of its ledger the box office is ahead of the copy; nothing if it does not answer.
+    /// Number of ledger entries by which the copy lags; null if the box office is unreachable.
     pub entries_behind: Option<u64>,
-    /// How many real orders were taken over.
+    /// Number of real orders taken over.
     pub orders: u64,
-    /// How many valid tickets they have.
+    /// Number of valid tickets in those orders.
     pub tickets: u64,
-    /// How long taking over took, in milliseconds, without network and disk.
+    /// Duration of the takeover in milliseconds, excluding network and disk time.
     pub takeover_ms: u64,
-    /// Made-up orders that the box office sold meanwhile, and what became of them; none if nothing is on sale.
+    /// Simulated conflicting orders and their outcomes; empty if nothing is on sale.
     pub conflicts: Vec<ConflictBody>,
-    /// What went wrong: the drill is passed if there is nothing.
+    /// Failures found. The drill passed if this is empty.
     pub failures: Vec<String>,
 }
 

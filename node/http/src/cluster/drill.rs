@@ -1,4 +1,4 @@
-//! Playing the loss of a box office through.
+//! The takeover drill, which simulates the loss of a box office.
 
 use std::time::Duration;
 
@@ -17,13 +17,14 @@ use crate::extract::Caller;
 use crate::problem::Problem;
 use crate::{App, routes};
 
-/// What is left of a request's time for saying that a drill takes too long.
+/// Time reserved before the request's deadline for reporting that the drill timed out.
 const LAST_WORDS: Duration = Duration::from_secs(3);
 
-/// Play the loss of a box office through
+/// Run a takeover drill
 ///
-/// The node that would take the venue over does so in its memory, from its copy. Both sides sell to made-up buyers there, and
-/// the conflicts are listed and settled. Nothing changes in the cluster, and the box office sells on.
+/// Simulates the loss of the venue's box office. The node that would take over does so in memory, from its
+/// copy. Both simulated sides sell to test buyers, and the conflicts are listed and resolved. The cluster is
+/// not changed, and the box office keeps selling.
 #[utoipa::path(
     post, path = routes::VENUE_DRILL.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),

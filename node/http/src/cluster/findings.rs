@@ -1,18 +1,18 @@
-//! What of a cluster somebody should look at.
+//! Health findings: problems in the cluster status that need an operator's attention.
 
 use marquee_cluster::workers::WorkerId;
 use marquee_texts::{Language, Texts};
 
 use super::document::{ClusterBody, Finding, GroupBody, NodeBody, Sentence, TakeoverBody};
 
-/// News of a group that are older are old.
+/// A change feed that is silent for longer than this is stale.
 const NEWS_MS_MAX: u64 = 5_000;
-/// A replica that lacks more entries is not keeping up.
+/// A replica that is behind by more entries than this is lagging.
 const LAG_MAX: u64 = 10_000;
-/// A certificate is renewed long before it has so little left.
+/// Minimum remaining validity of a certificate. Renewal normally happens much earlier.
 const CERTIFICATE_MS_MIN: u64 = 24 * 3_600_000;
 
-/// Looks for all of it.
+/// Runs all checks and returns their findings.
 pub(crate) fn look(cluster: &ClusterBody, now_ms: u64) -> Vec<Finding> {
     let mut findings: Vec<Finding> = cluster.nodes.iter().filter_map(of_node).collect();
     findings.extend(cluster.nodes.iter().filter_map(|node| of_certificate(node, now_ms)));
@@ -33,7 +33,7 @@ pub(super) fn of_worker(node: &NodeBody, worker: &WorkerId) -> Finding {
     Finding { group: worker.group.map(|group| group.to_string()), ..finding }
 }
 
-/// A group that allows something else than the first.
+/// Reports a group whose hold limits differ from the first group's.
 fn of_limits(cluster: &ClusterBody, group: &GroupBody) -> Option<Finding> {
     let usual = cluster.groups.iter().find_map(|first| Some((&first.id, first.limits?)));
     let ((first, usual), limits) = usual.zip(group.limits)?;
@@ -43,8 +43,7 @@ fn of_limits(cluster: &ClusterBody, group: &GroupBody) -> Option<Finding> {
     })
 }
 
-/// A finding. Its sentence stands among the texts of pages, by its key and with what is put into it; programs read it in
-/// English.
+/// Builds a finding from a translation key and its arguments. API clients get the English text.
 fn finding(code: &str, key: &'static str, named: &[(&'static str, &str)]) -> Finding {
     let arguments = named.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
     let mut finding =
@@ -85,14 +84,14 @@ fn of_clock(node: &NodeBody) -> Option<Finding> {
     Some(finding("clock-wrong", key, &named).of_node(id))
 }
 
-/// A group whose time is ahead of the clock.
+/// Reports a group whose time is ahead of the clock.
 fn of_time(group: &GroupBody) -> Option<Finding> {
     let GroupBody { id, time_ahead_ms, .. } = group;
     let named = [("group", id.as_str()), ("minutes", &minutes(time_ahead_ms / 1_000))];
     (*time_ahead_ms > 0).then(|| finding("time-ahead", "finding-time-ahead", &named).of_group(id))
 }
 
-/// Seconds in minutes, at least one.
+/// Rounds seconds up to minutes, with a minimum of one.
 fn minutes(seconds: u64) -> String {
     seconds.div_ceil(60).max(1).to_string()
 }
@@ -159,7 +158,7 @@ fn of_group(cluster: &ClusterBody, group: &GroupBody, findings: &mut Vec<Finding
     let counted = |code: &str, key: &'static str, there: usize, all: usize| {
         finding(code, key, &[named, ("there", &there.to_string()), ("all", &all.to_string())])
     };
-    // Of a solo group one votes, whether the others are there or not.
+    // A solo group has a single voter, so its other replicas do not affect the quorum.
     if !is_solo && of > 0 && there <= of / 2 {
         add(counted("no-quorum", "finding-no-quorum", there, of));
     } else if !is_solo && there < of && there - 1 <= of / 2 {
@@ -210,7 +209,7 @@ fn of_news(cluster: &ClusterBody, group: &GroupBody) -> Option<Finding> {
     }
 }
 
-/// An even number of voters lives through no more losses than one less.
+/// Rounds down to an odd number, because 2n voters tolerate only as many failures as 2n - 1.
 const fn odd(number: usize) -> usize {
     if number > 0 && number.is_multiple_of(2) { number - 1 } else { number }
 }
@@ -220,7 +219,7 @@ mod tests {
     use super::super::document::{FeedBody, LimitsBody, ReplicaBody};
     use super::*;
 
-    /// Three nodes with a group on all of them, in order.
+    /// Returns a healthy cluster of three nodes with one group replicated on all of them.
     fn cluster() -> ClusterBody {
         let node = |id: &str| NodeBody {
             id: id.to_owned(),
@@ -253,7 +252,7 @@ mod tests {
         }
     }
 
-    /// The codes that are found after a change.
+    /// Applies `change` to the healthy cluster and asserts the codes of the findings.
     #[track_caller]
     fn check(change: impl FnOnce(&mut ClusterBody), expected: &[&str]) {
         let mut cluster = cluster();

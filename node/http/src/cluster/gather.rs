@@ -1,4 +1,4 @@
-//! Gathers what is known of the cluster, here and at the groups' homes.
+//! Collects the cluster status from this node and from the group leaders.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -21,15 +21,15 @@ use super::{CLOCK_KEY, findings};
 use crate::App;
 use crate::instant::instant;
 
-/// How long a home may take to tell how its group does.
+/// Timeout for a leader's status report.
 pub(super) const HOME_MAX: Duration = Duration::from_millis(800);
-/// How many orders are in conflict, by the group that sold them and by venue.
+/// Number of conflicting orders, by selling group and venue.
 type Conflicts = BTreeMap<GroupId, BTreeMap<u32, u64>>;
 
-/// How many homes are asked at once.
+/// Maximum number of leaders queried concurrently.
 const HOMES_AT_ONCE: usize = 64;
 
-/// The cluster as this node sees it, with at most so many venues.
+/// Returns the cluster status as this node sees it, with at most `venues_max` venues.
 pub async fn gather(app: &App, venues_max: usize) -> ClusterBody {
     let context = app.replica.context();
     let view = context.views.now();
@@ -82,7 +82,7 @@ fn failing_workers(app: &App) -> BTreeMap<NodeId, Vec<WorkerId>> {
     failing
 }
 
-/// Notes which replicas have another state than the others, as their nodes tell.
+/// Marks the replicas that report divergence through gossip.
 fn note_standings(groups: &mut [GroupBody], told: &BTreeMap<NodeId, BTreeMap<String, String>>) {
     for group in groups {
         let Some(id) = group.id.strip_prefix('g').and_then(|id| id.parse().ok()).map(GroupId) else {
@@ -155,7 +155,7 @@ const fn liveness(state: Option<Liveness>) -> &'static str {
     }
 }
 
-/// All groups; a lone node's is not in any directory.
+/// Returns the status of every group. A standalone node's group is not in the directory, so it is added here.
 async fn groups(app: &App, view: &View) -> (Vec<GroupBody>, Conflicts) {
     let own = app.geo.own();
     let records: Vec<GroupRecord> = match view.groups().is_empty() {
@@ -169,7 +169,7 @@ async fn groups(app: &App, view: &View) -> (Vec<GroupBody>, Conflicts) {
     let told = stream::iter(records).map(|record| async move {
         let status = context.group_status(record.id, HOME_MAX).await;
         let hint = context.home_client.home_of(record.id);
-        // Only the home knows.
+        // Only the leader's conflict counts are reliable.
         let conflicts = status.as_ref().filter(|(_status, by_home)| *by_home);
         let conflicts = conflicts.map(|(status, _by_home)| status.conflicts.clone());
         (group(&record, status, hint), conflicts)
@@ -193,7 +193,7 @@ async fn groups(app: &App, view: &View) -> (Vec<GroupBody>, Conflicts) {
     (groups.into_iter().map(|(_id, group)| group).collect(), conflicts)
 }
 
-/// Venues that are taken over, or were, and are not settled.
+/// Returns the takeovers that are in progress or have unresolved conflicts.
 fn takeovers(app: &App, view: &View, conflicts: &Conflicts) -> Vec<TakeoverBody> {
     let seized: BTreeSet<u32> = view.seizures().map(|placement| placement.venue).collect();
     if seized.is_empty() {
@@ -211,7 +211,8 @@ fn takeovers(app: &App, view: &View, conflicts: &Conflicts) -> Vec<TakeoverBody>
     takeovers.collect()
 }
 
-/// How a venue was taken over, if it was; `open` orders are in conflict, as far as the box office has told.
+/// Describes a venue's takeover, if it has one. `open` is the number of conflicts that the box office has
+/// reported.
 pub(super) fn takeover(placement: Placement, name: &str, open: Option<u64>) -> Option<TakeoverBody> {
     let seizure = placement.seizure?;
     let state = match (placement.under_seizure(), open) {
@@ -244,7 +245,7 @@ fn group(
         None => "nobody",
     };
     let status = status.map(|(status, _by_home)| status).unwrap_or_default();
-    // Nobody knows a home in a later term than who was last told of one.
+    // Prefer the leader hint if it is from a later term than the status.
     let hint = hint.filter(|(_home, term)| *term > status.term);
     let (home, term) = hint.map_or((status.home, status.term), |(home, term)| (Some(home), term));
     let body = GroupBody {
@@ -269,7 +270,7 @@ fn group(
     (record.id, body)
 }
 
-/// Those that the directory names, in its order, then those that are members still.
+/// Lists the replicas assigned by the directory, in its order, followed by members that are leaving.
 fn replicas(record: &GroupRecord, status: &GroupStatus) -> Vec<ReplicaBody> {
     let role = |node: &NodeId| match (status.voters.contains(node), status.learners.contains(node)) {
         (true, _) => "voter",
@@ -286,7 +287,7 @@ fn replicas(record: &GroupRecord, status: &GroupStatus) -> Vec<ReplicaBody> {
     all.map(body).collect()
 }
 
-/// Counts the groups' venues, and lists the first.
+/// Counts the venues of each group, and returns the total and the first `max` venues.
 fn venues(app: &App, view: &View, groups: &mut [GroupBody], max: usize) -> (usize, Vec<VenueBody>) {
     let index = app.replica.catalog_copy().read();
     let mut counts = BTreeMap::<String, usize>::new();

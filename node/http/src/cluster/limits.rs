@@ -1,4 +1,4 @@
-//! What all groups allow.
+//! Cluster-wide hold limits.
 
 use std::ops::RangeInclusive;
 
@@ -15,24 +15,25 @@ use crate::extract::{Caller, Json, Query};
 use crate::problem::Problem;
 use crate::{App, routes};
 
-/// How many places one hold can have.
+/// Allowed range of the seats-per-hold limit.
 pub(crate) const PLACES_PER_HOLD: RangeInclusive<u32> = 1..=1_000;
 
-/// What is to be changed; what is not named stays.
+/// Limits to change. Omitted fields are unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct LimitsForm {
-    /// The most places in one hold.
+    /// Maximum number of seats in one hold.
     #[schema(example = 20)]
     places_per_hold: Option<u32>,
-    /// The most holds a buyer may have at a time; 0 for no limit.
+    /// Maximum number of concurrent holds per buyer; 0 for no limit.
     #[schema(example = 3)]
     holds_per_buyer: Option<u32>,
 }
 
-/// Change what the cluster allows
+/// Change the cluster's hold limits
 ///
-/// Every group's home is asked. One that does not answer keeps what it had, and says why: ask again when it is back.
+/// The change is sent to the leader of every group. An unreachable group keeps its old limits, and the
+/// response gives the reason. Repeat the request when the group is back.
 #[utoipa::path(
     put, path = routes::CLUSTER_LIMITS.path, tag = "cluster", params(PlanQuery), request_body = LimitsForm,
     responses((status = 200, description = "The groups with their limits", body = LimitsChangeBody)),

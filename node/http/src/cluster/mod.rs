@@ -1,7 +1,7 @@
-//! The cluster, for operators: how it does, and what is to be done with its nodes.
+//! Operator routes for cluster status and node management.
 //!
-//! Every change can be asked for as a plan (`?plan=true`): what would happen, in words and as data. What is decided is a
-//! command of the directory; the stewards of the groups carry it out.
+//! A change can be previewed with `?plan=true`, which returns its steps as text and as data. An accepted
+//! change is a directory command, which each group's rebalancer (`steward`) then carries out.
 
 mod conflicts;
 pub mod document;
@@ -40,13 +40,13 @@ use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
 
-/// Under which key a node tells by how many seconds its clock is ahead of the others'.
+/// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.
 pub const CLOCK_KEY: &str = "clock";
-/// How many venues the document lists unless it is said.
+/// Default number of venues in the cluster status.
 const VENUES_USUAL: usize = 200;
-/// How many it can list.
+/// Maximum number of venues in the cluster status.
 pub(crate) const VENUES_MAX: usize = 100_000;
-/// How long a token can live.
+/// Allowed lifetime of a join token.
 pub(crate) const TOKEN_SECONDS: RangeInclusive<u64> = 1..=7 * 24 * 3_600;
 
 pub(crate) fn router(app: &App) -> Routes {
@@ -72,14 +72,14 @@ pub(crate) fn router(app: &App) -> Routes {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ReadQuery {
-    /// How many venues to list: 200 unless it is said.
+    /// Number of venues to list. Defaults to 200.
     venues: Option<usize>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct PlanQuery {
-    /// Says what would happen, and does nothing.
+    /// Return the plan without changing anything.
     #[serde(default)]
     plan: bool,
 }
@@ -87,39 +87,39 @@ struct PlanQuery {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct RemovalQuery {
-    /// Says what would happen, and does nothing.
+    /// Return the plan without changing anything.
     #[serde(default)]
     plan: bool,
-    /// Removes a node that is alive, too.
+    /// Remove the node even if it is running.
     #[serde(default)]
     force: bool,
-    /// For a confined box office that was stolen: it is removed whether it answers or not, and its ticket key is trusted no more.
+    /// For a stolen confined box office: remove it even if it is running, and revoke its ticket signing key.
     #[serde(default)]
     stolen: bool,
 }
 
-/// A token that is wanted.
+/// Options for a join token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TokenForm {
-    /// For how long it can be used, in seconds: as long as the settings say, unless it is said.
+    /// Lifetime in seconds. Defaults to `cluster.trust.token_lifetime`.
     #[schema(example = 3600)]
     lifetime_seconds: Option<u64>,
-    /// The node joins as a box office that is confined to its venues: it gets none of the cluster's secrets.
+    /// Whether the node joins as a confined box office, which gets none of the cluster's secrets.
     #[serde(default)]
     box_office: bool,
 }
 
-/// Who is to hold a group's replicas.
+/// The nodes that should hold a group's replicas.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReplicasForm {
-    /// Numbers or names of nodes; the first is home when all is well.
+    /// Node numbers or names. The first is the preferred leader.
     #[schema(example = json!(["n2", "n1", "n3"]))]
     nodes: Vec<String>,
 }
 
-/// What the path calls a node or a group.
+/// The name or number of a node, group or venue, taken from the path.
 struct Named(String);
 
 impl FromRequestParts<App> for Named {
@@ -131,10 +131,10 @@ impl FromRequestParts<App> for Named {
     }
 }
 
-/// Read how the cluster does
+/// Get the cluster status
 ///
-/// Its nodes, groups, venues and news, as the node that you ask sees them; the details of a group come from its home.
-/// Takes the role `operator`, as everything here.
+/// Returns nodes, groups, venues and change feeds as the responding node sees them. Group details come from
+/// each group's leader. Like all cluster routes, this requires the `operator` role.
 #[utoipa::path(
     operation_id = "read_cluster_status",
     get, path = routes::CLUSTER.path, tag = "cluster", params(ReadQuery),
@@ -154,10 +154,10 @@ async fn read(
     Ok(axum::Json(gather(&app, venues).await))
 }
 
-/// Let a node join
+/// Create a join token
 ///
-/// Makes a token that one node can join with, once and for a while: `marquee cluster join ADDRESS --token TOKEN`. It is
-/// told once; a repeated request makes another.
+/// Creates a single-use, expiring token for `marquee cluster join ADDRESS --token TOKEN`. The token is shown
+/// only once; repeating the request creates another.
 #[utoipa::path(
     post, path = routes::CLUSTER_TOKENS.path, tag = "cluster", params(PlanQuery), request_body = TokenForm,
     responses((status = 200, description = "The token", body = TokenBody)),
@@ -199,8 +199,8 @@ async fn issue_token(
 
 /// Drain a node
 ///
-/// It gets no more work, and what it is home of goes to other replicas. Its own replicas stay, so that it can be stopped
-/// for a while.
+/// The node gets no new work and hands leadership of its groups to other replicas. It keeps its replicas, so
+/// it can be stopped temporarily.
 #[utoipa::path(
     post, path = routes::NODE_DRAIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
@@ -220,9 +220,9 @@ async fn drain(
     office.decide(&plan, query.plan, &key, command, "an operator drains a node").await
 }
 
-/// Let a drained node work again
+/// Return a drained node to service
 ///
-/// Its homes come back to it once it has caught up.
+/// The node resumes leadership of its groups once it has caught up.
 #[utoipa::path(
     post, path = routes::NODE_REJOIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
@@ -242,10 +242,10 @@ async fn rejoin(
     office.decide(&plan, query.plan, &key, command, "an operator lets a node work again").await
 }
 
-/// Remove a node for good
+/// Remove a node permanently
 ///
-/// For a node that is lost, or was drained and stopped. Its replicas are made anew elsewhere, and its number is never used
-/// again.
+/// For a node that is lost, or that was drained and stopped. Its replicas are rebuilt on other nodes, and its
+/// number is never reused.
 #[utoipa::path(
     operation_id = "remove_node",
     post, path = routes::NODE_REMOVAL.path, tag = "cluster",
@@ -271,9 +271,9 @@ async fn remove(
     office.decide(&plan, query.plan, &key, command, "an operator removes a node").await
 }
 
-/// Name a group's replicas
+/// Set a group's replicas
 ///
-/// Those that are missing are copied from the home before others are dropped; the group goes on selling.
+/// New replicas are copied from the leader before old ones are dropped. Sales continue throughout.
 #[utoipa::path(
     put, path = routes::GROUP_REPLICAS.path, tag = "cluster", request_body = ReplicasForm,
     params(("id" = String, Path, description = "The group's number"), PlanQuery),
@@ -300,7 +300,7 @@ async fn set_replicas(
     office.decide(&plan, query.plan, &key, command, "an operator names a group's replicas").await
 }
 
-/// The group that somebody calls `g2` or `2`.
+/// Parses a group id written as `g2` or `2`.
 fn group_called(name: &str) -> Result<GroupId, Problem> {
     let number = name.strip_prefix('g').unwrap_or(name);
     number.parse().map(GroupId).map_err(|_garbage| Problem::new(kinds::UNKNOWN_GROUP))
@@ -310,7 +310,7 @@ fn net(app: &App) -> Result<&Arc<Net>, Problem> {
     app.net.as_ref().ok_or_else(|| Problem::new(kinds::NO_CLUSTER))
 }
 
-/// An operator's decision, as far as it has come.
+/// The context of an operator's request: the account and the current view of the cluster.
 struct Office<'a> {
     app: &'a App,
     by: Signed,
@@ -324,7 +324,7 @@ impl<'a> Office<'a> {
         Ok(Self { app, by, net: net(app)?, view: app.replica.context().views.now() })
     }
 
-    /// The node that somebody calls `n2`, `2`, or by its name.
+    /// Resolves a node given as `n2`, `2` or its name.
     fn node(&self, called: &str) -> Result<NodeId, Problem> {
         let number = called.strip_prefix('n').unwrap_or(called).parse().map(NodeId);
         if let Some(node) = number.ok().filter(|node| self.view.nodes().contains_key(node)) {
@@ -349,7 +349,7 @@ impl<'a> Office<'a> {
         Ok(of(&situation)?)
     }
 
-    /// Has the directory write the decision down, unless only the plan was wanted.
+    /// Submits the command to the directory, unless only the plan was requested, and returns the plan.
     async fn decide(
         &self,
         plan: &Plan,

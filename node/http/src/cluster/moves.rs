@@ -16,19 +16,19 @@ use crate::extract::{Caller, Idempotency, Json, Query};
 use crate::problem::Problem;
 use crate::{App, kinds, routes};
 
-/// Where a venue is to go.
+/// The destination of a venue move.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct MoveForm {
-    /// The number or name of the node whose own group is to own it, or that group's number.
+    /// A group number such as `g2`, or the number or name of the node that founded the group.
     #[schema(example = "london-1")]
     to: String,
 }
 
 /// Move a venue to another group
 ///
-/// It goes on selling; buyers wait for less than a second while the last of it changes hands. Whatever is lost on the way,
-/// the move goes on by itself.
+/// Sales continue during the move, apart from a pause of less than a second for the final handover. The move
+/// resumes automatically after a failure.
 #[utoipa::path(
     post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = MoveForm,
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), PlanQuery),
@@ -53,9 +53,9 @@ pub(super) async fn move_venue(
     office.decide(&plan, query.plan, &key, command, "an operator moves a venue").await
 }
 
-/// Read how far a venue's move is
+/// Get the progress of a venue move
 ///
-/// What is told of an attempt comes from the home that moves the venue, and is forgotten with it.
+/// Progress comes from the leader that runs the move, and is lost if that leader fails.
 #[utoipa::path(
     get, path = routes::VENUE_MOVE.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),
@@ -71,9 +71,9 @@ pub(super) async fn read_move(
     let placement = office.view.placements().get(&venue);
     let placement = *placement.ok_or_else(|| Problem::new(kinds::UNKNOWN_VENUE))?;
     let context = app.replica.context();
-    // Which group it left last, the directory does not say: each is asked, unless it has not left yet.
+    // The directory does not record a venue's previous group, so query every group once the venue has left.
     let groups: Vec<GroupId> = match placement.moving_to {
-        // Who takes a venue over does so at the group that will have it.
+        // A takeover runs in the destination group.
         Some(to) if placement.under_seizure().is_some() => vec![to],
         Some(_) => vec![placement.group],
         None => office.view.groups().keys().copied().collect(),
@@ -86,7 +86,7 @@ pub(super) async fn read_move(
     Ok(axum::Json(VenueMoveBody::new(placement, progress)))
 }
 
-/// The number of the venue that somebody calls by it, by its id or by its name.
+/// Resolves a venue's number, id or unique name to its number.
 pub(super) fn number_of(app: &App, called: &str) -> Result<u32, Problem> {
     if let Ok(id) = called.parse::<VenueId>() {
         return Ok(id.partition());
@@ -105,7 +105,7 @@ pub(super) fn number_of(app: &App, called: &str) -> Result<u32, Problem> {
 }
 
 impl Office<'_> {
-    /// The group that somebody calls `g2`, or by the number or name of the node that founded it.
+    /// Resolves a group given as `g2`, or as the number or name of the node that founded it.
     fn group(&self, called: &str) -> Result<GroupId, Problem> {
         if let Some(group) = called.strip_prefix('g').and_then(|number| number.parse().ok().map(GroupId))
             && self.view.groups().contains_key(&group)

@@ -1,4 +1,4 @@
-//! Taking venues over from a box office that is lost or cut off.
+//! Takeover of venues from a box office that is lost or offline.
 
 use std::collections::BTreeMap;
 
@@ -20,23 +20,24 @@ use crate::extract::{Caller, Json, Query};
 use crate::problem::Problem;
 use crate::{App, kinds, routes};
 
-/// Who takes over.
+/// Options for a takeover.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PromotionForm {
-    /// The number or name of a node that has a copy; without it, the one whose copy is the furthest.
+    /// Number or name of a node that has a copy. Defaults to the node with the most recent copy.
     #[schema(example = "london-1")]
     to: Option<String>,
-    /// That what the box office did since the copy was made may be lost.
+    /// Confirms that changes made at the box office since the copy may be lost.
     #[serde(default)]
     accept_loss: bool,
 }
 
-/// Take a venue over from a box office
+/// Take over a venue from a box office
 ///
-/// For one whose home is lost, or cut off for too long: another node sells it from its copy. The box office sells it no more as
-/// soon as it hears of that, and what it sold meanwhile is listed: `GET /v1/cluster/venues/{id}/conflicts`. While the box office
-/// is there, the venue is moved instead.
+/// Use this when the box office node is lost or has been offline for too long. Another node resumes sales
+/// from its copy. The box office stops selling the venue as soon as it learns of the takeover, and
+/// `GET /v1/cluster/venues/{id}/conflicts` then lists its sales in between. If the box office is reachable,
+/// move the venue instead.
 #[utoipa::path(
     post, path = routes::VENUE_PROMOTION.path, tag = "cluster", request_body = PromotionForm,
     params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), PlanQuery),
@@ -54,9 +55,9 @@ pub(super) async fn promote_venue(
     office.promote(&[venue], &form, query.plan).await
 }
 
-/// Take all venues of a box office over
+/// Take over all venues of a box office
 ///
-/// As one of them, for all that its group has.
+/// Runs a takeover for every venue in the box office's group.
 #[utoipa::path(
     post, path = routes::NODE_PROMOTION.path, tag = "cluster", request_body = PromotionForm,
     params(("id" = String, Path, description = "The box office's number or name"), PlanQuery),
@@ -116,7 +117,7 @@ impl Office<'_> {
             let words: Vec<_> = losses.map(|warning| warning.words(&self.view)).collect();
             return Err(Problem::new(kinds::LOSS_NOT_ACCEPTED).detail(words.join(" ")));
         }
-        // Each may be repeated; whoever is interrupted asks again.
+        // Each command is idempotent, so an interrupted request can be repeated.
         for (venue, Succession { to, by }) in decided {
             self.app.replica.directory(None, Command::Seize { venue, to, by }).await??;
             tracing::warn!(account = %self.by.account, venue, %to, %by, "an operator has a venue taken over");
@@ -124,7 +125,7 @@ impl Office<'_> {
         Ok(axum::Json(ChangeBody::new(&plan, &self.view, true)))
     }
 
-    /// How far the copies of a group are on the nodes that answer.
+    /// Returns the log position of the group's copy on each reachable node.
     pub(super) async fn copies(&self, group: GroupId) -> Copies {
         let context = self.app.replica.context();
         let asked = self.view.replicas(group).iter().map(|node| async move {

@@ -1,4 +1,4 @@
-//! Saying whose state of a group is right.
+//! Reconciliation of diverged replicas by choosing the authoritative one.
 
 use axum::extract::State;
 use marquee_cluster::reconciling;
@@ -11,7 +11,7 @@ use crate::extract::{Caller, Json, Query};
 use crate::problem::Problem;
 use crate::{App, routes};
 
-/// Whose state is right.
+/// The replica whose state is authoritative.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ReconciliationForm {
@@ -20,11 +20,11 @@ pub(super) struct ReconciliationForm {
     right: String,
 }
 
-/// Say whose state of a group is right
+/// Reconcile a group's diverged replicas
 ///
-/// For replicas that differ when none has a majority (`replicas-differ` among the findings): nobody sells then. The other
-/// replicas take this node's state and put their own aside. What one of them alone had sold is settled: each buyer gets the
-/// seats, or the money back.
+/// Use this when replicas have diverged and no state has a majority (the `replicas-differ` finding), which
+/// stops sales. The other replicas set their own state aside and copy this node's. Sales that only a
+/// discarded replica had are resolved: each buyer gets the seats or a refund.
 #[utoipa::path(
     operation_id = "reconcile_group",
     post, path = routes::GROUP_RECONCILIATION.path, tag = "cluster", request_body = ReconciliationForm,

@@ -1,4 +1,4 @@
-//! Bodies: read within limits, and refused with the exact place of what is wrong.
+//! Request body extractors. They enforce size limits and report the exact location of parse errors.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,15 +18,14 @@ use crate::kinds;
 use crate::problem::Problem;
 use crate::routing::Body as Size;
 
-/// How long a body that is too large may go on arriving before it is refused.
+/// How long an oversized body is drained before the request is rejected.
 const DRAIN_PATIENCE: Duration = Duration::from_secs(5);
 
-/// As an [`Extension`](axum::Extension) layer of a route: its bodies may be as large as this says, not only
-/// `limits.body`.
+/// An [`Extension`](axum::Extension) that raises a route's body size limit above `limits.body`.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Upload(pub(crate) Size);
 
-/// The body as it is.
+/// The unparsed request body.
 #[derive(Debug)]
 pub struct RawBody(pub Bytes);
 
@@ -44,10 +43,10 @@ impl FromRequest<App> for RawBody {
     }
 }
 
-/// Reads a body that may have this size.
+/// Reads a body, up to the limit for `size`.
 ///
 /// # Errors
-/// `body-too-large`, and `request-timeout` when it does not arrive.
+/// `body-too-large`, or `request-timeout` if the body does not arrive in time.
 pub(crate) async fn read(
     headers: &HeaderMap,
     body: Body,
@@ -62,7 +61,8 @@ pub(crate) async fn read(
     let announced = headers.get(header::CONTENT_LENGTH);
     let announced: Option<usize> = announced.and_then(|length| length.to_str().ok()?.parse().ok());
     if announced.is_some_and(|length| length > limit) {
-        // A client that is still sending when the connection closes may never see the answer.
+        // Drain the body first: a client that is still sending when the connection closes may never see the
+        // response.
         let patience = DRAIN_PATIENCE.min(limits.request_timeout / 2);
         _ = tokio::time::timeout(patience, drain(body, limits.upload.as_usize())).await;
         return Err(too_large(limit));
@@ -71,7 +71,7 @@ pub(crate) async fn read(
     bytes.map_err(|_elapsed| Problem::new(kinds::REQUEST_TIMEOUT))?
 }
 
-/// Reads a body that nobody wants, up to so many bytes.
+/// Reads and discards up to `bytes_max` bytes of a body.
 async fn drain(mut body: Body, bytes_max: usize) {
     let mut bytes = 0;
     while let Some(Ok(frame)) = body.frame().await {
@@ -86,7 +86,7 @@ async fn collect(body: Body, limit: usize) -> Result<Bytes, Problem> {
     match Limited::new(body, limit).collect().await {
         Ok(body) => Ok(body.to_bytes()),
         Err(error) if error.is::<LengthLimitError>() => Err(too_large(limit)),
-        // Nobody reads this answer: the client is gone.
+        // The client has disconnected and will not see this response.
         Err(_gone) => Err(Problem::new(kinds::REQUEST_TIMEOUT)),
     }
 }
@@ -95,7 +95,7 @@ fn too_large(limit: usize) -> Problem {
     Problem::new(kinds::BODY_TOO_LARGE).detail(format!("at most {limit} bytes")).with("max", limit)
 }
 
-/// A JSON body of this shape. Shapes refuse fields that they do not know.
+/// A JSON body parsed as `T`. The request types reject unknown fields.
 #[derive(Debug)]
 pub struct Json<T>(pub T);
 
@@ -113,7 +113,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Json<T> {
     }
 }
 
-/// Reads JSON; says line and column of what is no JSON, and the pointer to what has the wrong shape.
+/// Parses JSON. A syntax error reports its line and column; a schema error also reports its JSON pointer.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     let mut source = serde_json::Deserializer::from_slice(bytes);
     let value = serde_path_to_error::deserialize(&mut source).map_err(|error| {
@@ -128,7 +128,7 @@ fn refused(error: &serde_json::Error, pointer: String) -> Problem {
     let (line, column) = (error.line(), error.column());
     if error.is_data() {
         let words = error.to_string();
-        // The place is told by the pointer; line and column stand beside it.
+        // Strip the position from the message, because the pointer, line and column have their own fields.
         let words = words.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&words);
         Problem::new(kinds::INVALID_BODY).error(pointer, words).with("line", line).with("column", column)
     } else {

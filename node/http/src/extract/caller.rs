@@ -1,4 +1,4 @@
-//! Who asks.
+//! Authentication of the caller.
 
 use std::convert::Infallible;
 use std::net::IpAddr;
@@ -21,20 +21,20 @@ use crate::kinds;
 use crate::office::staff::member_key;
 use crate::problem::Problem;
 
-/// Who asks.
+/// The sender of a request.
 #[derive(Debug, Clone, Copy)]
 pub enum Caller {
-    /// Nobody that we know. A browser of one of our pages has a visitor's cookie.
+    /// An unauthenticated caller. A browser on one of the web pages has a guest cookie.
     Guest(Option<Visitor>),
-    /// An account, by its access token.
+    /// An account, authenticated by its access token.
     Account(Signed),
 }
 
-/// What the access token says.
+/// The claims of a verified access token.
 pub type Signed = Claims;
 
 impl Caller {
-    /// The account.
+    /// Returns the caller's account.
     ///
     /// # Errors
     /// `unauthenticated` for guests.
@@ -45,27 +45,27 @@ impl Caller {
         }
     }
 
-    /// The account's id; none for guests.
+    /// Returns the account id, or `None` for guests.
     pub fn account_id(&self) -> Option<AccountId> {
         self.account().ok().map(|signed| signed.account)
     }
 
-    /// The account, if it may do what `role` may.
+    /// Returns the caller's account if it has the permissions of `role`.
     ///
     /// # Errors
-    /// `unauthenticated` for guests, `forbidden` for others.
+    /// `unauthenticated` for guests; `forbidden` for other accounts.
     pub fn require(&self, role: Role) -> Result<&Signed, Problem> {
         let signed = self.account()?;
         if signed.roles.may_act_as(role) {
             return Ok(signed);
         }
-        // Every refusal is logged.
+        // Every denial is logged.
         tracing::info!(account = %signed.account, %role, "refused: the account does not have the role");
         Err(Problem::new(kinds::FORBIDDEN).detail(format!("this takes the role {role}")))
     }
 
-    /// For whom seats are held: limits are counted per holder. A guest of whom nothing is known is told apart by the
-    /// hold's own secret.
+    /// Returns the identity that hold limits are counted against. A guest without a cookie is identified by
+    /// the hold's own secret.
     pub fn holder(&self, secret: Secret) -> Holder {
         match self {
             Self::Account(signed) => Holder::Account(signed.account),
@@ -79,7 +79,8 @@ impl Caller {
         }
     }
 
-    /// Whose idempotency keys these are: keys of different people never meet. Guests of whom nothing is known are one here.
+    /// Returns the namespace of the caller's idempotency keys, so that keys of different callers never
+    /// collide. All guests without a cookie share one namespace.
     pub fn principal(&self) -> u128 {
         match self {
             Self::Account(signed) => signed.account.0,
@@ -98,10 +99,10 @@ impl FromRequestParts<App> for Caller {
 }
 
 impl Caller {
-    /// Who sends a request: found out and counted once, however many ask.
+    /// Authenticates a request. The result is cached in the request, so it is rate-limited only once.
     ///
     /// # Errors
-    /// When a token or a cookie is no proof, or the account asks too often.
+    /// If a token or cookie is invalid, or the account exceeds its rate limit.
     pub(crate) fn of(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         if let Some(known) = parts.extensions.get::<Self>() {
             return Ok(*known);
@@ -116,7 +117,8 @@ impl Caller {
             return Self::by_cookies(parts, app);
         };
         if let Some(key) = member_key(&parts.headers) {
-            // Whether it is good is known at its office. Its idempotency keys are its own.
+            // The key is verified later, by its box office. Here it only provides a namespace for idempotency
+            // keys.
             return Ok(Self::Guest(Some(Visitor(hash_of(key.secret)))));
         }
         let token = header.to_str().ok().and_then(|value| {
@@ -128,8 +130,8 @@ impl Caller {
         Ok(Self::Account(signed))
     }
 
-    /// Who asks from one of our pages. Cookies come along whatever made the browser ask, so they prove nothing for a
-    /// request that changes something unless the page's form token comes with them.
+    /// Authenticates by cookies. Browsers also send cookies with cross-site requests, so a write additionally
+    /// needs the page's CSRF token.
     fn by_cookies(parts: &Parts, app: &App) -> Result<Self, Problem> {
         let headers = &parts.headers;
         let changes = !(parts.method.is_safe());
@@ -144,7 +146,7 @@ impl Caller {
         }
         let visitor = Self::Guest(cookies::visitor(headers));
         if changes {
-            // Guests need no cookie: one that comes without its token is passed over.
+            // Guests do not need a cookie, so ignore one that arrives without a CSRF token.
             if !headers.contains_key(csrf::HEADER) {
                 return Ok(Self::Guest(None));
             }
@@ -164,7 +166,7 @@ impl From<TokenError> for Problem {
     }
 }
 
-/// The address that the request comes from.
+/// The client's IP address.
 #[derive(Debug, Clone, Copy)]
 pub struct Client(pub IpAddr);
 
@@ -177,6 +179,6 @@ impl FromRequestParts<App> for Client {
 }
 
 fn address(parts: &Parts) -> IpAddr {
-    // Only a test that goes around the front has no peer.
+    // Only tests that bypass `front` have no peer.
     parts.extensions.get::<Peer>().map_or(IpAddr::from([0, 0, 0, 0]), |peer| peer.0)
 }

@@ -1,4 +1,4 @@
-//! Conditional requests (RFC 9110, section 13): read only what changed, change only what was read.
+//! Conditional requests (RFC 9110, section 13): cache validation for reads, optimistic locking for writes.
 
 use std::convert::Infallible;
 
@@ -16,18 +16,18 @@ use crate::problem::Problem;
 pub struct ETag(String);
 
 impl ETag {
-    /// The tag of a version of a thing that can be changed.
+    /// Returns the tag for a version of a mutable resource.
     pub(crate) fn version(version: u64) -> Self {
         Self(format!("\"{version}\""))
     }
 
-    /// The tag of an answer that tells a version of a thing and, beside it, what changes without one: how many seats are
-    /// free, which performance is next. Changes look at the version only.
+    /// Returns the tag for a response that combines a versioned resource with unversioned data, such as seat
+    /// availability or the next performance. `If-Match` compares only the version.
     pub(crate) fn of_version(version: u64, answer: &[u8]) -> Self {
         Self(format!("W/\"{version}-{}\"", &blake3::hash(answer).to_hex()[..16]))
     }
 
-    /// The tag of an answer made of these parts, for caches only.
+    /// Returns a tag that hashes `parts`. It is only for cache validation.
     pub fn of(parts: &[&[u8]]) -> Self {
         let mut hasher = blake3::Hasher::new();
         for part in parts {
@@ -36,14 +36,14 @@ impl ETag {
         Self(format!("W/\"{}\"", &hasher.finalize().to_hex()[..24]))
     }
 
-    /// The tag as a header's value.
+    /// Returns the tag as a header value.
     pub(crate) fn header(&self) -> HeaderValue {
-        // Quoted digits and hexadecimal letters.
+        // Tags contain only visible ASCII characters, so this cannot fail.
         HeaderValue::try_from(&self.0).unwrap_or(HeaderValue::from_static("W/\"\""))
     }
 }
 
-/// The tags of what the client has.
+/// The `If-None-Match` header.
 #[derive(Debug)]
 pub struct IfNoneMatch(Option<HeaderValue>);
 
@@ -56,13 +56,14 @@ impl FromRequestParts<App> for IfNoneMatch {
 }
 
 impl IfNoneMatch {
-    /// Whether the client has what this tag stands for. The comparison is weak: compressing does not change a thing.
+    /// Returns whether the client already has this tag. The comparison is weak, so compression does not
+    /// affect it.
     pub fn has(&self, tag: &ETag) -> bool {
         let listed = self.0.as_ref().and_then(|tags| tags.to_str().ok()).unwrap_or_default();
         listed.split(',').map(str::trim).any(|listed| listed == "*" || opaque(listed) == opaque(&tag.0))
     }
 
-    /// The answer with its tag; or, if the client has it, that nothing changed.
+    /// Returns the response with its `ETag`, or 304 if the client already has it.
     pub fn answer<R: IntoResponse>(&self, tag: &ETag, answer: impl FnOnce() -> R) -> Response {
         let mut response =
             if self.has(tag) { StatusCode::NOT_MODIFIED.into_response() } else { answer().into_response() };
@@ -71,17 +72,17 @@ impl IfNoneMatch {
     }
 }
 
-/// The version that a change is for.
+/// The `If-Match` header: the version that a write applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IfMatch {
-    /// `*`: whichever there is.
+    /// `*`: any version.
     Any,
-    /// This one.
+    /// Exactly this version.
     Version(u64),
 }
 
 impl IfMatch {
-    /// The version that must be there, if one was named.
+    /// Returns the required version, or `None` for `*`.
     pub(crate) const fn version(self) -> Option<u64> {
         match self {
             Self::Any => None,
@@ -101,9 +102,9 @@ impl FromRequestParts<App> for IfMatch {
         if tag == "*" {
             return Ok(Self::Any);
         }
-        // A tag that none of our versions has matches nothing.
+        // A tag in a foreign format matches no version.
         let words = opaque(tag).strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
-        // Behind the version may stand a hash of the answer that told it.
+        // The version may be followed by a hash of the response body.
         let version = words.and_then(|words| words.split('-').next()?.parse().ok());
         version.map(Self::Version).ok_or_else(|| Problem::new(kinds::PRECONDITION_FAILED))
     }
@@ -121,7 +122,7 @@ impl OptionalFromRequestParts<App> for IfMatch {
     }
 }
 
-/// The tag without its mark of weakness. A cache in between may have added it, and our versions are exact anyway.
+/// Strips the weak marker `W/`. A proxy may have added it, and versions are exact anyway.
 fn opaque(tag: &str) -> &str {
     tag.strip_prefix("W/").unwrap_or(tag)
 }

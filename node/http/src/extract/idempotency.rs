@@ -1,5 +1,6 @@
-//! The `Idempotency-Key` header: a request with it can be sent again and gets the first answer. Answers are kept by the journal of who
-//! decides (`ledger/src/journal/`): those to the last 0.9 million keys of a group's sales, and to the last 65,536 of everything else.
+//! The `Idempotency-Key` header: a retry with the same key gets the first response. Results are stored in the
+//! journal of the responsible group (`ledger/src/journal/`), for the last 0.9 million keys of a group's sales
+//! and the last 65,536 keys of other commands.
 
 use std::sync::{Arc, OnceLock};
 
@@ -14,28 +15,29 @@ use crate::limits::Network;
 use crate::problem::Problem;
 
 const HEADER: &str = "idempotency-key";
-/// The longest key.
+/// Maximum length of a key.
 pub(crate) const KEY_BYTES_MAX: usize = 255;
-/// So many letters have the 126 random bits of the shortest keys that programs make at random. Nobody else guesses those.
+/// Length of the shortest common random keys, which have 126 random bits. Keys of this length are assumed to
+/// be unguessable.
 const RANDOM_LETTERS_MIN: usize = 21;
 
-/// The request's key, if it has one.
+/// The request's idempotency key, if it has one.
 ///
-/// The key's id is a hash of who asks and of what they call the request. Of a guest without a cookie nothing is known, and two may
-/// think of the same short key: it counts for their network. A long one is theirs wherever they send it from, since a request is
-/// repeated above all when a network was lost.
+/// The key's id is a hash of the caller's identity and the header value. Guests without a cookie have no
+/// identity and may choose the same short key, so a short key is scoped to the guest's network. A long key is
+/// valid from any network, because retries often follow a change of network.
 ///
-/// Another hash, of what they ask, covers method, address and body. Both are keyed with a secret of the node, since they are
-/// kept and a body may hold a password. The body's hash is added by the extractor that reads the body
-/// ([`Json`](super::Json) and its like), which axum always runs after this one.
+/// A second hash covers the method, URL and body. Both hashes are keyed with a node secret, because they are
+/// stored and a body may contain a password. The body is added to the hash by the extractor that reads it
+/// (such as [`Json`](super::Json)), which axum always runs after this one.
 #[derive(Debug, Clone)]
 pub(crate) struct Idempotency(Option<Arc<Keyed>>);
 
 pub(super) struct Keyed {
     id: u128,
-    /// Hash of method and address.
+    /// Hash of the method and URL.
     address: [u8; 32],
-    /// Hash of method, address and body, once the body has been read.
+    /// Hash of the method, URL and body, set once the body has been read.
     request: OnceLock<[u8; 32]>,
     secret: [u8; 32],
 }
@@ -48,7 +50,7 @@ impl std::fmt::Debug for Keyed {
 
 impl Keyed {
     pub(super) fn cover(&self, body: &[u8]) {
-        // A request has one body: it is set once.
+        // A request has only one body, so this is set once.
         self.request.get_or_init(|| hash(&self.secret, &[&self.address, body]));
     }
 
@@ -58,13 +60,13 @@ impl Keyed {
 }
 
 impl Idempotency {
-    /// The key for the command that this request becomes.
+    /// Returns the key to attach to the request's command.
     pub(crate) fn key(&self) -> Option<Key> {
         self.0.as_ref().map(|keyed| Key { id: keyed.id, body: half(keyed.request()) })
     }
 
-    /// A secret for `purpose`: random, but the same when the request is repeated with its key, so that the repetition
-    /// is answered with the secret that the first request made.
+    /// Returns an unpredictable secret for `purpose`. A retry with the same key gets the same secret as the
+    /// first request.
     pub(crate) fn secret(&self, purpose: &str) -> [u8; 32] {
         match &self.0 {
             None => marquee_state::keys::random(),
@@ -110,7 +112,7 @@ impl FromRequestParts<App> for Idempotency {
     }
 }
 
-/// A keyed hash of parts, each with its length.
+/// Returns a keyed hash of the length-prefixed parts.
 fn hash(secret: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(secret);
     for part in parts {

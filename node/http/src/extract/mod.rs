@@ -1,18 +1,18 @@
-//! What handlers take out of requests. Each extractor refuses with a [`Problem`](super::Problem).
+//! Request extractors. Each rejects a bad request with a [`Problem`](super::Problem).
 //!
-//! | extractor | gives |
+//! | extractor | provides |
 //! |---|---|
 //! | [`Id<T>`] | the id in the path |
 //! | [`Query<T>`] | the query string |
 //! | [`Page`] | `limit` and `cursor` of a list |
 //! | [`Json<T>`], [`RawBody`] | the body |
-//! | [`Caller`] | who asks |
-//! | [`PageCaller`] | who looks at a page |
-//! | `Idempotency` | the key that makes repeating the request harmless |
-//! | [`IfMatch`] | the version that a change is for |
-//! | [`Prefer`] | how long the client wants to wait |
-//! | [`Storefront`] | the node that the customer came to |
-//! | [`Client`] | the address that the request comes from |
+//! | [`Caller`] | the caller of an API route |
+//! | [`PageCaller`] | the visitor of a web page |
+//! | `Idempotency` | the key that makes a retry safe |
+//! | [`IfMatch`] | the version that a write applies to |
+//! | [`Prefer`] | how long the client is willing to wait |
+//! | [`Storefront`] | the URL of the node that the customer connected to |
+//! | [`Client`] | the client's IP address |
 
 mod body;
 mod caller;

@@ -1,4 +1,4 @@
-//! Public addresses answer for a draft to its owner, and to nobody else.
+//! Lets public routes return a draft to its owner and to operators only.
 
 use std::convert::Infallible;
 
@@ -12,14 +12,15 @@ use super::Caller;
 use crate::organizing::writer;
 use crate::{App, routing};
 
-/// Whether the path's `{id}` is a draft, or a date of one, that the caller may write. Credentials are looked at for drafts only.
+/// Whether the path's `{id}` is a draft, or a performance of one, that the caller may edit. Credentials are
+/// checked only for drafts.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnDraft(pub(crate) bool);
 
 impl OwnDraft {
     pub(crate) const CACHE_CONTROL: &str = "private, no-store";
 
-    /// Keeps an answer about a draft out of all caches.
+    /// Prevents caching of a response that contains a draft.
     pub(crate) fn guard(self, mut response: Response) -> Response {
         if self.0 {
             response
@@ -29,7 +30,7 @@ impl OwnDraft {
         response
     }
 
-    /// Whether a performance is there for the caller.
+    /// Returns whether the performance is visible to the caller.
     pub(crate) fn sees(self, app: &App, id: PerformanceId) -> bool {
         self.0 || app.selling.performance(id).is_some()
     }

@@ -1,4 +1,4 @@
-//! Query strings, and lists a page at a time.
+//! Query string parsing and cursor pagination.
 
 use std::ops::RangeInclusive;
 
@@ -15,7 +15,7 @@ use crate::kinds;
 use crate::problem::Problem;
 
 const LIMIT_USUAL: usize = 50;
-/// How many items a page can have.
+/// Allowed page sizes.
 pub(crate) const PAGE_ITEMS: RangeInclusive<usize> = 1..=200;
 
 /// The query string.
@@ -29,7 +29,7 @@ impl<T: DeserializeOwned> FromRequestParts<App> for Query<T> {
         match axum::extract::Query::try_from_uri(&parts.uri) {
             Ok(axum::extract::Query(query)) => Ok(Self(query)),
             Err(rejection) => {
-                // The source tells the parameter and what is wrong with it.
+                // The error's source names the parameter and the reason.
                 let source = std::error::Error::source(&rejection).map(ToString::to_string);
                 Err(Problem::new(kinds::INVALID_QUERY).detail(source.unwrap_or_default()))
             }
@@ -37,21 +37,21 @@ impl<T: DeserializeOwned> FromRequestParts<App> for Query<T> {
     }
 }
 
-/// Which page of a list: `limit` (1 to 200, usually 50) and `cursor` in the query string.
+/// Pagination parameters: `limit` (1 to 200, default 50) and `cursor`.
 #[derive(Debug)]
 pub struct Page {
-    /// At most so many items.
+    /// Maximum number of items.
     pub(crate) limit: usize,
-    /// After what: the bytes that were handed to [`List::new`].
+    /// The encoded position that was passed to [`List::new`] for the previous page.
     pub(crate) after: Option<Vec<u8>>,
 }
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct PageQuery {
-    /// At most so many items: 50 unless it is said.
+    /// Maximum number of items. Defaults to 50.
     limit: Option<usize>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     cursor: Option<String>,
 }
 
@@ -79,16 +79,16 @@ impl FromRequestParts<App> for Page {
 }
 
 impl Page {
-    /// What the cursor stands for, read back from its bytes.
+    /// Decodes the cursor into a position.
     ///
     /// # Errors
-    /// `invalid-cursor` when it is none of this list's.
+    /// `invalid-cursor` if it is not a cursor of this list.
     pub fn position<T: DeserializeOwned>(&self) -> Result<Option<T>, Problem> {
         let read = |bytes: &Vec<u8>| rmp_serde::from_slice(bytes).map_err(|_garbage| Self::strange_cursor());
         self.after.as_ref().map(read).transpose()
     }
 
-    /// The problem of a cursor that is none of ours.
+    /// Returns the `invalid-cursor` problem.
     pub(crate) fn strange_cursor() -> Problem {
         Problem::new(kinds::INVALID_CURSOR)
     }
@@ -99,20 +99,20 @@ impl Page {
 pub struct List<T> {
     /// The items of this page.
     pub(crate) items: Vec<T>,
-    /// The `cursor` of the next page; null on the last.
+    /// The `cursor` of the next page; null on the last page.
     pub(crate) next: Option<String>,
 }
 
 impl<T> List<T> {
-    /// A page, and the position of its last item if there are more after it.
+    /// Creates a page. `last` is the position of its last item, if more items follow.
     pub(crate) fn new(items: Vec<T>, last: Option<impl Serialize>) -> Self {
         Self { items, next: last.and_then(cursor_of) }
     }
 }
 
-/// A position as it stands in addresses.
+/// Encodes a position as a URL-safe cursor.
 pub fn cursor_of(position: impl Serialize) -> Option<String> {
-    // Positions are ids and instants, which are always written.
+    // Positions are ids and timestamps, which always serialize.
     rmp_serde::to_vec(&position).ok().map(|bytes| BASE64URL_NOPAD.encode(&bytes))
 }
 

@@ -1,4 +1,4 @@
-//! Who looks at a page.
+//! The visitor of a web page.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -8,8 +8,8 @@ use crate::App;
 use crate::kinds;
 use crate::problem::Problem;
 
-/// Who looks at a page: the account that its cookies prove, or a guest, who always has a visitor's cookie. Only behind
-/// the layer [`page_session::keep`](crate::page_session::keep).
+/// The visitor of a web page: an account authenticated by cookies, or a guest, who always has a guest cookie.
+/// Available only behind the [`page_session::keep`](crate::page_session::keep) middleware.
 #[derive(Debug, Clone, Copy)]
 pub struct PageCaller(Caller);
 
@@ -18,12 +18,12 @@ impl PageCaller {
         Self(caller)
     }
 
-    /// Who it is, as services know it.
+    /// Returns the visitor as a [`Caller`].
     pub const fn caller(&self) -> &Caller {
         &self.0
     }
 
-    /// The account; none for guests.
+    /// Returns the account, or `None` for guests.
     pub fn signed(&self) -> Option<&Signed> {
         self.0.account().ok()
     }

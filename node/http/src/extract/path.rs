@@ -1,4 +1,4 @@
-//! What stands in paths, and how long a client wants to wait.
+//! Extractors for path ids and the `Prefer` header.
 
 use std::convert::Infallible;
 use std::str::FromStr;
@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use crate::App;
 use crate::problem::{Named, Problem};
 
-/// The id in the path's `{id}`. Text that is no id names nothing: 404.
+/// The path's `{id}`. A malformed id is rejected with 404.
 #[derive(Debug, Clone, Copy)]
 pub struct Id<T>(pub T);
 
@@ -24,15 +24,15 @@ impl<T: Named + FromStr> FromRequestParts<App> for Id<T> {
     }
 }
 
-/// The `Prefer: wait=SECONDS` of RFC 7240. What is not understood is passed over, as that document wants it.
+/// The `Prefer: wait=SECONDS` header (RFC 7240). Unknown preferences are ignored, as the RFC requires.
 #[derive(Debug, Clone, Copy)]
 pub struct Prefer {
-    /// How long the client wants to wait at the most.
+    /// The longest time that the client is willing to wait.
     wait: Option<Duration>,
 }
 
 impl Prefer {
-    /// How long to wait: what the client prefers, or else `usual`; never more than `longest`.
+    /// Returns the client's preferred wait, or else `usual`, capped at `longest`.
     pub(crate) fn wait(self, usual: Duration, longest: Duration) -> Duration {
         self.wait.unwrap_or(usual).min(longest)
     }

@@ -1,4 +1,4 @@
-//! Which node's pages a customer looks at.
+//! The node whose pages the customer is using.
 
 use std::convert::Infallible;
 
@@ -8,8 +8,9 @@ use axum::http::request::Parts;
 
 use crate::App;
 
-/// The address of the node that the customer came to, without a slash at its end: the one that the request names, if it
-/// is one of the cluster's, else this one's. A request that was forwarded to its home names the node that it came to.
+/// The base URL of the node that the customer connected to, without a trailing slash. It is taken from the
+/// request's host if that belongs to a cluster node, and is this node's URL otherwise. A forwarded request
+/// keeps its original host.
 pub struct Storefront(pub String);
 
 impl FromRequestParts<App> for Storefront {
@@ -18,7 +19,7 @@ impl FromRequestParts<App> for Storefront {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
         let named = parts.headers.get(header::HOST).and_then(|host| host.to_str().ok());
         let named = named.or_else(|| parts.uri.authority().map(|authority| authority.as_str()));
-        // Only what the directory knows is believed: anybody can write anything into a header.
+        // The client controls the header, so accept only hosts listed in the directory.
         let view = app.replica.context().views.now();
         let mut known = view.members().map(|node| node.facts.http.as_str());
         let known = known.find(|url| {
@@ -30,7 +31,7 @@ impl FromRequestParts<App> for Storefront {
 }
 
 impl Storefront {
-    /// Where customers see their bookings; an order's id is appended.
+    /// Returns the URL prefix of booking pages; append an order id.
     pub fn bookings(&self) -> String {
         format!("{}/bookings/", self.0)
     }

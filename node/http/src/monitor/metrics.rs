@@ -1,4 +1,4 @@
-//! A node's numbers as Prometheus reads them (text format 0.0.4).
+//! Node metrics in the Prometheus text format 0.0.4.
 
 use std::fmt::{Display, Write};
 use std::sync::atomic::Ordering;
@@ -12,12 +12,12 @@ use marquee_replication::membership::Liveness;
 use crate::App;
 use crate::cluster::CLOCK_KEY;
 
-/// Numbers under their names, each name with all that it has.
+/// The exposition text, with the samples grouped by metric.
 #[derive(Default)]
 struct Text(String);
 
 impl Text {
-    /// A number of a kind, `gauge` or `counter`, for each of its labels.
+    /// Writes one metric with a sample for each label set. `kind` is `gauge` or `counter`.
     fn put<L: Display, N: Display>(
         &mut self,
         name: &str,
@@ -29,7 +29,7 @@ impl Text {
         if numbers.peek().is_none() {
             return;
         }
-        // Writing to a string does not fail.
+        // Writing to a `String` cannot fail.
         _ = writeln!(self.0, "# HELP marquee_{name} {help}\n# TYPE marquee_{name} {kind}");
         for (labels, number) in numbers {
             _ = writeln!(self.0, "marquee_{name}{labels} {number}");
@@ -47,7 +47,7 @@ pub(super) fn text(app: &App) -> String {
     text.0
 }
 
-/// The groups that this node holds a replica of.
+/// Writes the metrics of each group that this node has a replica of.
 fn groups(app: &App, text: &mut Text) {
     let replicas = app.replica.context().replicas();
     let mut put = |name, kind, help, number: &dyn Fn(&Replica) -> Option<u64>| {
@@ -204,7 +204,7 @@ fn machine(app: &App, text: &mut Text) {
     );
 }
 
-/// The other nodes, and what this one needs to be among them.
+/// Writes the cluster metrics: peer liveness, clock offset and certificate expiry.
 fn peers(app: &App, text: &mut Text) {
     let Some(net) = &app.net else { return };
     let own = app.geo.own();

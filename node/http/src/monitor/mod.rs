@@ -1,5 +1,5 @@
-//! What watches over a node reads here, on an address of its own (`http.monitor`): supervisors whether it lives, load balancers
-//! whether it takes customers, Prometheus how it does. Nobody is asked who they are.
+//! Monitoring endpoints on a separate listener (`http.monitor`): liveness for supervisors, readiness for load
+//! balancers, and Prometheus metrics. They require no authentication.
 
 mod metrics;
 
@@ -16,16 +16,16 @@ use parking_lot::Mutex;
 
 use crate::App;
 
-/// What was answered since the node started.
+/// Response counters since startup.
 #[derive(Debug, Default)]
 pub struct Answered {
-    /// By the first digit of their status.
+    /// Responses by the first digit of their status.
     by_class: [AtomicU64; 10],
-    /// Refusals by their code.
+    /// Error responses by problem code.
     refused: Mutex<BTreeMap<&'static str, u64>>,
 }
 
-/// The code of a refusal; found in the extensions of its answer.
+/// Response extension with the problem code of an error response.
 #[derive(Debug, Clone, Copy)]
 pub struct Refused(pub &'static str);
 
@@ -41,7 +41,7 @@ impl Answered {
     }
 }
 
-/// The routes.
+/// Builds the router for `/healthz`, `/readyz` and `/metrics`.
 pub fn router(app: App) -> Router {
     Router::new()
         .route("/healthz", get(lives))
@@ -50,12 +50,12 @@ pub fn router(app: App) -> Router {
         .with_state(app)
 }
 
-/// Whether restarting the node would help: its state cannot be read any more.
+/// Liveness check. Fails if the state cannot be read, in which case the node should be restarted.
 async fn lives(State(app): State<App>) -> Response {
     told(app.replica.snapshot().err().map(|failure| failure.to_string()))
 }
 
-/// Whether customers should be sent here.
+/// Readiness check. Fails if the node should not receive customer traffic.
 async fn is_ready(State(app): State<App>) -> Response {
     told(why_not_ready(&app))
 }
@@ -65,7 +65,7 @@ async fn tell(State(app): State<App>) -> Response {
     ([kind], metrics::text(&app)).into_response()
 }
 
-/// `ok`, or what is wrong.
+/// Returns 200 with `ok`, or 503 with the reason.
 fn told(wrong: Option<String>) -> Response {
     match wrong {
         None => (StatusCode::OK, "ok\n").into_response(),

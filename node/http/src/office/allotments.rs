@@ -1,4 +1,4 @@
-//! An organizer's side of allotments: branches, their standing rules, and seats that go out and come back.
+//! The organizer's allotment routes: branches, their standing rules, and allotting and recalling seats.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -24,7 +24,7 @@ use crate::routing::Routes;
 use crate::selection::Shop;
 use crate::{App, Problem, kills, routes};
 
-/// How far ahead a standing rule reaches, in days.
+/// Allowed lead time of a standing rule, in days.
 pub(crate) const DAYS_AHEAD: std::ops::RangeInclusive<u32> = 1..=366;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
@@ -37,40 +37,40 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::ALLOTMENT_RECALL, routes!(recall))
 }
 
-/// A counter or a reseller that sells seats which are allotted to it.
+/// A counter or reseller that sells seats allotted to it.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct BranchForm {
-    /// The channel that its bookings name. A branch that has this name already is changed.
+    /// Name of the branch, recorded as the sales channel. An existing branch with this name is updated.
     name: String,
-    /// The name of the node whose group keeps its books. Left out, a new branch is in the venue's group.
+    /// Name of the node whose group holds the branch's ledger. A new branch defaults to the venue's group.
     node: Option<String>,
-    /// The most seats of one performance that it gets.
+    /// Maximum number of seats allotted per performance.
     limit: Option<u32>,
     rule: Option<BranchRule>,
 }
 
-/// What a branch gets of every performance, once.
+/// A standing rule that allots a share of every performance to the branch, once per performance.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct BranchRule {
     share: RowShare,
-    /// How many days before the start: 14 unless it is said.
+    /// Days before the start at which the seats are allotted. Defaults to 14.
     days_ahead: Option<u32>,
-    /// How long before the start the branch gives back what is left; a day after it unless that is said.
+    /// Minutes before the start at which unsold seats are returned. Defaults to one day after the start.
     back_minutes_before: Option<u32>,
 }
 
-/// A part of some rows, as far as it is free. Wheelchair places and companions' seats stay with the venue.
+/// A share of the available seats in some rows. Wheelchair spaces and companion seats are never included.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RowShare {
-    /// Of the seats of these rows.
+    /// Percentage of the seats in these rows.
     percent: u8,
-    /// Labels and ranges of them; all rows if it is left out.
+    /// Row labels and ranges. Defaults to all rows.
     #[schema(example = "A-F, K")]
     rows: Option<String>,
-    /// Only in the section with this name.
+    /// Only rows in the section with this name.
     section: Option<String>,
 }
 
@@ -78,39 +78,39 @@ struct RowShare {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Branch)]
 struct BranchBody {
-    /// Its id as an office: it has members and tills of its own.
+    /// The branch's box office id. A branch has its own members and tills.
     #[schema(value_type = String)]
     id: OfficeId,
     name: String,
-    /// The node whose group keeps its books; none outside of a cluster.
+    /// The node whose group holds the branch's ledger; null on a standalone node.
     node: Option<String>,
     limit: Option<u32>,
     rule: Option<BranchRule>,
 }
 
-/// Seats for a branch: `seats` or a `share`.
+/// Seats to allot to a branch. Specify either `seats` or `share`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct AllotmentForm {
     #[schema(value_type = String)]
     branch_id: OfficeId,
-    /// Ids of seats, all or none.
+    /// Seat ids, allotted all or none.
     seats: Option<Vec<String>>,
     share: Option<RowShare>,
-    /// How long before the start the branch gives back what is left; a day after it unless that is said.
+    /// Minutes before the start at which unsold seats are returned. Defaults to one day after the start.
     back_minutes_before: Option<u32>,
 }
 
-/// How seats come back.
+/// Options for recalling an allotment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RecallForm {
-    /// For a branch that is lost: takes the seats at once. What it sold and has not reported may be sold again.
+    /// Seize the seats immediately, for a branch that is lost. Its unreported sales may be sold again.
     #[serde(default)]
     accept_loss: bool,
 }
 
-/// Seats whose right of sale a branch has, or had.
+/// Seats that a branch has or had the right to sell.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Allotment)]
 struct AllotmentBody {
@@ -120,17 +120,18 @@ struct AllotmentBody {
     performance_id: PerformanceId,
     #[schema(value_type = String)]
     branch_id: OfficeId,
-    /// `allotted`; `recalled`: the branch is asked for it; `reclaimed`: it is back; `seized`: taken without the branch's word.
+    /// `allotted`, `recalled` (return requested), `reclaimed` (returned) or `seized` (taken back by force).
     status: &'static str,
-    /// How many seats it had.
+    /// Number of seats originally allotted.
     seats: u32,
-    /// Their ids, until it is back.
+    /// Ids of the seats, until they are returned.
     seat_ids: Vec<String>,
-    /// How many the branch has reported as sold.
+    /// Number of seats that the branch has reported as sold.
     sold: u32,
     back_minutes_before: Option<u64>,
-    /// Bookings that a person has to see to: their seats were gone when they were reported, or they were voided after they had been used or
-    /// cancelled here.
+    /// Conflicting bookings that need manual attention.
+    /// Either their seats were gone when the branch reported them, or the branch voided them after they had
+    /// been used or cancelled at the venue.
     #[schema(value_type = Vec<String>)]
     clashes: Vec<OrderId>,
 }
@@ -187,7 +188,7 @@ impl From<StandingRule> for BranchRule {
 impl BranchBody {
     fn new(app: &App, (id, branch): (OfficeId, Branch)) -> Self {
         let view = app.replica.context().views.now();
-        // A group has the number of the node that founded it.
+        // A group has the same number as the node that founded it.
         let node = view.members().find(|node| Some(node.id.0) == id.group().map(u64::from));
         Self {
             id,
@@ -254,9 +255,10 @@ async fn branches(
     Ok(axum::Json(List::new(all.map(|branch| BranchBody::new(&app, branch)).collect(), None::<()>)))
 }
 
-/// Add a branch, or change one
+/// Create or update a branch
 ///
-/// Its node must be reachable; if it was not, send the same again. Only an operator puts a branch on a box office's node.
+/// The branch's node must be reachable; if it is not, repeat the request later. Only an operator can put a
+/// branch on a box office node.
 #[utoipa::path(
     post, path = routes::BRANCHES_POST.path, tag = "box office", request_body = BranchForm,
     params(("id" = String, Path, description = "The venue's id")),
@@ -288,7 +290,7 @@ async fn name_branch(
     let group = group
         .ok_or_else(|| Problem::not_found("node").error("/node", "the cluster has no node of this name"))?;
     if group != usual && view.is_box_office(NodeId(group.0)) {
-        // It is somebody's own machine.
+        // That machine may belong to another organizer.
         caller.require(Role::Operator)?;
     }
     let outcome =
@@ -323,7 +325,8 @@ async fn allotments(
 
 /// Allot seats to a branch
 ///
-/// The venue stops selling them at once. The branch begins when it has heard of them: within a second, while its line is up.
+/// The venue stops selling the seats immediately. The branch can sell them once it receives the allotment,
+/// within a second if it is online.
 #[utoipa::path(
     post, path = routes::ALLOTMENTS_POST.path, tag = "box office", request_body = AllotmentForm,
     params(("id" = String, Path, description = "The performance's id")),
@@ -358,9 +361,9 @@ async fn allot(
     Ok((StatusCode::CREATED, AllotmentBody::of(&app, id)?))
 }
 
-/// Ask for an allotment back
+/// Recall an allotment
 ///
-/// Its seats are for sale at the venue when the branch has given them up, and reported all that it sold.
+/// The seats go back on sale at the venue once the branch has released them and reported all its sales.
 #[utoipa::path(
     post, path = routes::ALLOTMENT_RECALL.path, tag = "box office", request_body = RecallForm,
     params(("id" = String, Path, description = "The allotment's id")),

@@ -1,4 +1,4 @@
-//! Bookings and reservations, as a counter and a door see them.
+//! Bookings and reservations for counter and door staff.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -34,51 +34,51 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::RESERVATION_DELETE, routes!(release_reservation))
 }
 
-/// A booking, for who works at a box office.
+/// A booking as shown to box office staff.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct OfficeBooking {
     #[schema(value_type = String)]
     id: OrderId,
-    /// Its short number.
+    /// The short booking number.
     number: String,
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// The buyer's; may be empty.
+    /// The buyer's name; may be empty.
     name: String,
-    /// `online`, or how it was paid at a counter: `cash`, `card`, `invoice`, `free`.
+    /// `online`, or the payment method at a counter: `cash`, `card`, `invoice` or `free`.
     tender: String,
     #[schema(value_type = String)]
     currency: Currency,
-    /// What a till is to pay out for what was cancelled before.
+    /// Amount that a till must pay out for tickets cancelled earlier, in minor units.
     owed: i64,
-    /// What the door is told.
+    /// Note for door staff.
     note: String,
-    /// Whether the house has blocked its tickets.
+    /// Whether the venue has blocked the booking's tickets.
     is_blocked: bool,
     tickets: Vec<OfficeTicket>,
 }
 
-/// A ticket of such a booking.
+/// A ticket as shown to box office staff.
 #[derive(Debug, Serialize, ToSchema)]
 struct OfficeTicket {
     #[schema(value_type = String)]
     id: TicketId,
     #[serde(flatten)]
     place: OfficePlace,
-    /// Who has it; may be empty.
+    /// The holder's name; may be empty.
     name: String,
-    /// Whether it was not cancelled.
+    /// False if the ticket was cancelled.
     is_valid: bool,
-    /// How often it came in.
+    /// Number of entries scanned.
     entries: u32,
-    /// How often it left.
+    /// Number of exits scanned.
     exits: u32,
-    /// What a door reads: told to who sells it or hands it out.
+    /// The code scanned at the door. Returned only when the ticket is sold or handed out.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
 }
 
-/// A place in words.
+/// A seat or general-admission ticket with display labels.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct OfficePlace {
     /// The id of the seat or the area.
@@ -87,11 +87,11 @@ pub(super) struct OfficePlace {
     pub(super) place: String,
     /// Concession and price category.
     pub(super) kind: String,
-    /// Minor units.
+    /// Price in minor units.
     pub(super) price: i64,
 }
 
-/// Places that are kept by name.
+/// Seats reserved under a customer's name.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Reservation)]
 struct ReservationBody {
@@ -100,19 +100,19 @@ struct ReservationBody {
     #[schema(value_type = String)]
     performance_id: PerformanceId,
     name: String,
-    /// May be empty.
+    /// Phone number; may be empty.
     phone: String,
-    /// When the places are for sale again.
+    /// Time at which the seats go back on sale.
     expires_at: String,
     places: Vec<OfficePlace>,
 }
 
-/// What was found.
+/// Matching bookings and reservations.
 #[derive(Debug, Serialize, ToSchema)]
 struct OfficeFinds {
-    /// Bookings that are or were paid, in the order in which they were placed.
+    /// Bookings that are or were paid, oldest first.
     items: Vec<OfficeBooking>,
-    /// All that fit, on the first page.
+    /// All matching reservations. Returned on the first page only.
     reservations: Vec<ReservationBody>,
     /// The cursor of the next page.
     next: Option<String>,
@@ -121,38 +121,39 @@ struct OfficeFinds {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Sought {
-    /// Among the bookings of this performance. A booking number is found without.
+    /// The performance to search in. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
-    /// A booking number, or words of a name, an e-mail address or a place; without it all, for a door list.
+    /// A booking number, or words from a name, e-mail address or seat. Omit it to list all bookings, such as
+    /// for a door list.
     q: Option<String>,
 }
 
-/// What the door is to know of a booking.
+/// Door instructions for a booking.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NoteForm {
     /// Shown with each scan.
     #[serde(default)]
     note: String,
-    /// Whether its tickets are refused.
+    /// Whether to deny entry to the booking's tickets.
     #[serde(default)]
     is_blocked: bool,
 }
 
-/// Places to keep unpaid.
+/// Seats to reserve without payment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReservationForm {
     selection: SelectionBody,
-    /// Who will ask for them.
+    /// Name of the customer who will collect the tickets.
     name: String,
     phone: Option<String>,
-    /// How long before the start they are for sale again: 30 unless it is said.
+    /// Minutes before the start at which the seats go back on sale. Defaults to 30.
     until_minutes_before: Option<u32>,
 }
 
-/// Who may bear the tickets that an order's buyer has not given away.
+/// Returns the buyer's credentials, which give access to the order's tickets that were not transferred.
 pub(super) const fn bearer(order: &Order) -> Asker {
     Asker { account: None, token: Some(order.secret), ticket_token: None }
 }
@@ -169,7 +170,7 @@ impl OfficePlace {
 }
 
 impl OfficeBooking {
-    /// An order that the office has just sold or hands out, with its codes.
+    /// Loads an order with its ticket codes, for a sale or a handout.
     pub(super) fn with_codes(
         app: &App,
         office: OfficeId,
@@ -217,9 +218,9 @@ impl OfficeBooking {
     }
 }
 
-/// Find bookings and reservations
+/// Search bookings and reservations
 ///
-/// At a venue's own office.
+/// Available only at a venue's own box office.
 #[utoipa::path(
     get, path = routes::OFFICE_BOOKINGS.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), Sought, Page),
@@ -299,7 +300,7 @@ fn reservations(
     Ok(bodies.collect())
 }
 
-/// Leave a note for the door, or block a booking
+/// Set a door note or block a booking
 #[utoipa::path(
     put, path = routes::BOOKING_NOTE_PUT.path, tag = "box office", request_body = NoteForm,
     params(("id" = String, Path, description = "The booking's id")),
@@ -318,9 +319,9 @@ async fn put_note(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Reserve places by name
+/// Reserve seats under a name
 ///
-/// A till sells them by the reservation's id.
+/// A till can later sell the seats by the reservation's id.
 #[utoipa::path(
     post, path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
     params(("id" = String, Path, description = "The performance's id")),
@@ -356,7 +357,7 @@ async fn reserve(
     Ok((StatusCode::CREATED, axum::Json(made.ok_or_else(Problem::hold_lapsed)?)))
 }
 
-/// Give a reservation's places back
+/// Release a reservation
 #[utoipa::path(
     delete, path = routes::RESERVATION_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The reservation's id")),

@@ -1,4 +1,4 @@
-//! A branch's side of allotments: what it can sell, and how a reseller does. None of it needs the venue's home.
+//! A branch's allotment routes: its stock and reseller sales. They work without the venue's leader.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -28,16 +28,16 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::BRANCH_VOIDS, routes!(void_resale))
 }
 
-/// What a branch can still sell of an allotment.
+/// The unsold seats of an allotment.
 #[derive(Debug, Serialize, ToSchema)]
 struct BranchStock {
     #[schema(value_type = String)]
     allotment_id: AllotmentId,
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// How many seats.
+    /// Number of unsold seats.
     free: usize,
-    /// The seats, the best rows first, if a performance was named.
+    /// The seats, best rows first. Listed only if `performance_id` was given.
     seats: Vec<StockSeat>,
 }
 
@@ -47,27 +47,27 @@ struct StockSeat {
     id: String,
     section: String,
     row: String,
-    /// The table's number, if the row is one.
+    /// The table number, if the seat is at a table.
     table: Option<String>,
     number: String,
     /// The price category's key.
     price_category: String,
-    /// Whether it is the neighbour of the one before it in this list.
+    /// Whether the seat is adjacent to the previous one in this list.
     is_beside: bool,
     restricted_view: bool,
-    /// Grows with the square of its distance from the hall's focal point, if there is one: the best seats have the least.
+    /// Grows with the squared distance from the hall's focal point, if it has one. Lower is better.
     remoteness: Option<u32>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct StockOf {
-    /// Only of this performance, and with its seats.
+    /// Only this performance's stock, with its seats listed.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
 }
 
-/// An allotment that is given back.
+/// The allotment to return.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RelinquishmentForm {
@@ -75,7 +75,7 @@ struct RelinquishmentForm {
     allotment_id: AllotmentId,
 }
 
-/// A reseller's sale that is undone.
+/// The reseller sale to void.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct VoidForm {
@@ -83,7 +83,7 @@ struct VoidForm {
     booking_id: OrderId,
 }
 
-/// List what a branch can sell
+/// List a branch's unsold seats
 #[utoipa::path(
     get, path = routes::BRANCH_STOCK.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), StockOf),
@@ -126,9 +126,10 @@ async fn stock(
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Give an allotment back
+/// Return an allotment
 ///
-/// The branch never sells it again. The venue does, once it has heard, and the cards of its sales have paid or those are void.
+/// The branch stops selling the seats permanently. The venue sells them again once it has been notified and
+/// the branch's pending card payments are settled or voided.
 #[utoipa::path(
     post, path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = RelinquishmentForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -147,7 +148,7 @@ async fn relinquish(
 
 /// Sell as a reseller
 ///
-/// The reseller takes the money, and owes the venue its prices. Send an `Idempotency-Key`.
+/// The reseller collects the payment and owes the venue the ticket prices. Send an `Idempotency-Key`.
 #[utoipa::path(
     post, path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -170,9 +171,9 @@ async fn resell(
     Ok((StatusCode::CREATED, axum::Json(OfficeBooking::with_codes(&app, branch, order, texts)?)))
 }
 
-/// Undo a reseller's sale
+/// Void a reseller's sale
 ///
-/// Until its allotment is given back. The seats return to the venue.
+/// Possible until the allotment is returned. The seats go back to the venue.
 #[utoipa::path(
     post, path = routes::BRANCH_VOIDS.path, tag = "box office", request_body = VoidForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),

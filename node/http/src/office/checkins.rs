@@ -1,4 +1,4 @@
-//! Scans at the door. Whatever a code is, the answer is a verdict and no error.
+//! Ticket scans at the door. An invalid code produces a verdict, not an HTTP error.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ use crate::routing::Routes;
 use crate::selection::Shop;
 use crate::{App, Problem, routes, tokens};
 
-/// The most scans of a batch.
+/// Maximum number of scans in a batch.
 pub(crate) const SCANS_MAX: usize = 100;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -36,61 +36,62 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::CHECKINS_BATCH, routes!(check_in_batch))
 }
 
-/// A code that was shown.
+/// A scanned ticket.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ScanForm {
-    /// What the scanner read.
+    /// The scanned code.
     code: Option<String>,
-    /// Instead of a code, for somebody who was found by name.
+    /// Alternative to `code`, for an attendee who was found by name.
     #[schema(value_type = Option<String>)]
     ticket_id: Option<TicketId>,
-    /// Where. A scanner always counts for its own gate.
+    /// Name of the gate. A scanner always uses its assigned gate.
     gate: Option<String>,
-    /// Whether they leave.
+    /// Whether the attendee is leaving.
     #[serde(default)]
     is_exit: bool,
-    /// What this door is for. Without any: the venue's performances within twelve hours of now, or all if it has none.
+    /// The performances that this door admits to.
+    /// Defaults to the venue's performances within twelve hours of now, or to all if there are none.
     #[serde(default)]
     #[schema(value_type = Vec<String>)]
     performance_ids: Vec<PerformanceId>,
-    /// Made at random for each scan. One that let somebody pass counts once, however often it is sent.
+    /// A random key for each scan. An accepted scan counts once, however often it is sent.
     key: Option<String>,
-    /// When the scanner let them pass without asking. That is kept, also if it was wrong.
+    /// Time at which an offline scanner let the attendee pass. It is recorded even if it was a mistake.
     #[schema(value_type = Option<String>, format = DateTime)]
     at: Option<Timestamp>,
 }
 
-/// Scans in the order in which they were made.
+/// Scans in chronological order.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ScanBatch {
     scans: Vec<ScanForm>,
 }
 
-/// What the door says.
+/// The verdict on a scan.
 #[derive(Debug, Serialize, ToSchema)]
 struct Checkin {
-    /// `admitted`, `used` or `refused`; of an exit `left` or `refused`.
+    /// `admitted`, `used` or `refused`; for an exit, `left` or `refused`.
     result: &'static str,
-    /// Why it is refused: `forged`, `not_here`, `other_date`, `unknown`, `cancelled`, `given_away`, `blocked`, `too_early`, `too_late`,
-    /// `other_gate`, `not_inside`.
+    /// Reason for a refusal: `forged`, `not_here`, `other_date`, `unknown`, `cancelled`, `given_away`,
+    /// `blocked`, `too_early`, `too_late`, `other_gate` or `not_inside`.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
-    /// When somebody first came in with the ticket, apart from this scan.
+    /// Time of the ticket's first entry, excluding this scan.
     #[serde(skip_serializing_if = "Option::is_none")]
     first_at: Option<String>,
-    /// Where that was.
+    /// Gate of that first entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     first_gate: Option<String>,
-    /// None for a code that is not this venue's.
+    /// Null if the code is not for this venue.
     ticket: Option<ScannedTicket>,
-    /// The visitors of its performance, if the ledger was asked.
+    /// Attendance of the performance, if the scan reached the ledger.
     #[serde(skip_serializing_if = "Option::is_none")]
     count: Option<CountBody>,
 }
 
-/// A ticket at the door. Of one that a branch has not reported yet, the bearer's fields are missing.
+/// A scanned ticket. The holder's fields are missing if a branch has not reported the sale yet.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct ScannedTicket {
     #[schema(value_type = String)]
@@ -98,37 +99,37 @@ pub(super) struct ScannedTicket {
     booking_number: String,
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// The event's.
+    /// Title of the event.
     title: String,
     starts_at: String,
     #[serde(flatten)]
     bearer: Option<TicketBearer>,
 }
 
-/// Who comes with a ticket.
+/// Details of a ticket's holder and seat.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct TicketBearer {
-    /// May be empty.
+    /// The holder's name; may be empty.
     name: String,
     /// Section, row and seat.
     place: String,
     /// Concession and price category.
     kind: String,
-    /// The index of the price category, by which bars name it.
+    /// Index of the price category, as used in the door manifest's `bars`.
     category: u8,
-    /// What the box office wants the door to know.
+    /// The box office's note for door staff.
     note: String,
 }
 
-/// How many came.
+/// Attendance counts.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = DoorCount)]
 pub(super) struct CountBody {
-    /// Tickets that were used.
+    /// Number of tickets used.
     admitted: u32,
-    /// Entries less exits.
+    /// Entries minus exits.
     inside: u32,
-    /// Entries that a scanner allowed by itself and the ledger would have refused.
+    /// Entries allowed by an offline scanner that the ledger would have refused.
     objections: u32,
 }
 
@@ -207,15 +208,16 @@ impl Checkin {
 }
 
 impl ScanForm {
-    /// The ticket that it names, rightly or not.
+    /// Returns the ticket that the scan claims to be for, without verifying the code.
     fn ticket(&self) -> Option<TicketId> {
         self.code.as_ref().map_or(self.ticket_id, |code| Some(TicketClaims::unverified(code.trim())?.ticket))
     }
 }
 
-/// Check a ticket in
+/// Check in a ticket
 ///
-/// The venue's ledger decides among all gates. For its scanners, its clerks and its organizer.
+/// The venue's ledger decides, so all gates see the same state. For the venue's scanners, clerks and
+/// organizer.
 #[utoipa::path(
     post, path = routes::CHECKINS.path, tag = "box office", request_body = ScanForm,
     responses((status = 200, description = "What the door says", body = Checkin)),
@@ -231,7 +233,7 @@ async fn check_in(
     verdict.map(axum::Json).ok_or_else(|| Problem::unexpected(&"no verdict"))
 }
 
-/// Check tickets in, or tell whom a scanner let pass
+/// Check in several tickets or upload offline scans
 #[utoipa::path(
     post, path = routes::CHECKINS_BATCH.path, tag = "box office", request_body = ScanBatch,
     responses((status = 200, description = "What the door says of each, in their order", body = List<Checkin>)),
@@ -249,7 +251,7 @@ async fn check_in_batch(
     Ok(axum::Json(List::new(decide_all(&app, who, &key, &batch.scans, texts).await?, None::<()>)))
 }
 
-/// The scans of one ticket are decided one after the other, and all tickets at once.
+/// Decides a batch of scans. Scans of one ticket run in order; different tickets run concurrently.
 async fn decide_all(
     app: &App,
     who: Staff,
@@ -298,7 +300,7 @@ async fn decide_all(
     Ok(in_order.into_values().collect())
 }
 
-/// Two scanners that count their scans from 1 do not make the same scan.
+/// Scopes a scan key to its scanner, so that two scanners that both count from 1 do not collide.
 fn scan_key(worker: &str, key: &str) -> u128 {
     let mut hash = [0; 16];
     blake3::Hasher::new()
@@ -352,7 +354,7 @@ async fn decide(
     Ok(Checkin { result, reason, first_at, first_gate, ticket: shown, count: Some(count.into()) })
 }
 
-/// What the present code of a ticket would say.
+/// Returns the claims that the ticket's current code would contain.
 fn present_claims(app: &App, office: OfficeId, ticket: TicketId) -> Result<Option<TicketClaims>, Failure> {
     let order = read(&app.replica, |ledger| ledger.order_at(office, ticket.order()))?;
     Ok(order.and_then(|order| {

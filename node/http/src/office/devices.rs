@@ -1,5 +1,5 @@
-//! Has receipts signed and printed, at the home of their till. What is left to do stands in the ledger, so it outlasts a printer without
-//! paper and a node without power.
+//! Signs and prints receipts on the leader of the till's group. Pending jobs are stored in the ledger, so
+//! they survive a printer running out of paper and a power failure.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,19 +25,20 @@ use super::receipts::{ReceiptBody, receipt_of};
 use super::slips::paper;
 use crate::{App, Problem, printing};
 
-/// How soon a device that failed is tried again.
+/// Retry interval for a failed device.
 const AGAIN: Duration = Duration::from_secs(2);
-/// A drawer springs open for a clerk who stands there, not when a queue is printed later.
+/// The drawer opens only for a receipt younger than this. It must not open unattended when a backlog is
+/// printed later.
 const DRAWER_MS_MAX: u64 = 30_000;
 
-/// How the devices of a group's tills do, as this node saw last.
+/// The last known device status of a group's tills.
 #[derive(Default)]
 pub struct Devices {
     work: watch::Sender<()>,
     troubles: Mutex<BTreeMap<TillId, Troubles>>,
 }
 
-/// Something that a person has to see to. The sale stands.
+/// A device fault that needs attention. It does not affect the sale.
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = TillTrouble)]
@@ -57,7 +58,7 @@ struct Troubles {
 }
 
 impl Devices {
-    /// A till has something for its devices.
+    /// Wakes the device workers because a till has a new job.
     pub(super) fn wake(&self) {
         self.work.send_replace(());
     }
@@ -78,12 +79,13 @@ impl Devices {
     }
 }
 
-/// The devices that this node's settings name for a till.
+/// Returns the devices configured for a till on this node.
 pub(super) fn devices_of(app: &App, till: TillId) -> Option<&TillDevices> {
     app.settings.tills.iter().find(|devices| devices.id.parse() == Ok(till))
 }
 
-/// Serves the tills that have devices, each by itself, while this node is their home.
+/// Runs a worker for each till with configured devices. A worker is active only while this node leads the
+/// till's group.
 pub async fn serve_all(app: App) {
     let app = &app;
     let tills: Vec<(TillId, &TillDevices)> =
@@ -112,7 +114,8 @@ struct Station<'a> {
     troubles: Troubles,
 }
 
-/// Whether a card has yet to pay for a receipt, or for its tickets: a return of some of them moves the debt to a later receipt.
+/// Returns whether a card payment is pending for the receipt or its tickets. A partial return moves the
+/// amount due to a later receipt.
 fn awaits_card(app: &App, till: TillId, number: u64) -> Result<bool, Problem> {
     let tickets = receipt_of(app, till, number)?.0.tickets();
     let unpaid = read(&app.replica, |ledger| ledger.till(till))?.unpaid;
@@ -133,7 +136,7 @@ impl Station<'_> {
         }
     }
 
-    /// Goes through the jobs in order. A device that fails is left alone for the rest of them.
+    /// Processes the pending jobs in order. A device that fails is skipped for the rest of the round.
     async fn round(&mut self) -> Result<(), Problem> {
         let (app, till) = (self.app, self.till);
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
@@ -172,7 +175,7 @@ impl Station<'_> {
         Ok(())
     }
 
-    /// Tells what kept the printer from it.
+    /// Prints a receipt. Returns the printer fault if it could not be printed.
     async fn print(&mut self, number: u64, texts: Texts) -> Result<Option<Fault>, Problem> {
         let Some(address) = self.devices.printer else { return Ok(None) };
         let mut printer = match Printer::ready(address).await {

@@ -1,4 +1,4 @@
-//! What many requests of box offices have: names, reasons, minutes, and a language.
+//! Fields shared by box office requests: names, reasons, minutes and the language.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -7,15 +7,15 @@ use marquee_texts::{Language, Texts};
 use crate::bookings::short;
 use crate::{App, Problem};
 
-/// The longest name of a member, a gate, a branch or a customer.
+/// Maximum length of the name of a member, gate, branch or customer.
 pub(crate) const NAME_CHARS_MAX: usize = 100;
-/// The longest reason or note.
+/// Maximum length of a reason or note.
 pub(crate) const TEXT_CHARS_MAX: usize = 300;
-/// A year.
+/// Maximum duration in minutes: one year.
 pub(crate) const MINUTES_MAX: u32 = 366 * 24 * 60;
 pub(super) const MINUTE_MS: u64 = 60_000;
 
-/// The texts of the request's `Accept-Language`.
+/// Translations for the request's `Accept-Language`.
 pub(super) struct Spoken(pub(super) Texts);
 
 impl FromRequestParts<App> for Spoken {
@@ -26,7 +26,7 @@ impl FromRequestParts<App> for Spoken {
     }
 }
 
-/// One line that says something.
+/// Validates and trims a required single-line text.
 pub(super) fn said(text: &str, pointer: &str, chars_max: usize) -> Result<String, Problem> {
     let text = short(text, pointer, chars_max)?.trim().to_owned();
     if text.is_empty() { Err(Problem::invalid(pointer, "must not be empty")) } else { Ok(text) }

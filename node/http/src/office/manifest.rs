@@ -1,4 +1,4 @@
-//! What a scanner takes along so that it can go on alone, and what the house reads of its doors.
+//! Data that scanners download to work offline, and attendance reports for the venue.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ use crate::routing::Routes;
 use crate::selection::Shop;
 use crate::{App, Problem, routes};
 
-/// How many orders are read at a time.
+/// Number of orders read per batch.
 const ORDERS: usize = 500;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -34,47 +34,47 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::DOOR_OBJECTIONS, routes!(door_objections))
 }
 
-/// All that a scanner needs to decide a performance's codes by itself. It names nobody.
+/// Everything a scanner needs to validate a performance's tickets offline. It contains no names.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorManifest {
-    /// The ledger's time, in milliseconds since 1970: a scanner goes by this, not by its own clock.
+    /// The ledger's time in Unix milliseconds. A scanner uses this instead of its own clock.
     now_ms: u64,
-    /// Whether the performance was called off, so that nobody comes in.
+    /// Whether the performance is cancelled, in which case nobody is admitted.
     is_cancelled: bool,
-    /// Ed25519 keys in base64url, by the number that codes name.
+    /// Ed25519 public keys in base64url, by the key number in ticket codes.
     keys: BTreeMap<String, String>,
-    /// The rules of the gate. The first bar whose fact is known, and lies in its range, refuses an entry.
+    /// The gate's rules. The first rule whose `fact` is known and within its range denies entry.
     bars: Vec<DoorBar>,
-    /// Tickets of which not every signed code admits. They are looked at before the bars.
+    /// Tickets with revoked codes. Check these before `bars`.
     revoked: Vec<RevokedTicket>,
-    /// Tickets with which somebody came in.
+    /// Tickets that have already been used to enter.
     used: Vec<UsedTicket>,
 }
 
-/// A range of a fact that refuses.
+/// A rule that denies entry when a value is within a range.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorBar {
-    /// `time` in milliseconds since 1970, `category`, `entries` or `entries_less_exits`.
+    /// The value to test: `time` (Unix milliseconds), `category`, `entries` or `entries_less_exits`.
     fact: &'static str,
-    /// The first value that refuses.
+    /// Start of the range, inclusive.
     from: u64,
-    /// The last one.
+    /// End of the range, inclusive.
     to: u64,
-    /// `used`, or the reason of a refusal.
+    /// `used`, or the reason for the refusal.
     reason: &'static str,
 }
 
-/// A ticket of which not every signed code admits.
+/// A ticket with revoked codes.
 #[derive(Debug, Serialize, ToSchema)]
 struct RevokedTicket {
     #[schema(value_type = String)]
     id: TicketId,
-    /// Only codes with a lower serial are refused; all if there is none.
+    /// Codes with a lower serial are revoked. If null, all codes are.
     below_serial: Option<u32>,
     reason: &'static str,
 }
 
-/// A ticket with which somebody came in.
+/// A ticket that has been used to enter.
 #[derive(Debug, Serialize, ToSchema)]
 struct UsedTicket {
     #[schema(value_type = String)]
@@ -85,53 +85,54 @@ struct UsedTicket {
     first_gate: String,
 }
 
-/// Who comes with a code, readable only with that code.
+/// A ticket holder's details, encrypted so that only the ticket's code can decrypt them.
 #[derive(Debug, Serialize, ToSchema)]
 struct SealedBearer {
-    /// The first 16 bytes of SHA-256 of `tag:` and the code, in base64url.
+    /// Lookup tag: the first 16 bytes of the SHA-256 of `tag:` and the code, in base64url.
     tag: String,
-    /// A nonce of 12 bytes, and AES-256-GCM of JSON with `name`, `place`, `kind`, `category` and `note` under SHA-256 of `key:` and the code;
-    /// in base64url.
+    /// A 12-byte nonce followed by the AES-256-GCM ciphertext, in base64url.
+    /// The plaintext is JSON with `name`, `place`, `kind`, `category` and `note`. The key is the SHA-256 of
+    /// `key:` and the code.
     sealed: String,
 }
 
-/// How many came, and how many may.
+/// Attendance counts and the number of tickets sold.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorTally {
     #[serde(flatten)]
     count: CountBody,
-    /// Valid tickets.
+    /// Number of valid tickets.
     sold: u32,
 }
 
-/// A ticket with which a scanner let somebody in whom the ledger would have refused.
+/// An offline scan conflict: a scanner admitted a ticket that the ledger would have refused.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorObjection {
     ticket: Option<ScannedTicket>,
-    /// By their time.
+    /// The ticket's entries and exits, in chronological order.
     passages: Vec<DoorPassage>,
 }
 
-/// Somebody went through a gate.
+/// An entry or exit at a gate.
 #[derive(Debug, Serialize, ToSchema)]
 struct DoorPassage {
     at: String,
     gate: String,
     is_exit: bool,
-    /// `used`, or the reason for which it would have been refused.
+    /// `used`, or the reason why the ledger would have refused it.
     objection: Option<&'static str>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ManifestFor {
-    /// The gate whose rules are wanted. A scanner gets those of its own.
+    /// The gate whose rules to return. A scanner always gets those of its assigned gate.
     gate: Option<String>,
-    /// Only tickets that were used since then, in milliseconds since 1970.
+    /// List only the tickets used since this time, in Unix milliseconds.
     since_ms: Option<u64>,
 }
 
-/// Read what a scanner needs to go on alone
+/// Get the manifest for offline scanning
 #[utoipa::path(
     get, path = routes::DOOR.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id"), ManifestFor),
@@ -205,7 +206,7 @@ fn revoked(
         after = Some(last.id);
         for order in &orders {
             let blocked = ledger.note(order)?.is_blocked.then_some(Denial::Blocked);
-            // What was never paid has no code.
+            // Unpaid tickets never had a code.
             for (index, ticket) in
                 (0..).zip(&order.tickets).filter(|(_index, ticket)| ticket.status != TicketStatus::Pending)
             {
@@ -226,9 +227,10 @@ fn revoked(
     }
 }
 
-/// Read the names behind a performance's codes, sealed
+/// Get encrypted ticket holder names for offline scanning
 ///
-/// `limit` counts bookings. A code may be missing, such as one of a date that was moved twice: it admits without a name.
+/// `limit` counts bookings. Some codes may be missing, for example after a performance was rescheduled twice.
+/// They still admit, but without a name.
 #[utoipa::path(
     get, path = routes::DOOR_NAMES.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id"), Page),
@@ -274,7 +276,7 @@ async fn door_names(
     .await
 }
 
-/// Count a performance's visitors
+/// Get a performance's attendance
 #[utoipa::path(
     get, path = routes::DOOR_COUNT.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
@@ -294,9 +296,9 @@ async fn door_count(
     }))
 }
 
-/// List who came in wrongly
+/// List offline scan conflicts
 ///
-/// Duplicates, and cancelled tickets, that a scanner let in while it was cut off.
+/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline.
 #[utoipa::path(
     get, path = routes::DOOR_OBJECTIONS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
@@ -331,7 +333,7 @@ async fn door_objections(
     .await
 }
 
-/// Reads a whole performance: one at a time, and not on the threads that answer scans.
+/// Runs a read of a whole performance on the blocking pool, one at a time, so that it does not delay scans.
 async fn aside<T: Send + 'static>(
     reading: impl FnOnce() -> Result<T, Problem> + Send + 'static,
 ) -> Result<axum::Json<T>, Problem> {

@@ -1,4 +1,5 @@
-//! Clerks, scanners and resellers' programs: added, given keys, and removed.
+//! Box office members (clerks, scanners and reseller API clients): adding them, issuing keys and removing
+//! them.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -30,7 +31,7 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::OFFICE_KEY_DELETE, routes!(end_key))
 }
 
-/// What a member does.
+/// The role of a box office member.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum DutyWord {
@@ -39,84 +40,84 @@ enum DutyWord {
     Reseller,
 }
 
-/// Somebody or something that is to work at an office.
+/// A person or device to add to a box office.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MemberForm {
-    /// Stands on receipts; a clerk signs in by it.
+    /// Name printed on receipts. A clerk signs in with it.
     name: String,
     duty: DutyWord,
-    /// A clerk's password for this office: it is kept here, and counts while the line is cut.
+    /// A clerk's password for this box office. It is stored locally, so it also works offline.
     password: Option<String>,
-    /// The address of a clerk's account with the role `box_office`, which then needs no password here.
+    /// E-mail address of a clerk's account with the `box_office` role. The clerk then needs no password.
     email: Option<String>,
-    /// The only gate that a scanner scans at; its name if this is left out.
+    /// A scanner's assigned gate. Defaults to the scanner's name.
     gate: Option<String>,
-    /// Whether a scanner may look for people by name, and let them in without a code.
+    /// Whether a scanner may search attendees by name and admit them without a code.
     #[serde(default)]
     may_search: bool,
 }
 
-/// Somebody or something that works at an office.
+/// A person or device that works at a box office.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OfficeMember)]
 struct MemberBody {
-    /// Names it in addresses.
+    /// Member number, used in URLs.
     number: u64,
     name: String,
     /// `clerk`, `scanner` or `reseller`.
     duty: &'static str,
-    /// A scanner's.
+    /// A scanner's assigned gate.
     gate: Option<String>,
-    /// Whether it may look for people by name.
+    /// Whether the member may search attendees by name.
     may_search: bool,
-    /// Whether its set-up code has not been used.
+    /// Whether the member's setup code is still unused.
     is_invited: bool,
-    /// Told once, when a scanner or a reseller is added.
+    /// Returned only once, when a scanner or reseller is added.
     #[serde(skip_serializing_if = "Option::is_none")]
     setup: Option<Setup>,
 }
 
-/// How a device gets its key: once, within a day.
+/// A single-use setup code that a device exchanges for its key. It expires after one day.
 #[derive(Debug, Serialize, ToSchema)]
 struct Setup {
-    /// For `POST /v1/offices/{id}/keys`.
+    /// The code for `POST /v1/offices/{id}/keys`.
     code: String,
-    /// The scanner page of the office's home, which does that.
+    /// URL of the scanner page on the box office's leader. Opening it redeems the code.
     url: String,
-    /// That address as a QR code: rows of `#` and `.`, without a margin.
+    /// The URL as a QR code: rows of `#` and `.`, without a margin.
     qr: Vec<String>,
 }
 
-/// A clerk who begins to work.
+/// A clerk's credentials for starting a shift.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ShiftForm {
     name: String,
-    /// That of this office.
+    /// The clerk's password for this box office.
     password: String,
 }
 
-/// A device that begins to work.
+/// A request to set up a device.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SetupForm {
-    /// Its set-up code.
+    /// The device's setup code.
     code: String,
 }
 
-/// What proves a member.
+/// A member's API key.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = MemberKey)]
 struct KeyBody {
-    /// To be sent as `Authorization: Bearer …`.
+    /// Send it as `Authorization: Bearer …`.
     key: String,
-    /// Where it counts.
+    /// The box office at which the key is valid.
     #[schema(value_type = String)]
     office_id: OfficeId,
 }
 
-/// A duty's word, its gate, and whether it may search.
+/// Returns a duty's API name, its gate, and whether it may search by name.
 pub(super) fn duty_words(duty: Duty) -> (&'static str, Option<String>, bool) {
     match duty {
         Duty::Clerk { .. } => ("clerk", None, true),
@@ -125,7 +126,7 @@ pub(super) fn duty_words(duty: Duty) -> (&'static str, Option<String>, bool) {
     }
 }
 
-/// List who works at a box office
+/// List a box office's members
 #[utoipa::path(
     get, path = routes::OFFICE_MEMBERS.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -152,9 +153,9 @@ async fn members(
     Ok(axum::Json(List::new(items.collect(), None::<()>)))
 }
 
-/// Add a clerk, a scanner or a reseller's program
+/// Add a clerk, scanner or reseller
 ///
-/// Scanners belong to a venue's own office, resellers to a branch.
+/// Scanners belong to a venue's own box office, and resellers to a branch.
 #[utoipa::path(
     post, path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -207,7 +208,7 @@ async fn clerk(app: &App, form: &MemberForm) -> Result<Duty, Problem> {
 }
 
 fn setup(app: &App, invitation: MemberKey) -> Result<Setup, Problem> {
-    // Behind `#`, it is in no log.
+    // The code goes in the URL fragment, which never appears in server logs.
     let url = format!("{}/door#{invitation}", app.public_url);
     let code = qrcode::QrCode::new(&url).map_err(|error| Problem::internal(&error))?;
     let rows = code.render().quiet_zone(false).dark_color('#').light_color('.').build();
@@ -216,7 +217,7 @@ fn setup(app: &App, invitation: MemberKey) -> Result<Setup, Problem> {
 
 /// Remove a member
 ///
-/// Its keys end at once.
+/// The member's keys are revoked immediately.
 #[utoipa::path(
     delete, path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), ("number" = u64, Path, description = "The member's number")),
@@ -234,7 +235,8 @@ async fn dismiss(
 
 /// Sign in as a clerk
 ///
-/// Needs no other node than the office's home. The key lasts for a day.
+/// Requires only the box office's leader, so it works while other nodes are unreachable. The key is valid for
+/// one day.
 #[utoipa::path(
     post, path = routes::OFFICE_SHIFTS_POST.path, tag = "box office", request_body = ShiftForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -255,9 +257,9 @@ async fn begin_shift(
     give_key(&app, &key, office, member.number, None).await
 }
 
-/// Set a device up
+/// Set up a device
 ///
-/// Spends its set-up code for a key that lasts until the member is removed.
+/// Exchanges a setup code for a key that is valid until the member is removed.
 #[utoipa::path(
     post, path = routes::OFFICE_KEYS_POST.path, tag = "box office", request_body = SetupForm,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -296,7 +298,7 @@ async fn give_key(
     ))
 }
 
-/// End the key that this request is sent with
+/// Revoke the current member key
 #[utoipa::path(
     delete, path = routes::OFFICE_KEY_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),

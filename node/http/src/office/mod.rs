@@ -1,10 +1,13 @@
-//! Box offices: see [their ledger](marquee_ledger::office).
+//! Box office routes. See [the box office ledger](marquee_ledger::office) for the rules.
 //!
-//! `staff` says who may do what, and `members` how they come to; `offices` is what a page begins with. At the counter: `tills`, their
-//! `receipts`, the `slips` that are printed of those by [`devices`], and `bookings`. At the door: `checkins`, its `rules`, and what a
-//! scanner takes along (`manifest`). The venue's side of `allotments`, and that of its `branches`.
+//! - Access: `staff` checks permissions, `members` manages people and devices, and `offices` provides the
+//!   data that a till or scanner loads first.
+//! - Counter: `tills`, `bookings`, `receipts`, and the `slips` that [`devices`] prints.
+//! - Door: `checkins`, the entry `rules`, and the `manifest` for offline scanning.
+//! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
 //!
-//! Amounts are minor units of the currency beside them. Places are worded in the language of `Accept-Language`.
+//! Amounts are in minor units of the accompanying currency. Seat labels use the language in
+//! `Accept-Language`.
 
 pub(crate) mod allotments;
 mod bookings;

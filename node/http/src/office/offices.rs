@@ -1,4 +1,4 @@
-//! An office and its dates: what a till or a scanner begins with.
+//! A box office and its performances: the data that a till or scanner loads first.
 
 use axum::extract::State;
 use marquee_ledger::office::till::{SELLS_MS_AFTER_START, Till};
@@ -25,7 +25,7 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::OFFICE_PERFORMANCES, routes!(office_performances))
 }
 
-/// A venue's own office.
+/// A venue's own box office.
 #[derive(Debug, Serialize, ToSchema)]
 struct ListedOffice {
     #[schema(value_type = String)]
@@ -33,78 +33,79 @@ struct ListedOffice {
     venue: VenueReference,
 }
 
-/// A box office, as somebody sees it who works there.
+/// A box office as shown to its staff.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Office)]
 struct OfficeBody {
     #[schema(value_type = String)]
     id: OfficeId,
     venue: VenueReference,
-    /// Its name, if it is a branch.
+    /// Name of the branch, if the box office is one.
     branch: Option<String>,
-    /// The name of who asks.
+    /// The caller's name.
     you: String,
     /// `manager`, `clerk`, `scanner` or `reseller`.
     duty: &'static str,
     /// A scanner's gate.
     gate: Option<String>,
-    /// Whether who asks may look for people by name.
+    /// Whether the caller may search attendees by name.
     may_search: bool,
-    /// The ledger's time, in milliseconds since 1970.
+    /// The ledger's time in Unix milliseconds.
     now_ms: u64,
-    /// The tills that were ever opened, and the next one.
+    /// Every till that was ever opened, plus the next unused one.
     tills: Vec<ListedTill>,
 }
 
-/// A till of an office.
+/// A till of a box office.
 #[derive(Debug, Serialize, ToSchema)]
 struct ListedTill {
     #[schema(value_type = String)]
     id: TillId,
-    /// From 1.
+    /// Till number, starting at 1.
     number: u8,
-    /// Whether it has a session.
+    /// Whether the till has an open session.
     is_open: bool,
-    /// The number of its last receipt; 0 if it was never opened.
+    /// Number of the till's last receipt; 0 if it was never opened.
     receipts: u64,
 }
 
-/// A performance, as it is sold at a counter.
+/// A performance as shown at a till.
 #[derive(Debug, Serialize, ToSchema)]
 struct OfficePerformance {
     #[schema(value_type = String)]
     id: PerformanceId,
-    /// The event's.
+    /// Title of the event.
     title: String,
     /// The hall's name.
     hall: String,
     starts_at: String,
-    /// Whether it was called off.
+    /// Whether the performance is cancelled.
     is_cancelled: bool,
     #[schema(value_type = String)]
     currency: Currency,
-    /// How many digits the currency's minor unit has.
+    /// Number of decimal digits of the currency.
     currency_digits: u32,
-    /// What is sold; the usual concession first.
+    /// The prices, starting with the default concession.
     prices: Vec<OfficePrice>,
 }
 
-/// What a ticket costs.
+/// The price of a ticket type.
 #[derive(Debug, Serialize, ToSchema)]
 struct OfficePrice {
     /// The price category's key.
     price_category: String,
     /// The concession's key.
     concession: String,
-    /// The concession in words.
+    /// Localized name of the concession.
     concession_name: String,
-    /// Minor units.
+    /// Price in minor units.
     amount: i64,
 }
 
 /// List your box offices
 ///
-/// Those of your venues; and those where your account is a clerk, if this node holds a replica of their venue.
+/// Includes the box offices of your venues. Also includes those where your account is a clerk, if this node
+/// has a replica of the venue.
 #[utoipa::path(
     get, path = routes::OFFICES.path, tag = "box office",
     params(Page),
@@ -140,7 +141,7 @@ async fn offices(
     Ok(axum::Json(List::new(items, None::<()>)))
 }
 
-/// Read a box office
+/// Get a box office
 #[utoipa::path(
     get, path = routes::OFFICE.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
@@ -182,9 +183,9 @@ async fn office(
     }))
 }
 
-/// List the dates of a box office's venue
+/// List a box office's performances
 ///
-/// From a day ago on.
+/// Lists the venue's performances, starting 24 hours ago.
 #[utoipa::path(
     get, path = routes::OFFICE_PERFORMANCES.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), Page),

@@ -1,4 +1,4 @@
-//! A till's receipts: read, printed, exported, and their card payments settled.
+//! Till receipts: listing, printing, export and settling card payments.
 
 use axum::extract::State;
 use axum::http::{StatusCode, header};
@@ -38,46 +38,46 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::RECEIPT_PRINT_DELETE, routes!(skip_print))
 }
 
-/// Something that a till did. It is never changed.
+/// The immutable record of a till operation.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TillReceipt)]
 pub(super) struct ReceiptBody {
     #[schema(value_type = String)]
     till_id: TillId,
-    /// From 1, without gaps.
+    /// Receipt number, starting at 1 and without gaps.
     pub(super) number: u64,
-    /// The number of its session, and of that session's closing.
+    /// Number of the session, which is also the number of its closing.
     session: u32,
     at: String,
-    /// A member's name, or the id of the account that runs the venue.
+    /// The member's name, or the account id of the venue's manager.
     pub(super) clerk: String,
     /// `opening`, `movement`, `sale`, `return`, `exchange`, `handout` or `closing`.
     pub(super) kind: &'static str,
     #[schema(value_type = String)]
     currency: Currency,
-    /// What came in, or went out if negative; of a closing, what was counted.
+    /// Amount received; negative if paid out. For a closing, the cash counted.
     amount: i64,
     /// `cash`, `card`, `invoice` or `free`.
     pub(super) tender: Option<&'static str>,
-    /// What the customer gets back of the cash that they gave.
+    /// Change due to the customer.
     pub(super) change: Option<i64>,
-    /// Reasons, and who gets the invoice.
+    /// Reasons and the invoice recipient.
     pub(super) note: String,
     pub(super) sold: Option<LinesBody>,
     pub(super) returned: Option<LinesBody>,
-    /// Of a closing.
+    /// For a closing: the session's totals.
     sums: Option<SessionBody>,
-    /// Of a closing: what was counted, less what should have been there.
+    /// For a closing: cash counted minus cash expected.
     difference: Option<i64>,
-    /// What the card is still to pay, or to get if negative.
+    /// Pending card amount; negative for a refund.
     card_due: Option<i64>,
-    /// The terminal's approval, or the clerk who saw it.
+    /// The terminal's approval code, or the clerk who confirmed the payment.
     pub(super) card_approval: Option<String>,
-    /// What the signing device said.
+    /// Output of the signing device.
     pub(super) signature: Option<String>,
-    /// BLAKE3 of it and of the receipt before.
+    /// BLAKE3 hash of this receipt, chained to the previous one.
     hash: String,
-    /// In the answer to a sale or a handout: the booking with its codes.
+    /// The booking with its ticket codes. Returned only in the response to a sale or handout.
     #[serde(skip_serializing_if = "Option::is_none")]
     booking: Option<OfficeBooking>,
 }
@@ -92,47 +92,48 @@ pub(super) struct LinesBody {
     #[schema(value_type = String)]
     pub(super) performance_id: PerformanceId,
     pub(super) places: Vec<OfficePlace>,
-    /// What passed the till for them.
+    /// Amount that the till received or paid out for these tickets.
     pub(super) amount: i64,
 }
 
-/// The sums of a session, in minor units.
+/// The totals of a till session, in minor units.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TillSession)]
 pub(super) struct SessionBody {
-    /// From 1.
+    /// Session number, starting at 1.
     number: u32,
     #[schema(value_type = String)]
     currency: Currency,
-    /// What the drawer held at first.
+    /// Starting cash in the drawer.
     float: i64,
-    /// Put in, less taken out.
+    /// Cash paid in minus cash paid out.
     moved: i64,
-    /// Sales less returns, in cash.
+    /// Cash sales minus cash returns.
     cash: i64,
-    /// The same by card.
+    /// Card sales minus card returns.
     card: i64,
-    /// The same on invoice.
+    /// Invoice sales minus invoice returns.
     invoice: i64,
-    /// What the drawer should hold.
+    /// Cash expected in the drawer.
     drawer: i64,
     tickets_sold: u32,
     tickets_returned: u32,
 }
 
-/// How a card payment is settled.
+/// Options for settling a card payment.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct CardForm {
-    /// The clerk has seen on the terminal that it went through. Without this the node asks the terminal.
+    /// True if the clerk saw the approval on the terminal. Otherwise the node queries the terminal.
     #[serde(default)]
     is_confirmed: bool,
 }
 
-/// What became of a card payment.
+/// The result of a card payment.
 #[derive(Debug, Serialize, ToSchema)]
 struct CardPayment {
-    /// `approved`; `declined` or `silent`: ask again, confirm it, or void the sale; `void`: nothing is to be paid.
+    /// `approved`, `declined`, `silent` (no response) or `void` (nothing is due).
+    /// After `declined` or `silent`, retry, confirm the payment manually, or void the sale.
     result: &'static str,
 }
 
@@ -322,7 +323,7 @@ async fn receipts(
     Ok(axum::Json(List::new(items, next)))
 }
 
-/// Print a receipt with its tickets
+/// Download a receipt and its tickets as PDF
 #[utoipa::path(
     get, path = routes::RECEIPT_PDF.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
@@ -339,9 +340,10 @@ async fn receipt_pdf(
     printing::typeset(move || slip::pdf(tickets.as_ref(), receipt.as_ref())).await.map(printing::document)
 }
 
-/// Export a session
+/// Export a till session as CSV
 ///
-/// Its receipts from its opening up to this one: name its closing for all of them.
+/// Exports the session's receipts from its opening up to this receipt. Use the closing receipt to export the
+/// whole session.
 #[utoipa::path(
     get, path = routes::RECEIPT_SESSION.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
@@ -379,7 +381,8 @@ async fn session_table(
 
 /// Settle a receipt's card payment
 ///
-/// Waits for the terminal for five seconds at the most, and can be repeated: the card pays once. The node prints afterwards.
+/// Waits up to five seconds for the terminal. The request is safe to repeat: the card is charged only once.
+/// The node prints the receipt afterwards.
 #[utoipa::path(
     post, path = routes::RECEIPT_CARD.path, tag = "box office", request_body = CardForm,
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
@@ -430,9 +433,9 @@ async fn settle_card(
     Ok(axum::Json(CardPayment { result }))
 }
 
-/// Take a receipt out of the printer's queue
+/// Remove a receipt from the print queue
 ///
-/// When it was printed some other way.
+/// Use this if the receipt was printed another way.
 #[utoipa::path(
     delete, path = routes::RECEIPT_PRINT_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),

@@ -1,4 +1,4 @@
-//! Who is let in, when and where.
+//! Door rules: admission times, re-entry and gate restrictions.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -16,7 +16,7 @@ use crate::extract::{Caller, Id, Json, Query};
 use crate::routing::Routes;
 use crate::{App, Problem, routes};
 
-/// The most gates with rules, and the most price categories of each.
+/// Maximum number of gate rules, and of price categories per gate.
 pub(crate) const GATES_MAX: usize = 256;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -25,35 +25,35 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::DOOR_RULES_PUT, routes!(put_door_rules))
 }
 
-/// The rules of a venue's doors.
+/// The admission rules of a venue.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 struct DoorRules {
-    /// How long before the start the first one comes in; at any time if it is left out.
+    /// Minutes before the start at which admission opens. Omit it to admit at any earlier time.
     opens_minutes_before: Option<u32>,
-    /// How long after the start the last one does.
+    /// Minutes after the start at which admission closes.
     closes_minutes_after: u32,
-    /// How often a ticket admits.
+    /// Number of entries allowed per ticket.
     entries: u16,
-    /// Whether a scanned exit gives an entry back.
+    /// Whether a scanned exit allows another entry.
     has_reentry: bool,
-    /// Gates that admit only some price categories. All others admit all.
+    /// Gates that admit only certain price categories. Other gates admit all categories.
     gates: Vec<GateRule>,
 }
 
-/// A gate that does not admit everybody.
+/// A gate that admits only certain price categories.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct GateRule {
     name: String,
-    /// The keys of those that it admits.
+    /// Keys of the admitted price categories.
     price_categories: Vec<String>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct RulesOf {
-    /// Those of this performance; without it, of all that have none of their own.
+    /// The performance whose rules to use. Omit it for the venue's default rules.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
 }
@@ -80,7 +80,7 @@ impl From<Rules> for DoorRules {
     }
 }
 
-/// Read the rules of the doors
+/// Get the door rules
 #[utoipa::path(
     get, path = routes::DOOR_RULES.path, tag = "box office",
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), RulesOf),
@@ -99,7 +99,7 @@ async fn door_rules(
     Ok(axum::Json(read(&app.replica, |ledger| ledger.door_rules(id, of.performance_id))?.into()))
 }
 
-/// Set the rules of the doors
+/// Set the door rules
 #[utoipa::path(
     put, path = routes::DOOR_RULES_PUT.path, tag = "box office", request_body = DoorRules,
     params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), RulesOf),

@@ -1,4 +1,4 @@
-//! What stands on the paper of a receipt.
+//! The printed content of till receipts.
 
 use marquee_ledger::office::till::{Event, Receipt, Session};
 use marquee_ledger::{AccountId, TillId};
@@ -12,7 +12,7 @@ use super::devices::devices_of;
 use super::receipts::{ReceiptBody, receipt_of};
 use crate::{App, Problem, printing};
 
-/// A receipt's tickets, as far as they admit, and the receipt itself. Tickets that are only handed out come alone.
+/// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets.
 pub(super) fn paper(
     app: &App,
     till: TillId,
@@ -74,7 +74,7 @@ fn slip_of(app: &App, till: TillId, receipt: &Receipt, texts: Texts) -> Result<S
         Line::Pair(texts.word("slip-tender", tender), money(receipt.amount + body.change.unwrap_or(0)))
     }));
     lines.extend(body.change.map(|change| pair("slip-change", money(change))));
-    // An account's id says nothing to a customer.
+    // Omit account ids, which mean nothing to a customer.
     let is_name = |who: &String| who.parse::<AccountId>().is_err();
     lines.extend(body.card_approval.filter(is_name).map(|approval| pair("slip-approval", approval)));
     let numbers = texts.with3(

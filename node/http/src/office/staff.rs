@@ -1,4 +1,4 @@
-//! Who asks at a box office, and whether they may.
+//! Authentication and authorization of box office staff.
 
 use std::sync::Arc;
 
@@ -17,34 +17,34 @@ use crate::bookings::short;
 use crate::extract::Caller;
 use crate::{App, Problem, kinds};
 
-/// Somebody who may work at some office. At which, is known only there: see [`at`](Self::at).
+/// The credentials of a staff member. [`at`](Self::at) checks them against a specific box office.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Staff {
     Key(MemberKey),
     Account(Claims),
 }
 
-/// What somebody wants to do.
+/// The kind of work that a request needs permission for.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Work {
-    /// See the office, its dates and its stock.
+    /// View the box office, its performances and its stock.
     Look,
     Scanning,
-    /// See and admit people by name.
+    /// Look up and admit attendees by name.
     Searching,
     Counter,
     Reselling,
 }
 
-/// Somebody who works at the office at hand.
+/// An authorized staff member of a box office.
 pub(super) struct Worker {
-    /// A member's name, or the id of the account that runs the venue.
+    /// The member's name, or the account id of the venue's manager.
     pub(super) name: String,
-    /// None for who runs the venue.
+    /// `None` for the venue's manager.
     pub(super) duty: Option<Duty>,
 }
 
-/// The member's key that a request has as its bearer token.
+/// Returns the member key in the request's bearer token, if there is one.
 pub(crate) fn member_key(headers: &HeaderMap) -> Option<MemberKey> {
     let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     token.trim().parse().ok().filter(|_key| scheme.eq_ignore_ascii_case("bearer"))
@@ -60,7 +60,7 @@ impl Staff {
         Ok(Self::Account(*caller.require(role)?))
     }
 
-    /// Who they are at an office, if they may do that work there.
+    /// Checks that the caller may do `work` at `office`, and returns their identity there.
     pub(super) fn at(&self, app: &App, office: OfficeId, work: Work) -> Result<Worker, Problem> {
         let member = match self {
             Self::Key(key) if key.office == office => {
@@ -93,7 +93,8 @@ impl Staff {
 }
 
 impl Worker {
-    /// The gate that they scan at: a scanner's own, whatever it says.
+    /// Returns the gate to record for a scan. A scanner always uses its assigned gate, whatever the request
+    /// names.
     pub(super) fn gate(&self, named: Option<&str>) -> Result<String, Problem> {
         match &self.duty {
             Some(Duty::Scanner { gate, .. }) => Ok(gate.clone()),
@@ -113,12 +114,12 @@ impl FromRequestParts<App> for Staff {
     }
 }
 
-/// The venue that an office sells for.
+/// Returns the venue that a box office sells for.
 pub(super) fn venue(app: &App, office: OfficeId) -> Result<Arc<Venue>, Problem> {
     staff::venue_of(&app.replica, office).ok_or_else(|| Problem::not_found("office"))
 }
 
-/// Refuses all but who runs an office's venue.
+/// Checks that the caller manages the box office's venue.
 pub(super) fn manager(app: &App, caller: &Caller, office: OfficeId) -> Result<(), Problem> {
     match staff::manages(caller.account()?, &*venue(app, office)?) {
         true => Ok(()),
@@ -126,7 +127,7 @@ pub(super) fn manager(app: &App, caller: &Caller, office: OfficeId) -> Result<()
     }
 }
 
-/// An office in a path: by its id, or a venue's own by the venue's.
+/// A box office in a path: its own id, or a venue id for that venue's own box office.
 pub(super) struct OfficePath(pub(super) OfficeId);
 
 impl std::str::FromStr for OfficePath {

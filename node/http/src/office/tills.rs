@@ -1,4 +1,5 @@
-//! What a clerk rings up. Each is answered with its receipt; sent again with its `Idempotency-Key`, with the same one.
+//! Till operations. Each returns its receipt; a retry with the same `Idempotency-Key` returns the same
+//! receipt.
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -22,7 +23,7 @@ use crate::routing::Routes;
 use crate::selection::{SelectionBody, Shop};
 use crate::{App, Problem, routes, tokens};
 
-/// How many waiting prints are named.
+/// Maximum number of queued print jobs reported.
 const JOBS_TOLD: usize = 100;
 
 pub(super) fn router(app: &App) -> Routes {
@@ -35,56 +36,56 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::TILL_CLOSING, routes!(close_till))
 }
 
-/// A till as it stands.
+/// The current state of a till.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Till)]
 struct TillBody {
     #[schema(value_type = String)]
     id: TillId,
-    /// From 1.
+    /// Till number, starting at 1.
     number: u8,
-    /// None while it is closed.
+    /// The open session; null while the till is closed.
     session: Option<SessionBody>,
     /// Receipts whose card payment is neither confirmed nor voided.
     unpaid: Vec<ReceiptBody>,
-    /// Whether the node prints for it. If not, print each receipt's `print.pdf`.
+    /// Whether the node prints for this till. If not, print each receipt's `print.pdf`.
     has_printer: bool,
-    /// Whether the node can ask its card terminal.
+    /// Whether the node is connected to the till's card terminal.
     has_terminal: bool,
-    /// The numbers of the first receipts that wait for the printer.
+    /// Numbers of the first receipts in the print queue.
     unprinted: Vec<u64>,
-    /// What somebody has to see to.
+    /// Device faults that need attention.
     troubles: Vec<Trouble>,
 }
 
-/// The beginning of a session.
+/// Details for opening a till session.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct OpeningForm {
     #[schema(value_type = String)]
     currency: Currency,
-    /// What the drawer holds, in minor units.
+    /// Starting cash in the drawer, in minor units.
     float: i64,
 }
 
-/// Cash that is put in or taken out.
+/// Cash paid in or out.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MovementForm {
-    /// Minor units; negative if they are taken out. With 0 the drawer is only opened.
+    /// Amount in minor units; negative to pay out. 0 only opens the drawer.
     amount: i64,
     reason: String,
 }
 
-/// The end of a session.
+/// Details for closing a till session.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ClosingForm {
-    /// What the drawer holds, in minor units.
+    /// Cash counted in the drawer, in minor units.
     counted: i64,
 }
 
-/// A booking whose tickets are printed.
+/// The booking whose tickets to print.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct HandoutForm {
@@ -92,7 +93,7 @@ struct HandoutForm {
     booking_id: OrderId,
 }
 
-/// How money changes hands.
+/// A payment method at a till.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum TenderWord {
@@ -102,7 +103,7 @@ enum TenderWord {
     Free,
 }
 
-/// A sale, a return, or both: an exchange.
+/// A sale, a return, or both (an exchange).
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TradeForm {
@@ -110,15 +111,15 @@ struct TradeForm {
     #[serde(rename = "return")]
     back: Option<ReturnForm>,
     tender: TenderWord,
-    /// The cash that the customer gave, in minor units.
+    /// Cash received from the customer, in minor units.
     given: Option<i64>,
-    /// Who gets the invoice, or why it is free: a sale of these kinds needs it.
+    /// The invoice recipient, or the reason for a comp. Required for `invoice` and `free` sales.
     note: Option<String>,
-    /// The amount that the clerk was shown, negative if it goes back; refused if it is another.
+    /// The total shown to the clerk; negative for a refund. The request fails if the actual total differs.
     expected: Option<i64>,
 }
 
-/// What is sold: a selection or a reservation.
+/// The seats to sell: a selection or a reservation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SaleForm {
@@ -127,26 +128,26 @@ pub(super) struct SaleForm {
     selection: Option<SelectionBody>,
     #[schema(value_type = Option<String>)]
     reservation_id: Option<HoldId>,
-    /// Stands on the tickets.
+    /// Name printed on the tickets.
     name: Option<String>,
-    /// Gets the tickets, and hears if the date is moved.
+    /// E-mail address that receives the tickets and any rescheduling notice.
     email: Option<String>,
 }
 
-/// What is taken back, at its whole price. What was paid online goes back through its gateway.
+/// Tickets to return at full price. Online payments are refunded through their gateway.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ReturnForm {
     #[schema(value_type = String)]
     booking_id: OrderId,
-    /// All valid tickets if it is left out. With none, only what is owed is paid out.
+    /// Defaults to all valid tickets. An empty list only pays out the amount already owed.
     #[schema(value_type = Option<Vec<String>>)]
     ticket_ids: Option<Vec<TicketId>>,
     reason: String,
 }
 
 impl SaleForm {
-    /// What the ledger is asked for, and the shop in whose ids it answers.
+    /// Converts the form into a ledger sale. Also returns the `Shop` that maps seat indexes back to ids.
     pub(super) fn to_sale(
         &self,
         app: &App,
@@ -184,7 +185,7 @@ impl SaleForm {
     }
 }
 
-/// A clerk at the till that the path names.
+/// An authorized clerk at the till in the path.
 struct AtTill {
     app: App,
     till: TillId,
@@ -231,7 +232,7 @@ impl AtTill {
     }
 }
 
-/// Read a till
+/// Get a till
 #[utoipa::path(
     get, path = routes::TILL.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id")),
@@ -264,7 +265,7 @@ async fn open_till(at: AtTill, Json(form): Json<OpeningForm>) -> Rung {
     at.ring(Operation::Open(form.currency, form.float), None).await
 }
 
-/// Put cash in, or take it out
+/// Pay cash in or out
 #[utoipa::path(
     post, path = routes::TILL_MOVEMENTS.path, tag = "box office", request_body = MovementForm,
     params(("id" = String, Path, description = "The till's id")),
@@ -274,9 +275,10 @@ async fn move_cash(at: AtTill, Json(form): Json<MovementForm>) -> Rung {
     at.ring(Operation::Move(form.amount, said(&form.reason, "/reason", TEXT_CHARS_MAX)?), None).await
 }
 
-/// Sell, take back or exchange
+/// Sell, return or exchange tickets
 ///
-/// All of it or nothing. A void is the return of a whole sale. By card, the sale stands at once, and `…/card` settles its payment.
+/// The transaction is atomic. To void a sale, return all of it. A card sale takes effect immediately; settle
+/// its payment with `…/card`.
 #[utoipa::path(
     post, path = routes::TILL_TRADES.path, tag = "box office", request_body = TradeForm,
     params(("id" = String, Path, description = "The till's id")),
@@ -308,7 +310,8 @@ async fn trade(at: AtTill, Json(form): Json<TradeForm>) -> Rung {
 
 /// Print a booking's tickets
 ///
-/// For who collects them, or has lost them. The codes stay the same; tickets that were given away are left out.
+/// For customers who collect their tickets or have lost them. The codes stay the same, and transferred
+/// tickets are left out.
 #[utoipa::path(
     post, path = routes::TILL_HANDOUTS.path, tag = "box office", request_body = HandoutForm,
     params(("id" = String, Path, description = "The till's id")),

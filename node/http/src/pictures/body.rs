@@ -1,4 +1,4 @@
-//! Pictures as programs write and read them.
+//! JSON request and response types for images.
 
 use data_encoding::BASE64;
 use marquee_state::catalog::pictures::Caption;
@@ -8,35 +8,36 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::Problem;
 
-/// The words for roles.
+/// API names of the image roles.
 pub(crate) const ROLES: [&str; 4] = ["poster", "hero", "gallery", "portrait"];
 
-/// A picture of an event or a venue.
+/// An image of an event or a venue.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Picture)]
 pub(crate) struct PictureBody {
-    /// Its id, made of its content.
+    /// Content hash, which identifies the image.
     hash: String,
-    /// Its path on any node, in full size. In the place of `1920` may stand 160, 320, 480, 640, 960 or 1280, and `jpg` in that of `webp`.
+    /// Path of the full-size image, valid on any node.
+    /// Replace `1920` with 160, 320, 480, 640, 960 or 1280 for other widths, and `webp` with `jpg` for JPEG.
     pub(super) url: String,
-    /// In pixels.
+    /// Width in pixels.
     width: u32,
-    /// In pixels.
+    /// Height in pixels.
     height: u32,
     /// `poster`, `hero`, `gallery` or `portrait`.
     role: &'static str,
-    /// Whom a portrait shows.
+    /// The performer shown in a portrait.
     #[serde(skip_serializing_if = "Option::is_none")]
     performer: Option<String>,
-    /// What it shows, for people who do not see it.
+    /// Alt text.
     alt: String,
-    /// What no crop should cut away.
+    /// The focal point, which stays visible when the image is cropped.
     focus: PictureFocus,
-    /// A `data:` address of a few pixels, to be shown blurred until the picture has come.
+    /// A tiny `data:` URL image to show blurred while the full image loads.
     preview: String,
 }
 
-/// A point of a picture.
+/// A point in an image.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PictureFocus {
@@ -46,45 +47,46 @@ pub(crate) struct PictureFocus {
     y: u8,
 }
 
-/// What changes of a picture.
+/// Image fields to update.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PicturePatch {
-    /// Where pages put it. A picture that had this role goes to the gallery.
+    /// The image's role on pages. An image that previously had this role moves to the gallery.
     role: Option<String>,
-    /// Which of the event's performers a portrait shows.
+    /// The performer shown in a portrait; one of the event's performers.
     performer: Option<String>,
-    /// What it shows, for people who do not see it.
+    /// Alt text.
     alt: Option<String>,
-    /// What no crop cuts away.
+    /// The focal point, which stays visible when the image is cropped.
     focus: Option<PictureFocus>,
 }
 
-/// What is said of an upload.
+/// Metadata for an uploaded image.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(super) struct UploadQuery {
-    /// `poster`, `hero`, `gallery` or `portrait`. Unless it is said: poster or hero by its shape, or gallery if another is that.
+    /// `poster`, `hero`, `gallery` or `portrait`. Defaults to poster or hero by aspect ratio, or to gallery
+    /// if that role is taken.
     role: Option<String>,
-    /// Which of the event's performers a portrait shows.
+    /// The performer shown in a portrait; one of the event's performers.
     performer: Option<String>,
-    /// What it shows, for people who do not see it.
+    /// Alt text.
     alt: Option<String>,
 }
 
-/// A picture on the web.
+/// An image to import from a URL.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PictureImport {
-    /// Its public address.
+    /// Public URL of the image.
     pub(super) url: String,
-    /// Unless it is said: poster or hero by its shape, or gallery if another is that.
+    /// Defaults to poster or hero by aspect ratio, or to gallery if that role is taken.
     role: Option<String>,
-    /// Which of the event's performers a portrait shows.
+    /// The performer shown in a portrait; one of the event's performers.
     performer: Option<String>,
-    /// What it shows, for people who do not see it.
+    /// Alt text.
     alt: Option<String>,
-    /// What no crop cuts away.
+    /// The focal point, which stays visible when the image is cropped.
     focus: Option<PictureFocus>,
 }
 
@@ -92,7 +94,7 @@ pub(super) struct PictureImport {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PictureOrder {
-    /// These come first; the others follow as they stood.
+    /// Hashes of the images to put first. The other images follow in their current order.
     pub(super) hashes: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Pictures of events and venues. Both have the same handlers, under their own paths.
+//! Image routes. Events and venues share the same handlers under separate paths.
 
 mod body;
 mod serving;
@@ -36,7 +36,7 @@ pub(crate) fn router(app: &App) -> Routes {
     })
 }
 
-/// A handler that is documented for events, under a venue's route.
+/// Reuses an event image handler for a venue route, adjusting its OpenAPI path and operation id.
 fn for_venues(
     route: &Route,
     (schemas, mut documented, handler): UtoipaMethodRouter<App>,
@@ -51,7 +51,7 @@ fn for_venues(
     (schemas, documented, handler)
 }
 
-/// The pictures of the event or venue in the path, if they are the caller's to change.
+/// The images of the event or venue in the path. Extraction fails unless the caller may edit them.
 struct Own(Album);
 
 impl FromRequestParts<App> for Own {
@@ -69,9 +69,10 @@ impl FromRequestParts<App> for Own {
     }
 }
 
-/// List your pictures
+/// List your images
 ///
-/// As they are just now. Everybody reads them with the event or venue, as `pictures`.
+/// Returns the current images for editing. The public sees them in the `pictures` field of the event or
+/// venue.
 #[utoipa::path(
     get, path = routes::EVENT_PICTURES.path, tag = "organizing",
     params(("id" = String, Path, description = "Whose pictures")),
@@ -81,9 +82,10 @@ async fn list_pictures(Own(album): Own) -> Response {
     listed(&album)
 }
 
-/// Upload a picture
+/// Upload an image
 ///
-/// The body is the file: JPEG, PNG, WebP or GIF, known by its content. Its metadata is dropped. The same file is added once.
+/// Send the file as the body. JPEG, PNG, WebP and GIF are accepted and detected by content. Metadata is
+/// removed. Uploading the same file twice adds it once.
 #[utoipa::path(
     post, path = routes::EVENT_PICTURES_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "Whose picture"), UploadQuery),
@@ -103,9 +105,9 @@ async fn upload_picture(
     Ok(added(&album.add(&app.pictures.store, key.key(), master, caption).await?))
 }
 
-/// Add a picture by its address
+/// Import an image from a URL
 ///
-/// The node fetches it once, and keeps it like an upload.
+/// The node downloads the image once and stores it like an upload.
 #[utoipa::path(
     post, path = routes::EVENT_PICTURES_IMPORT.path, tag = "organizing", request_body = PictureImport,
     params(("id" = String, Path, description = "Whose picture")),
@@ -122,7 +124,7 @@ async fn import_picture(
     Ok(added(&album.add(&app.pictures.store, key.key(), master, caption).await?))
 }
 
-/// Order pictures
+/// Reorder images
 #[utoipa::path(
     put, path = routes::EVENT_PICTURES_ORDER.path, tag = "organizing", request_body = PictureOrder,
     params(("id" = String, Path, description = "Whose pictures")),
@@ -138,7 +140,7 @@ async fn order_pictures(
     Ok(listed(&album))
 }
 
-/// Change a picture's role, description or focal point
+/// Update an image's role, alt text or focal point
 #[utoipa::path(
     patch, path = routes::EVENT_PICTURE_PATCH.path, tag = "organizing", request_body = PicturePatch,
     params(("id" = String, Path, description = "Whose picture"), ("hash" = String, Path, description = "Its hash")),
@@ -157,7 +159,7 @@ async fn describe_picture(
     Ok(axum::Json(PictureBody::new(picture)).into_response())
 }
 
-/// Remove a picture
+/// Delete an image
 #[utoipa::path(
     delete, path = routes::EVENT_PICTURE_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "Whose picture"), ("hash" = String, Path, description = "Its hash")),

@@ -1,4 +1,5 @@
-//! `/pictures/{hash}/{width}.webp` and `.jpg`: the same for everybody and for ever, so that any cache may keep them.
+//! Serves `/pictures/{hash}/{width}.webp` and `.jpg`. The files are public and immutable, so any cache may
+//! store them.
 
 use std::time::Duration;
 
@@ -11,10 +12,11 @@ use marquee_state::catalog::showcase::WIDTHS;
 use crate::extract::{ETag, IfNoneMatch};
 use crate::{App, Problem, kinds, routes, routing};
 
-/// When a node that has the file may be back.
+/// `Retry-After` for an image whose nodes are all unreachable.
 pub(super) const RETRY: Duration = Duration::from_secs(5);
 
-/// Whether a path is a picture's. Those have a rate limit of their own, and no header that depends on who asks.
+/// Returns whether the path is for an image. Images have a separate rate limit and no caller-dependent
+/// headers.
 pub(crate) fn is_picture(path: &str) -> bool {
     let art = [&routes::EVENT_POSTER, &routes::EVENT_BACKDROP, &routes::VENUE_BACKDROP];
     let is_art = || {
@@ -47,7 +49,8 @@ pub(crate) async fn serve(
     Ok(response)
 }
 
-/// Reads `640.webp`. There are few of them, so that nobody keeps a node rendering.
+/// Parses a file name such as `640.webp`. Only a few widths are allowed, so that clients cannot force
+/// unlimited rendering.
 fn rendition(file: &str) -> Option<(u32, Encoding)> {
     let (width, extension) = file.split_once('.')?;
     let encoding = [Encoding::WebP, Encoding::Jpeg].into_iter().find(|known| known.extension() == extension);

@@ -1,7 +1,7 @@
-//! Whose a request is: what its path, its body or its session names.
+//! Finds the partition that owns a request, from its path, body or session.
 //!
-//! Ids name who has them, so most requests say by their path who decides about them. Nothing here decides about rights: a
-//! request that lies about whose it is, is refused there.
+//! Ids contain their partition, so the path is usually enough. This module does no authorization: a request
+//! with forged routing data is rejected by the node that handles it.
 
 use axum::http::{HeaderMap, header};
 use marquee_ledger::{
@@ -18,7 +18,7 @@ use super::{Decider, Found};
 use crate::office::staff::member_key;
 use crate::{cookies, routes};
 
-/// A request, as far as it says whose it is.
+/// The parts of a request that determine its partition.
 pub(crate) struct Asked<'r> {
     pub(crate) found: Found<'r>,
     pub(crate) headers: &'r HeaderMap,
@@ -27,14 +27,14 @@ pub(crate) struct Asked<'r> {
 }
 
 impl Decider {
-    /// Whether the node at hand answers, whatever the request says.
+    /// Returns whether the receiving node handles the route itself, whatever the request contains.
     pub(crate) const fn is_anybody(self, is_confined: bool) -> bool {
         matches!(self, Self::Copy | Self::Anywhere) || (matches!(self, Self::FullNode) && !is_confined)
     }
 }
 
 impl Asked<'_> {
-    /// Who decides; none if any node may answer.
+    /// Returns the partition that owns the request, or `None` if any node can handle it.
     pub(crate) fn partition(&self) -> Option<Partition> {
         match self.found.route.decider {
             Decider::Copy | Decider::Anywhere => None,
@@ -66,7 +66,8 @@ impl Asked<'_> {
         }
     }
 
-    /// The forms under which the account of somebody who signs in, or cannot, may be kept; none if the request is no such one.
+    /// Returns the spellings of the e-mail address in a sign-in or password reset request. Empty for other
+    /// requests.
     pub(crate) fn sign_in_forms(&self) -> Vec<EmailAddress> {
         let signs_in = [&routes::SESSIONS_POST, &routes::PAGE_SIGN_IN_POST, &routes::PAGE_FORGOTTEN_POST];
         let signs_in = signs_in.into_iter().any(|route| self.found.is(route));
@@ -74,7 +75,7 @@ impl Asked<'_> {
         email.and_then(|email| EmailAddress::known_as(&email).ok()).unwrap_or_default()
     }
 
-    /// The account that the request's token or cookies name, whether they are still good or not.
+    /// Returns the shard of the account in the request's token or cookies, even if they have expired.
     fn account(&self) -> Option<Partition> {
         let bearer = self.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let bearer = bearer.and_then(|value| value.split_once(' ')).map(|(_scheme, token)| token.trim());
@@ -86,7 +87,7 @@ impl Asked<'_> {
         account.map(|account| Partition::Shard(account.partition()))
     }
 
-    /// The first ticket that a scan, or a batch of them, names.
+    /// Returns the first ticket in a scan or a batch of scans.
     fn first_ticket(&self) -> Option<TicketId> {
         let body: Value = serde_json::from_slice(self.body).ok()?;
         let scans = body["scans"].as_array().map_or(std::slice::from_ref(&body), Vec::as_slice);
@@ -96,7 +97,7 @@ impl Asked<'_> {
         })
     }
 
-    /// A field of a JSON object or a form.
+    /// Returns a field of a JSON or form body.
     fn field(&self, name: &str) -> Option<String> {
         if self.found.route.path.starts_with("/v1/") {
             let body: Value = serde_json::from_slice(self.body).ok()?;
@@ -107,7 +108,7 @@ impl Asked<'_> {
     }
 }
 
-/// Who has the thing that an id names; none if it is no id.
+/// Returns the partition in an id, or `None` if the text is not an id.
 fn owner_of(id: &str) -> Option<Partition> {
     let (kind, _digits) = id.split_at_checked(VenueId::PREFIX.len())?;
     let venue = match kind {

@@ -1,4 +1,4 @@
-//! Handlers behind their routes: nobody comes to one who may not, and no body that is larger than it may be.
+//! Registers handlers, wrapped in their route's role check and body size limit.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use super::{Body, Route, Who};
 use crate::extract::{Caller, PageCaller, Upload, read};
 use crate::{App, Problem, csrf};
 
-/// Handlers behind their routes.
+/// A set of routes with their handlers.
 pub struct Routes {
     app: App,
     router: OpenApiRouter<App>,
@@ -24,20 +24,20 @@ pub struct Routes {
 }
 
 impl Routes {
-    /// None yet.
+    /// Creates an empty set.
     #[must_use]
     pub fn new(app: &App) -> Self {
         Self { app: app.clone(), router: OpenApiRouter::new(), schemas: BTreeMap::new() }
     }
 
-    /// Puts a handler behind its route.
+    /// Registers a handler for a route.
     #[must_use]
     pub fn on<T: 'static>(mut self, route: &'static Route, handler: impl Handler<T, App>) -> Self {
         self.router = self.router.route(route.path, guarded(&self.app, route, on(route.filter, handler)));
         self
     }
 
-    /// Puts a handler of the API behind its route, with its documentation.
+    /// Registers an API handler for a route, together with its OpenAPI documentation.
     #[must_use]
     pub(crate) fn api(mut self, route: &'static Route, handler: UtoipaMethodRouter<App>) -> Self {
         let (schemas, documentation, handler) = handler;
@@ -46,14 +46,14 @@ impl Routes {
         self
     }
 
-    /// Gives something to all handlers that are here now.
+    /// Adds an extension to all handlers registered so far.
     #[must_use]
     pub(crate) fn with<T: Clone + Send + Sync + 'static>(mut self, shared: T) -> Self {
         self.router = self.router.layer(Extension(shared));
         self
     }
 
-    /// Adds others.
+    /// Adds another set of routes.
     #[must_use]
     pub fn merge(mut self, others: Self) -> Self {
         self.claim_names(others.schemas);
@@ -61,7 +61,7 @@ impl Routes {
         self
     }
 
-    /// The handlers, and the documentation of those that have some.
+    /// Returns the router and the OpenAPI documentation of its handlers.
     pub fn split(self) -> (Router<App>, OpenApi) {
         self.router.split_for_parts()
     }
@@ -99,7 +99,8 @@ async fn guard(
         if let Some(caller) = parts.extensions.get::<PageCaller>()
             && !parts.method.is_safe()
         {
-            // A form that is not theirs says more than that they may not send it: their session ended meanwhile.
+            // Report a CSRF mismatch first. It shows that the session ended after the form was loaded, which
+            // is more useful than a permission error.
             let form = read(&parts.headers, body, Body::Small, &app.settings.limits).await?;
             let token = form_urlencoded::parse(&form).find(|(name, _value)| name == "csrf");
             csrf::check(&app, caller, &token.map(|(_name, token)| token).unwrap_or_default())?;
@@ -109,10 +110,10 @@ async fn guard(
     Ok(next.run(Request::from_parts(parts, body)).await)
 }
 
-/// Lets those pass who may use the route.
+/// Checks that the caller may use the route.
 ///
 /// # Errors
-/// `unauthenticated` for guests, `forbidden` for those without the role.
+/// `unauthenticated` for guests; `forbidden` for accounts without the role.
 pub(crate) async fn admit(app: &App, route: &Route, parts: &mut Parts) -> Result<(), Problem> {
     let caller = match parts.extensions.get::<PageCaller>() {
         Some(caller) => *caller.caller(),

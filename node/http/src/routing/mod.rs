@@ -1,9 +1,8 @@
-//! What the node serves: each route with all that is decided before its handler runs.
+//! Route metadata and lookup.
 //!
-//! The table in [`routes`] has a line for each method and path. [`find`] looks a request up in it, so that it
-//! is brought to the home that decides before anything else happens; [`Routes`] puts the handlers behind it, so that nobody
-//! comes to one without the right to. A handler without a line cannot be served: the functions that take one ask for its
-//! line.
+//! The table in [`routes`] has one line per method and path. [`find`] looks a request up in it, so that the
+//! request can be forwarded to the responsible leader before it is handled. [`Routes`] wraps each handler in
+//! its route's role check. Registering a handler requires a table entry, so no handler can bypass the table.
 
 mod deciding;
 mod handlers;
@@ -19,77 +18,79 @@ use marquee_state::accounts::Role;
 
 use super::routes;
 
-/// A route: all that is known of it beside its handler.
+/// Everything that is known about a route apart from its handler.
 #[derive(Debug)]
 pub struct Route {
-    /// The method. `HEAD` goes where `GET` does.
+    /// The method. `HEAD` requests use the `GET` route.
     pub method: Method,
-    /// The same, as the router knows it.
+    /// The method as a router filter.
     pub filter: MethodFilter,
     /// The path, with its parameters in braces.
     pub path: &'static str,
-    /// Whose home answers.
+    /// The node that handles the request.
     pub decider: Decider,
-    /// Who may use it.
+    /// The required authorization.
     pub who: Who,
-    /// How often it may be tried.
+    /// The rate limit class.
     pub rate: Rate,
-    /// How large a body may be.
+    /// The body size limit.
     pub body: Body,
 }
 
-/// Whose home answers a request. What names nobody is answered where it arrives, with a refusal most of the time.
+/// Determines which node handles a request. A request without a usable routing key is handled by the
+/// receiving node, which usually rejects it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decider {
-    /// Any node, from its copy of the catalog: the answer says how old that is.
+    /// Any node, from its copy of the catalog. A stale response reports its age.
     Copy,
     /// Any node.
     Anywhere,
-    /// Any node but a confined box office, which brings it to the directory's home.
+    /// Any node except a confined box office, which forwards the request to the directory's leader.
     FullNode,
-    /// Whom the path's `{id}` names: its venue's, or its account's.
+    /// The leader for the venue or account of the path's `{id}`.
     Id,
-    /// That of the account whose session it is.
+    /// The leader for the session's account.
     Session,
-    /// That of all events, which belong to no venue.
+    /// The leader of the group that stores all events, which belong to no venue.
     Events,
-    /// That of the account whose e-mail address the body names.
+    /// The leader for the account with the e-mail address in the body.
     Email,
-    /// That of the account whose `refresh_token` the body has.
+    /// The leader for the account of the body's `refresh_token`.
     RefreshToken,
-    /// The home of the account that the form's link from a letter names.
+    /// The leader for the account of the form's token, which comes from an e-mailed link.
     AccountLink,
-    /// That of the body's `hold_id`.
+    /// The leader for the body's `hold_id`.
     HoldId,
-    /// That of the body's `hall_id`.
+    /// The leader for the body's `hall_id`.
     HallId,
-    /// That of the body's `performance_id`.
+    /// The leader for the body's `performance_id`.
     PerformanceId,
-    /// That of the office whose member asks; for an account, that of the first ticket that the body names.
+    /// The leader for the box office of the member key or, for an account, for the first ticket in the body.
     Door,
 }
 
-/// Who may use a route. Whose the thing is that they ask for is looked at by its service.
+/// The authorization that a route requires. Ownership of the resource is checked later, by the handler or its
+/// service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Who {
-    /// Everybody.
+    /// No authentication required.
     Anyone,
-    /// Who proves a right to the thing: by its token, as the account that has it, or as its seller.
+    /// A caller with access to the resource: by its token, as its owner, or as its seller.
     Holder,
-    /// Who is signed in.
+    /// Any signed-in account.
     SignedIn,
-    /// Who sells, with what is theirs.
+    /// An organizer, for their own resources.
     Organizer,
-    /// Who works at a box office: by a member's key, or as an account of its clerk or its organizer.
+    /// Box office staff: a member key, or the account of a clerk or of the venue's organizer.
     Staff,
-    /// Who helps customers.
+    /// An account with the support role.
     Support,
-    /// Who runs the cluster.
+    /// An account with the operator role.
     Operator,
 }
 
 impl Who {
-    /// The role that it takes; none if it takes none, or one of several.
+    /// Returns the required role, or `None` if no single role is required.
     #[must_use]
     pub const fn role(self) -> Option<Role> {
         match self {
@@ -101,44 +102,45 @@ impl Who {
     }
 }
 
-/// How often a route may be tried.
+/// The rate limit class of a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rate {
-    /// As often as `limits.per_address` and `limits.per_account` say.
+    /// Limited by `limits.per_address` and `limits.per_account`.
     Usual,
-    /// As often as `limits.sign_in` says, too: it tells whether a password is right, or an address known.
+    /// Also limited by `limits.sign_in`, because the route reveals whether a password is correct or an e-mail
+    /// address is registered.
     Guess,
 }
 
-/// How large a body may be.
+/// The body size limit of a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Body {
     /// `limits.body`.
     Small,
-    /// `limits.upload`. Who may not send it is refused before it is read.
+    /// `limits.upload`. An unauthorized caller is rejected before the body is read.
     Large,
-    /// As large as a picture may be; refused as early.
+    /// The image size limit. An unauthorized caller is rejected before the body is read.
     Photo,
 }
 
-/// A request's route.
+/// The route that a request matched.
 #[derive(Debug, Clone, Copy)]
 pub struct Found<'p> {
     /// The route.
     pub route: &'static Route,
-    /// What the path has in the place of `{id}`.
+    /// The value of the path's `{id}` parameter.
     pub id: Option<&'p str>,
 }
 
 impl Found<'_> {
-    /// Whether this is that route.
+    /// Returns whether the request matched `route`.
     #[must_use]
     pub fn is(&self, route: &'static Route) -> bool {
         std::ptr::eq(self.route, route)
     }
 }
 
-/// Finds a request's route; none if nothing is served there.
+/// Finds the route for a request, or `None` if there is none.
 #[must_use]
 pub fn find<'p>(method: &Method, path: &'p str) -> Option<Found<'p>> {
     static PATHS: LazyLock<matchit::Router<Vec<&'static Route>>> = LazyLock::new(by_path);
@@ -154,7 +156,7 @@ fn by_path() -> matchit::Router<Vec<&'static Route>> {
     let mut paths = matchit::Router::new();
     for same in routes.chunk_by(|one, other| one.path == other.path) {
         if let Err(conflict) = paths.insert(same[0].path, same.to_vec()) {
-            // A test looks every route up.
+            // A test looks up every route, so it would catch this.
             tracing::error!(path = same[0].path, %conflict, "two paths cannot be told apart");
         }
     }

@@ -1,4 +1,4 @@
-//! What is asked, from the query string.
+//! Parses search parameters from the query string.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -25,58 +25,58 @@ use crate::places;
 use crate::problem::Problem;
 use crate::venues::{said, strange};
 
-/// How many results a page has unless it is said.
+/// Default number of results per page.
 const LIMIT_USUAL: usize = 20;
-/// How long a search waits for where somebody lives.
+/// Timeout for looking up the account's postal code.
 const ACCOUNT_WITHIN: Duration = Duration::from_millis(250);
 
-/// What is looked for.
+/// Search parameters.
 #[derive(Debug, Default, Clone, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct Asked {
-    /// What somebody typed: at most 16 words.
+    /// Search text, at most 16 words.
     #[param(example = "jazz near 60601 this weekend")]
     pub q: Option<String>,
-    /// Only around this city or postal code: `Londres`, `SW7 2AP`, `10115 Berlin`.
+    /// Only results near this city or postal code: `Londres`, `SW7 2AP`, `10115 Berlin`.
     pub place: Option<String>,
-    /// Only around this postal code, with its country if several have it: `60601`, `10115 DE`.
+    /// Only results near this postal code. Add the country if it is ambiguous: `60601`, `10115 DE`.
     pub zip: Option<String>,
-    /// Only in this city: `Portland`, `Portland, ME`.
+    /// Only results in this city: `Portland`, `Portland, ME`.
     pub city: Option<String>,
-    /// Only around this point, as `40.7,-74.0`.
+    /// Only results near these coordinates, such as `40.7,-74.0`.
     pub near: Option<String>,
-    /// How far from the place, the postal code or the point, in kilometres; 40 unless it is said.
+    /// Radius around `place`, `zip` or `near`, in kilometers. Defaults to 40.
     pub radius_km: Option<String>,
-    /// Only these kinds, with commas between: `concert,opera`, `venue`, `person`, `help`.
+    /// Comma-separated kinds to include: `concert,opera`, `venue`, `person`, `help`.
     pub kind: Option<String>,
-    /// Only of these genres, with commas between.
+    /// Comma-separated genres to include.
     pub genre: Option<String>,
-    /// Only what starts then or later: a day, or an instant.
+    /// Earliest start, as a date or a timestamp.
     pub from: Option<String>,
-    /// Only what starts until then: a day, included, or an instant.
+    /// Latest start, as a date (inclusive) or a timestamp.
     pub to: Option<String>,
-    /// Only what has a ticket for at most so much, as `50` or `49.50`; 0 for what is free.
+    /// Maximum price of the cheapest ticket, such as `50` or `49.50`. Use 0 for free events.
     pub price_max: Option<String>,
-    /// The currency of `price_max`; that of `place` or else USD, unless it is said.
+    /// Currency of `price_max`. Defaults to the currency of `place`, or else USD.
     pub currency: Option<String>,
-    /// Only in this language, by its BCP 47 tag.
+    /// Only results in this language, given as a BCP 47 tag.
     pub language: Option<String>,
-    /// `true` for only what has free places.
+    /// `true` to include only results with available tickets.
     pub available: Option<String>,
-    /// Only what has all of these, with commas between: `wheelchair` (places for wheelchairs), `captions`,
+    /// Comma-separated features that results must all have: `wheelchair` (wheelchair spaces), `captions`,
     /// `audio_description`, `sign_language`, `hearing`, `relaxed`.
     pub accessibility: Option<String>,
     /// `relevance`, `date`, `distance`, `price` or `rating`.
     pub sort: Option<String>,
     /// `true` to count all results by kind, genre, city, language and price.
     pub facets: Option<String>,
-    /// At most so many: 20 unless it is said.
+    /// Maximum number of results. Defaults to 20.
     pub limit: Option<String>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     pub cursor: Option<String>,
 }
 
-/// Where somebody is who does not say it, and whether that is known of them alone.
+/// The caller's inferred location, and whether it is specific to this caller.
 #[derive(Debug, Clone, Copy)]
 pub struct Asker {
     point: Option<Point>,
@@ -85,8 +85,9 @@ pub struct Asker {
 }
 
 impl Asker {
-    /// By the zip code of the account, else by the address, else where the node is. An account whose home does not answer
-    /// at once is taken for none: a search needs no other node.
+    /// Infers the location from the account's postal code, else from the IP address, else from the node's own
+    /// location. The account is ignored if its leader does not respond quickly, so that search never depends
+    /// on another node.
     pub async fn find(app: &App, account: Option<AccountId>, address: IpAddr) -> Self {
         if let Some(account) = account {
             let replica = &app.replica;
@@ -101,33 +102,33 @@ impl Asker {
         Self { point: origin.point, is_own: origin.kind == OriginKind::AddressRange, country: None }
     }
 
-    /// The same with the country of their browser, for answers that are not shared.
+    /// Adds the browser's country. Use it only for responses that are not shared between callers.
     #[must_use]
     pub const fn in_country(self, country: Option<Country>) -> Self {
         Self { country, ..self }
     }
 }
 
-/// Where somebody lives: the middle of their zip code.
+/// Returns the center of the account's postal code.
 pub(crate) fn point_of(app: &App, account: &Account) -> Option<Point> {
     let code = account.zip.as_ref()?.as_str();
     home(code).or_else(|| Some(places::of_zip(code, app.finder.index()).ok()?.place))?.point
 }
 
-/// What is looked for, understood.
+/// A parsed and validated search request.
 #[derive(Debug)]
 pub struct Sought {
     pub(crate) query: Query,
-    /// What `place` or `zip` was taken for.
+    /// The location that `place` or `zip` resolved to.
     pub(crate) place: Option<UnderstoodPlace>,
-    /// Only what has free places.
+    /// Whether to include only results with available tickets.
     pub(crate) wants_free: bool,
-    /// Whether it is the same for everybody who asks it.
+    /// Whether the results are the same for every caller, and can be cached.
     pub(crate) is_shared: bool,
 }
 
 impl Sought {
-    /// Reads what is asked. Who names no place is near where they are.
+    /// Parses the parameters. Without a location parameter, the caller's inferred location is used.
     ///
     /// # Errors
     /// `invalid-query` with the parameter's name.
@@ -167,7 +168,8 @@ impl Sought {
         }
 
         let middle = near_of(&asked.near)?.or_else(|| located.as_ref()?.place.point);
-        // Who says a place shares the answer with everybody who says it: where they are themselves does not count then.
+        // With an explicit location the response is shared between callers, so ignore the caller's own
+        // location.
         query.near = if place.is_some() { middle } else { asker.point };
         let middle = middle.or(query.near);
         let zone = located.as_ref().and_then(|located| TimeZone::get(located.place.zone.as_ref()?).ok());
@@ -184,10 +186,10 @@ impl Sought {
         })
     }
 
-    /// With a highest price as people type one: `19,50`, `£20`.
+    /// Sets the maximum price from user input such as `19,50` or `£20`.
     ///
     /// # Errors
-    /// `invalid-query` for text that is no amount.
+    /// `invalid-query` if the text is not an amount.
     pub fn with_price(mut self, typed: &str) -> Result<Self, Problem> {
         if !typed.trim().is_empty() {
             let most = read_amount(typed, self.query.currency);
@@ -198,7 +200,7 @@ impl Sought {
     }
 }
 
-/// Where the parameters say to look, and what a name or a code among them was taken for.
+/// Returns the location filter, and the location that a name or postal code resolved to.
 fn place(
     app: &App,
     asked: &Asked,
@@ -235,10 +237,10 @@ fn place(
     Ok((Some(place), Some(located)))
 }
 
-/// A point of the query string.
+/// Parses the coordinates in the `near` parameter.
 ///
 /// # Errors
-/// `invalid-query` for text that is none.
+/// `invalid-query` if they are malformed.
 pub(crate) fn near_of(text: &Option<String>) -> Result<Option<Point>, Problem> {
     said(text).map(|text| parse_point("near", text)).transpose()
 }
@@ -290,14 +292,14 @@ fn currency(asked: &Asked, country: Option<Country>) -> Result<Currency, Problem
     Currency::new(code).ok_or_else(|| strange("currency", "write a code of three letters, such as USD"))
 }
 
-/// An amount in major units, as `50`, `49.50`, `19,50` or `$25`.
+/// Parses `price_max`, an amount in major units such as `50`, `49.50`, `19,50` or `$25`.
 fn price(asked: &Asked, currency: Currency) -> Result<Option<Money>, Problem> {
     let Some(text) = said(&asked.price_max) else { return Ok(None) };
     let minor = units(text, currency.code()).map_err(|wrong| strange("price_max", &wrong.to_string()))?;
     Ok(Some(Money { currency, minor: minor.unsigned_abs() }))
 }
 
-/// An instant, or the beginning of a day; with `is_end` that of the day after.
+/// Parses a timestamp or a date. A date means the start of that day or, with `is_end`, of the next day.
 fn moment(
     parameter: &str,
     text: &Option<String>,
@@ -312,11 +314,11 @@ fn moment(
         || strange(parameter, "write a day such as 2026-12-01, or an instant such as 2026-12-01T19:30:00Z");
     let day = match moments::read_day(text, None) {
         Ok(day) => day,
-        // Also an instant that lacks its offset.
+        // This includes a timestamp without an offset.
         Err(Unclear::NoDay(_)) => return Err(wrong()),
         Err(unclear) => return Err(strange(parameter, &unclear.to_string())),
     };
     let day = if is_end { day.saturating_add(Span::new().days(1)) } else { day };
-    // The last day that can be written ends with time.
+    // The end of the last representable day saturates to the maximum timestamp.
     Ok(Some(zone.to_timestamp(day.at(0, 0, 0, 0)).unwrap_or(Timestamp::MAX)))
 }

@@ -1,4 +1,4 @@
-//! What is found, as it is told.
+//! JSON response types for search and suggestions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,93 +26,93 @@ use crate::reviews::RatingBody;
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchResults)]
 pub struct SearchBody {
-    /// The results, the best first.
+    /// The results, best first.
     pub items: Vec<FoundBody>,
-    /// How many there are on all pages.
+    /// Total number of results across all pages.
     pub total: usize,
-    /// What the text was taken to say.
+    /// The filters parsed from the search text.
     pub understood: UnderstoodBody,
-    /// The text as it may have been meant.
+    /// A suggested spelling correction.
     pub did_you_mean: Option<String>,
-    /// How all results divide.
+    /// Result counts by facet.
     pub facets: Option<FacetsBody>,
     /// The cursor of the next page.
     pub next: Option<String>,
 }
 
-/// Something that was found.
+/// A search result.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Found)]
 pub struct FoundBody {
     /// `event`, `venue`, `performer` or `help`.
     #[schema(example = "event")]
     pub class: &'static str,
-    /// What of it: `concert`, `movie` …
+    /// The specific kind, such as `concert` or `movie`.
     #[schema(example = "concert")]
     pub kind: &'static str,
-    /// Of the event or venue; a performer's name.
+    /// Id of the event or venue, or the performer's name.
     pub id: String,
-    /// Its page, from the node's address on.
+    /// Path of the result's page.
     pub path: String,
     /// The title or name.
     pub title: MarkedBody,
-    /// Some of the description.
+    /// An excerpt from the description.
     pub snippet: Option<MarkedBody>,
-    /// Who performs.
+    /// Names of the performers.
     pub performers: Vec<String>,
-    /// Its genres.
+    /// Genres of the event.
     pub(crate) genres: Vec<String>,
-    /// The performance that fits best: the first one.
+    /// The earliest matching performance.
     pub performance: Option<FoundPerformance>,
     /// The venue.
     pub venue: Option<VenueReference>,
-    /// How far it is from the place that was looked in, or from who asks.
+    /// Distance from the searched location or from the caller, in kilometers.
     pub distance_km: Option<f64>,
-    /// What it costs.
+    /// Price range.
     pub prices: Option<PricesBody>,
-    /// What reviews say of it.
+    /// Aggregate rating.
     pub rating: Option<RatingBody>,
-    /// Whether its organizer promotes it. Say so where you list it.
+    /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
     pub is_promoted: bool,
 }
 
-/// Text, and the parts of it that were looked for.
+/// Text with the matching parts highlighted.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 #[schema(as = Marked)]
 pub struct MarkedBody {
     /// Plain text.
     pub text: String,
-    /// Marked parts: the first byte of each, and the first after it.
+    /// Highlighted byte ranges, each as start (inclusive) and end (exclusive).
     #[schema(value_type = Vec<Vec<usize>>)]
     pub marks: Vec<[usize; 2]>,
 }
 
-/// A performance that fits.
+/// A matching performance.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct FoundPerformance {
-    /// Its id.
+    /// Unique id of the performance.
     pub(crate) id: String,
-    /// When it starts.
+    /// Start time.
     pub(crate) starts_at: String,
-    /// The same by the clock of the venue.
+    /// Start time in the venue's time zone.
     pub(crate) local_starts_at: String,
-    /// How many places are free, as its home told last.
+    /// Number of available tickets, as last reported by the venue's leader.
     pub free: Option<u32>,
-    /// How many places the performance has.
+    /// Total capacity.
     pub(crate) capacity: Option<u32>,
-    /// When it starts, for pages.
+    /// Start time in Unix milliseconds, for rendering pages.
     #[serde(skip)]
     pub starts_at_ms: u64,
 }
 
-/// From the cheapest to the dearest ticket.
+/// A price range.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Prices)]
 pub struct PricesBody {
-    /// In minor units.
+    /// Lowest price, in minor units.
     #[schema(example = 2500)]
     pub min: u64,
-    /// In minor units.
+    /// Highest price, in minor units.
     #[schema(example = 9000)]
     pub(crate) max: u64,
     /// ISO 4217 code.
@@ -120,47 +120,47 @@ pub struct PricesBody {
     pub currency: String,
 }
 
-/// What a text was taken to say.
+/// The filters parsed from a search text.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Understood)]
 pub struct UnderstoodBody {
-    /// The words that were looked for.
+    /// The words that were searched for.
     pub text: String,
-    /// The place that `place`, `zip` or the text names.
+    /// The location given in `place`, `zip` or the text.
     pub place: Option<UnderstoodPlaceBody>,
-    /// From when on.
+    /// Start of the time range, inclusive.
     pub from: Option<String>,
-    /// Before when.
+    /// End of the time range, exclusive.
     pub to: Option<String>,
-    /// The time zone that days are meant in.
+    /// The time zone in which dates were interpreted.
     pub zone: Option<String>,
-    /// At most so much.
+    /// Maximum price.
     pub price_max: Option<PriceMaxBody>,
-    /// A zip code that does not exist, with the nearest that do.
+    /// An unknown postal code in the text, with the nearest existing codes.
     pub unknown_zip: Option<UnknownZipBody>,
 }
 
-/// A place that a text named.
+/// A location recognized in the search.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = UnderstoodPlace)]
 pub struct UnderstoodPlaceBody {
-    /// As in `Chicago, IL`.
+    /// Display name, such as `Chicago, IL`.
     pub label: String,
-    /// North of the equator, in degrees.
+    /// Latitude in degrees.
     pub(crate) lat: f64,
-    /// East of Greenwich, in degrees.
+    /// Longitude in degrees.
     pub(crate) lon: f64,
-    /// How far around it.
+    /// Search radius in kilometers.
     pub radius_km: f64,
-    /// ISO 3166 code; none for "near me".
+    /// ISO 3166 country code; null for "near me".
     pub country: Option<String>,
-    /// Whether only the beginning of the postal code is known.
+    /// Whether only a prefix of the postal code was recognized.
     pub approximate: bool,
-    /// Other places of that name or code, each as `place` takes it.
+    /// Other locations with the same name or code, each usable as `place`.
     pub others: Vec<String>,
 }
 
-/// An upper bound of prices.
+/// A maximum price.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PriceMax)]
 pub struct PriceMaxBody {
@@ -170,17 +170,17 @@ pub struct PriceMaxBody {
     pub currency: String,
 }
 
-/// Digits that are no zip code.
+/// A postal code that does not exist.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = UnknownZip)]
 pub struct UnknownZipBody {
-    /// The digits.
+    /// The unknown code.
     pub zip: String,
-    /// Zip codes near it.
+    /// Nearby postal codes that exist.
     pub near: Vec<String>,
 }
 
-/// How many results there are of each.
+/// Result counts by facet.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Facets)]
 pub struct FacetsBody {
@@ -192,32 +192,32 @@ pub struct FacetsBody {
     pub(crate) cities: BTreeMap<String, usize>,
     /// By language.
     pub(crate) languages: BTreeMap<String, usize>,
-    /// By the cheapest ticket: `free`, `under_25`, `under_50`, `under_100`, `from_100`, by currency.
+    /// By currency and lowest price: `free`, `under_25`, `under_50`, `under_100`, `from_100`.
     #[schema(value_type = std::collections::HashMap<String, std::collections::HashMap<String, usize>>)]
     pub(crate) prices: BTreeMap<String, BTreeMap<&'static str, usize>>,
 }
 
-/// What may be meant.
+/// Autocomplete suggestions.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Suggestions)]
 pub(crate) struct SuggestBody {
-    /// At most ten, the best first.
+    /// Up to ten suggestions, best first.
     pub(crate) items: Vec<SuggestionBody>,
 }
 
-/// Something that may be meant.
+/// An autocomplete suggestion.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Suggestion)]
 pub(crate) struct SuggestionBody {
-    /// As it is written.
+    /// The text to display.
     text: String,
     /// `movie`, `concert` …, `venue`, `performer`, `help`, `city` or `genre`.
     what: &'static str,
-    /// The page of it, from the node's address on.
+    /// Path of the suggestion's page.
     path: String,
 }
 
-/// What is free, for searches that run beside.
+/// Ticket availability lookup for searches that run on another thread.
 pub(crate) struct Availability {
     copy: Arc<CatalogCopy>,
     spread: Arc<Spread>,
@@ -231,7 +231,8 @@ impl Availability {
         }
     }
 
-    /// Whether an event has free places where and when it is found. What nobody has told of may have some.
+    /// Returns whether the performance at this venue and start time has available tickets. Unknown
+    /// availability counts as available.
     pub(crate) fn is_free(&self, key: Key, start: Timestamp) -> bool {
         let catalog = self.copy.read();
         performance_at(&catalog, key, start).is_none_or(|performance| self.has_free(performance.id))
@@ -242,11 +243,11 @@ impl Availability {
     }
 }
 
-/// The performance that an engagement's start is.
+/// Finds the performance of an indexed event and venue that starts at `start`.
 fn performance_at(catalog: &CatalogIndex, key: Key, start: Timestamp) -> Option<&Arc<Performance>> {
     let start_s = u64::try_from(start.as_second()).ok()?;
     let ahead = catalog.ahead_of(EventId(key.id), start_s * 1_000);
-    // The index knows seconds.
+    // The search index stores times in seconds.
     ahead
         .take_while(|shown| shown.schedule.starts_at_ms / 1_000 == start_s)
         .find(|shown| shown.venue.0 == key.at)
@@ -256,7 +257,7 @@ impl SearchBody {
     pub(crate) fn new(app: &App, found: Results, zone: &TimeZone) -> Self {
         let catalog = app.replica.catalog_copy().read();
         let spread = &app.replica.context().spread;
-        // What was removed a moment ago may be in the index still.
+        // Skip hits that were just deleted from the catalog but are still in the index.
         let items = found.hits.into_iter().filter_map(|hit| FoundBody::new(&catalog, spread, hit));
         Self {
             items: items.collect(),
@@ -333,16 +334,16 @@ impl FoundPerformance {
     }
 }
 
-/// The page of results for a text.
+/// Returns the path of the search results page for `text`.
 pub fn search_path(text: &str) -> String {
     let query = form_urlencoded::Serializer::new(String::new()).append_pair("q", text).finish();
     format!("/search?{query}")
 }
 
-/// The page of a performer.
+/// Returns the path of a performer's page.
 #[must_use]
 pub fn person_path(name: &str) -> String {
-    // A plus sign of the name is encoded, so each one that is left was a space.
+    // A literal plus sign is percent-encoded, so every remaining `+` was a space.
     let encoded: String = form_urlencoded::byte_serialize(name.as_bytes()).collect();
     format!("/people/{}", encoded.replace('+', "%20"))
 }

@@ -1,4 +1,4 @@
-//! The feed: what somebody may like, near them and soon.
+//! The recommendation feed: upcoming nearby events that the caller may like.
 
 use std::ops::RangeInclusive;
 
@@ -29,105 +29,105 @@ use crate::shared_cache::encoded_private;
 use crate::venues::{said, strange};
 use crate::{App, routes};
 
-/// How many things a feed has unless it is said, and how many it can have.
+/// Default number of feed items.
 const LIMIT_USUAL: usize = 20;
 pub(crate) const FEED_ITEMS: RangeInclusive<usize> = 1..=100;
-/// How far from somebody a feed looks unless it is said, in kilometres.
+/// Default radius, in kilometers.
 const RADIUS_KM: f64 = 100.0;
-/// How far it can look.
+/// Allowed radius, in kilometers.
 pub(crate) const FEED_KM: RangeInclusive<f64> = 1.0..=20_000.0;
-/// How many of the latest bookings say what somebody likes.
+/// Number of recent bookings used to infer the caller's taste.
 const BOOKED: usize = 30;
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api(&routes::WHATS_NEXT, routes!(feed))
 }
 
-/// For where a feed is made.
+/// Location and size of a feed.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct FeedRequest {
-    /// Around this postal code.
+    /// Center the feed on this postal code.
     pub zip: Option<String>,
-    /// Around this point, as `40.7,-74.0`.
+    /// Center the feed on these coordinates, such as `40.7,-74.0`.
     pub near: Option<String>,
-    /// How far, in kilometres; 100 unless it is said.
+    /// Radius in kilometers. Defaults to 100.
     pub radius_km: Option<String>,
-    /// At most so many: 20 unless it is said.
+    /// Maximum number of items. Defaults to 20.
     pub limit: Option<String>,
 }
 
-/// A feed.
+/// A recommendation feed.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Feed)]
 pub(crate) struct FeedBody {
-    /// What is in it, the best first.
+    /// The recommendations, best first.
     items: Vec<FeedItem>,
-    /// Around which point.
+    /// The location that the feed is centered on.
     near: Option<FeedPlace>,
-    /// Whether it goes by what who asks follows and has booked.
+    /// Whether the feed is based on the caller's follows and bookings.
     personal: bool,
 }
 
-/// Where a feed is made for.
+/// The location of a feed.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FeedPlace {
-    /// North of the equator, in degrees.
+    /// Latitude in degrees.
     lat: f64,
-    /// East of Greenwich, in degrees.
+    /// Longitude in degrees.
     lon: f64,
-    /// How that is known: `point`, `zip`, `account`, `address` or `region`.
+    /// Source of the location: `point`, `zip`, `account`, `address` (the IP address) or `region`.
     by: &'static str,
 }
 
-/// Something in a feed.
+/// A recommended event.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FeedItem {
     /// The event's id.
     id: String,
-    /// Its page, from the node's address on.
+    /// Path of the event's page.
     path: String,
-    /// What it is.
+    /// Kind of event, such as `concert`.
     kind: &'static str,
-    /// Its title.
+    /// Title of the event.
     title: String,
-    /// Who performs.
+    /// Names of the performers.
     performers: Vec<String>,
-    /// Its next performance that fits.
+    /// The next matching performance.
     performance: FoundPerformance,
     /// The venue.
     venue: Option<VenueReference>,
-    /// The distance to the venue, in kilometres.
+    /// Distance to the venue, in kilometers.
     distance_km: Option<f64>,
-    /// What it costs.
+    /// Price range.
     prices: Option<PricesBody>,
-    /// What reviews say of it.
+    /// Aggregate rating.
     rating: Option<RatingBody>,
-    /// Why it is here.
+    /// The reason for the recommendation.
     because: BecauseBody,
 }
 
-/// Why something is in a feed.
+/// The reason for a recommendation.
 #[derive(Debug, Serialize, ToSchema)]
 struct BecauseBody {
     /// `followed`, `like_booked`, `near` or `popular`.
     #[schema(example = "followed")]
     reason: &'static str,
-    /// What is followed, or was booked.
+    /// Name of the followed item or the booked event.
     name: Option<String>,
 }
 
-/// What a feed was made of.
+/// A computed feed, with the location that it is based on.
 pub struct Made {
     pub picked: Vec<Picked>,
     pub near: Option<(Point, &'static str)>,
     pub personal: bool,
 }
 
-/// Your feed
+/// Get recommended events
 ///
-/// What you may like: what you follow, however far away; then what is like what you booked, what is well liked, soon and near; varied. Who is not
-/// signed in gets what is asked for near them.
+/// Followed events, venues and performers come first, at any distance. Next is a varied mix of events that
+/// resemble your bookings, are well rated, start soon or are nearby. Guests get popular events near them.
 #[utoipa::path(
     get, path = routes::WHATS_NEXT.path, tag = "catalog", params(FeedRequest),
     responses((status = 200, description = "The feed", body = FeedBody)),
@@ -175,10 +175,10 @@ async fn feed(
     encoded_private(&FeedBody { items, near, personal: made.personal })
 }
 
-/// Makes a feed.
+/// Computes a feed. If the account's leader is unavailable, the feed is based on location only.
 ///
 /// # Errors
-/// `invalid-query` and `unknown-zip` for what is asked. When an account's home does not answer, the feed goes by the place.
+/// `invalid-query` or `unknown-zip` for invalid parameters.
 pub async fn feed_of(
     app: &App,
     account: Option<AccountId>,
@@ -202,7 +202,7 @@ pub async fn feed_of(
         };
     let near = match (near_of(&request.near)?, said(&request.zip)) {
         (Some(point), _) => Some((point, "point")),
-        // A military post office is nowhere: the address has to do.
+        // Military postal codes have no location, so fall back to the IP address.
         (None, Some(zip)) => zip_point(app, zip)?.map(|point| (point, "zip")),
         (None, None) => None,
     };
@@ -239,7 +239,7 @@ async fn pick(
     limit: usize,
 ) -> Result<Vec<Picked>, Problem> {
     let taste = Taste::new(&app.replica.catalog_copy().read(), follows, booked);
-    // Nothing near is better than nothing: then the place only counts for the order.
+    // If nothing is nearby, retry without a radius. Distance then affects only the ranking.
     for radius_km in [radius_km, 0.0] {
         let from = Whereabouts { point: near, radius_km };
         let interests = taste.interests(from, Timestamp::now(), limit);

@@ -1,4 +1,4 @@
-//! The index itself, for operators.
+//! Operator routes for the search index.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -19,30 +19,30 @@ pub(super) fn router(app: &App) -> Routes {
         .api(&routes::SEARCH_REBUILD, routes!(rebuild))
 }
 
-/// Where a node's search index stands.
+/// The status of a node's search index.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchIndex)]
 struct IndexBody {
-    /// The node that answers.
+    /// The responding node.
     node: String,
-    /// How many documents it holds.
+    /// Number of indexed documents.
     documents: u64,
-    /// How many bytes its files take.
+    /// Size of the index files, in bytes.
     bytes: Option<u64>,
-    /// How often it was committed since the node started.
+    /// Number of commits since the node started.
     commits: u64,
-    /// What is under way.
+    /// The running rebuild or comparison, if any.
     progress: Option<ProgressBody>,
 }
 
-/// How far a rebuild or a comparison is.
+/// Progress of a rebuild, or of a comparison with the catalog.
 #[derive(Debug, Serialize, ToSchema)]
 struct ProgressBody {
     /// `rebuild` or `compare`.
     what: &'static str,
-    /// How many events and venues were looked at.
+    /// Number of events and venues processed.
     done: u64,
-    /// How many there are to do.
+    /// Total number to process.
     total: u64,
 }
 
@@ -58,9 +58,9 @@ impl IndexBody {
     }
 }
 
-/// Look at the search index
+/// Get the search index status
 ///
-/// That of the node that answers. For operators.
+/// For operators. Reports the index of the responding node.
 #[utoipa::path(
     get, path = routes::SEARCH_INDEX.path, tag = "cluster",
     responses((status = 200, description = "Where it stands", body = IndexBody)),
@@ -70,9 +70,10 @@ async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<I
     Ok(axum::Json(IndexBody::new(&app)))
 }
 
-/// Make the search index anew
+/// Rebuild the search index
 ///
-/// That of the node that answers, from its catalog; what there is goes on serving until it is done. For operators.
+/// For operators. Rebuilds the responding node's index from its catalog. The existing index serves searches
+/// until the rebuild is done.
 #[utoipa::path(
     post, path = routes::SEARCH_REBUILD.path, tag = "cluster",
     responses((status = 202, description = "It is under way", body = IndexBody)),
@@ -80,7 +81,7 @@ async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<I
 async fn rebuild(
     State(app): State<App>,
     caller: Caller,
-    // A repetition does no harm; a key is looked at as it is everywhere.
+    // Repeating a rebuild is harmless. The key is only validated, as on other routes.
     _key: Idempotency,
 ) -> Result<(StatusCode, axum::Json<IndexBody>), Problem> {
     caller.require(Role::Operator)?;

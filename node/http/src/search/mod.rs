@@ -1,4 +1,4 @@
-//! Search, suggestions and the feed. Any node answers from its own index.
+//! Search, suggestions and the recommendation feed. Every node serves them from its own index.
 
 pub mod asked;
 pub mod body;
@@ -36,9 +36,10 @@ pub(crate) fn router(app: &App) -> Routes {
 
 /// Search
 ///
-/// Finds events, venues, performers and help by what people type: words in any order, with typing errors, beginnings of
-/// words, phrases in quotes; and places, days and prices, as in `jazz near 60601 this weekend under $50`. What was
-/// understood is told; a parameter wins over what the text says. Events are told once, with the performance that fits best.
+/// Searches events, venues, performers and help articles. The text can contain words in any order, typos,
+/// word prefixes and quoted phrases. It can also contain locations, dates and prices, as in
+/// `jazz near 60601 this weekend under $50`. The response shows how the text was interpreted, and explicit
+/// parameters override the text. Each event appears once, with its best matching performance.
 #[utoipa::path(
     get, path = routes::SEARCH.path, tag = "catalog", params(Asked),
     responses((status = 200, description = "A page of results", body = SearchBody)),
@@ -54,14 +55,14 @@ async fn search(
 ) -> Result<Response, Problem> {
     let asker = Asker::find(&app, caller.account_id(), address).await;
     let sought = Sought::read(&app, &asked, &asker)?;
-    // Who says where they are, or does not need to, shares the answer with everybody who asks the same.
+    // Results that do not depend on the caller's own location are cached and shared.
     match sought.is_shared {
         true => lists.answer_by(&app, app.finder.generation(), &uri, &has, answer(&app, sought)).await,
         false => encoded_private(&answer(&app, sought).await?),
     }
 }
 
-/// What is found, as it is told.
+/// Runs a search and builds the response body.
 pub async fn answer(app: &App, sought: Sought) -> Result<SearchBody, Problem> {
     let (query, wants_free) = (sought.query, sought.wants_free);
     let zone = query.zone.clone();
@@ -80,20 +81,21 @@ pub async fn answer(app: &App, sought: Sought) -> Result<SearchBody, Problem> {
     Ok(SearchBody::new(app, found, &zone))
 }
 
-/// What somebody has typed so far.
+/// Autocomplete parameters.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Typed {
-    /// The beginning of a name.
+    /// The text typed so far.
     #[param(example = "ham")]
     q: Option<String>,
-    /// Where somebody is, as `40.7,-74.0`: what is nearer comes first.
+    /// The user's coordinates, such as `40.7,-74.0`. Nearer suggestions come first.
     near: Option<String>,
 }
 
-/// Suggest as one types
+/// Get autocomplete suggestions
 ///
-/// Names of events, performers, venues, cities and genres that begin like the text, or nearly; at most ten.
+/// Returns up to ten names of events, performers, venues, cities and genres that start with the text,
+/// allowing for typos.
 #[utoipa::path(
     get, path = routes::SUGGEST.path, tag = "catalog", params(Typed),
     responses((status = 200, description = "What may be meant", body = SuggestBody)),
@@ -119,7 +121,7 @@ fn stopping() -> Problem {
     Problem::new(kinds::STOPPING)
 }
 
-/// What a search that has no results means to who asked.
+/// Converts a search error into a problem.
 pub(crate) fn refused(error: SearchError) -> Problem {
     let detail = error.to_string();
     let of = |parameter: &str| super::venues::strange(parameter, &detail);

@@ -1,8 +1,8 @@
-//! Seat maps as JSON, written byte by byte: a stadium has fifty thousand seats, and thousands of people ask for it in the
-//! minute in which its sale begins.
+//! Hand-written JSON serialization of seat maps. A stadium has 50,000 seats, and thousands of clients request
+//! its map in the first minute of an on-sale.
 //!
-//! What does not change with the seats' status is written once per seat map ([`Template`]); a map is then put together
-//! by copying, with a word for each seat in between.
+//! Everything that does not depend on seat status is serialized once per seat map ([`Template`]). A response
+//! is then built by copying the template and inserting each seat's status.
 
 use bytes::Bytes;
 use marquee_ledger::PerformanceId;
@@ -14,15 +14,15 @@ use marquee_services::selling::live::SeatEvent;
 use marquee_state::catalog::seat_map::SeatFlags;
 use serde::Serialize;
 
-/// What of a seat map's JSON is always the same.
+/// The static parts of a seat map's JSON.
 pub(crate) struct Template {
     /// `"seat_map":{…},"sections":[…],"categories":[…],"seats":[`
     head: Vec<u8>,
     /// All seats, without their status.
     seats: Vec<u8>,
-    /// Where each seat's status belongs.
+    /// Byte offsets in `seats` at which each seat's status is inserted.
     gaps: Vec<usize>,
-    /// Each area up to its number of free places, and after it.
+    /// For each area, the JSON before and after its available count.
     areas: Vec<(Vec<u8>, Vec<u8>)>,
     /// Keys of the price categories.
     categories: Vec<String>,
@@ -86,12 +86,12 @@ impl Template {
         Self { head, seats, gaps, areas, categories }
     }
 
-    /// What it takes in memory.
+    /// Returns the approximate memory use in bytes.
     pub(crate) fn len(&self) -> usize {
         self.head.len() + self.seats.len() + self.gaps.len() * size_of::<usize>()
     }
 
-    /// The whole document.
+    /// Builds the complete document with the current availability.
     pub(crate) fn fill(&self, performance: PerformanceId, terms: &Terms, now: &Availability) -> Bytes {
         let mut out = Vec::with_capacity(self.head.len() + self.seats.len() + self.gaps.len() * 6 + 4_096);
         out.extend_from_slice(b"{\"performance_id\":");
@@ -129,14 +129,14 @@ impl Template {
     }
 }
 
-/// All seats, and where the status of each belongs.
+/// Serializes all seats without their status, and returns the offset for each status.
 fn seats(hall: &HallMap) -> (Vec<u8>, Vec<usize>) {
     let columns = &hall.map.seats;
     let mut out = Vec::with_capacity(columns.len() * 160);
     let mut gaps = Vec::with_capacity(columns.len());
     let mut seat = 0;
     for row in &hall.map.rows {
-        // The row's words are the same for all its seats.
+        // The section and row labels are the same for every seat in the row.
         let mut of_row = Vec::new();
         member(&mut of_row, "section", &hall.map.sections[usize::from(row.section)].name);
         member(&mut of_row, "row", &row.label);
@@ -158,7 +158,7 @@ fn seats(hall: &HallMap) -> (Vec<u8>, Vec<usize>) {
             let flags = columns.flags[at].0;
             member(&mut out, "accessible", &(flags & SeatFlags::ACCESSIBLE != 0));
             member(&mut out, "companion", &(flags & SeatFlags::COMPANION != 0));
-            // Few seats have these, and there are fifty thousand in a stadium.
+            // Omit these when false: few seats have them, and a stadium has 50,000 seats.
             if columns.flags[at].is_restricted() {
                 member(&mut out, "restricted_view", &true);
             }
@@ -190,7 +190,7 @@ fn area(hall: &HallMap, index: u16) -> (Vec<u8>, Vec<u8>) {
     (before, after)
 }
 
-/// A live event's changes, as server-sent event.
+/// Encodes seat changes as a server-sent event.
 pub(crate) fn changes(event: &SeatEvent) -> Bytes {
     let mut out = Vec::with_capacity(96 + event.seats.len() * 12);
     begin(&mut out, event.seq, "seats");
@@ -205,7 +205,7 @@ pub(crate) fn changes(event: &SeatEvent) -> Bytes {
     end(out)
 }
 
-/// All seats, as server-sent event.
+/// Encodes the status of all seats as a server-sent event.
 pub(crate) fn snapshot(now: &Availability) -> Bytes {
     let mut out = Vec::with_capacity(96 + now.statuses.len());
     begin(&mut out, now.seq, "snapshot");
@@ -216,7 +216,7 @@ pub(crate) fn snapshot(now: &Availability) -> Bytes {
     end(out)
 }
 
-/// That the map must be loaded again, as server-sent event.
+/// Encodes the server-sent event that makes the client reload the map.
 pub(crate) fn reset(seq: u64) -> Bytes {
     let mut out = Vec::with_capacity(64);
     begin(&mut out, seq, "reset");
@@ -258,7 +258,7 @@ fn member<T: Serialize + ?Sized>(out: &mut Vec<u8>, name: &str, content: &T) {
 }
 
 fn value<T: Serialize + ?Sized>(out: &mut Vec<u8>, content: &T) {
-    // Memory takes every byte, and nothing that is written here lacks a form in JSON.
+    // Cannot fail: the writer is a `Vec`, and every value here is representable in JSON.
     _ = serde_json::to_writer(out, content);
 }
 

@@ -1,8 +1,9 @@
-//! Encoded seat maps, kept while they are asked for.
+//! Cache of encoded seat maps.
 //!
-//! A map is encoded once for each state of its seats, and compressed once, however many people ask for it. A large hall's
-//! map takes tens of milliseconds, and in a rush its seats change every few: so it is encoded anew at most every
-//! [`LARGE_PACE`]. Its sequence number says how current it is, and the stream goes on from there.
+//! A map is encoded and compressed once per seat state, for any number of clients. Encoding a large hall
+//! takes tens of milliseconds, while during an on-sale its seats change every few milliseconds. A large map
+//! is therefore re-encoded at most once per [`LARGE_PACE`]. Its sequence number shows how current it is, and
+//! the event stream continues from there.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -17,23 +18,23 @@ use crate::extract::ETag;
 use crate::problem::Problem;
 use crate::written::Written;
 
-/// From so many seats on, a hall is large.
+/// Minimum number of seats of a large hall.
 const LARGE_SEATS_MIN: usize = 5_000;
-/// How old a large hall's map may be.
+/// Maximum age of a large hall's cached map.
 const LARGE_PACE: Duration = Duration::from_millis(500);
 const TEMPLATE_BYTES_MAX: u64 = 64 << 20;
-/// Of encoded maps, compressed ones included.
+/// Maximum total size of the encoded maps, including compressed copies.
 const ENCODED_BYTES_MAX: u64 = 128 << 20;
 
-/// Encoded seat maps.
+/// Cache of encoded seat maps.
 pub struct SeatMaps {
     templates: Cache<(HallId, u32), Arc<Template>>,
     latest: Cache<PerformanceId, Arc<Encoded>>,
-    // Who encodes a performance's map: the others wait and take it over.
+    // One lock per performance: one request encodes the map, and the others wait and reuse it.
     turns: Cache<PerformanceId, Arc<tokio::sync::Mutex<()>>>,
 }
 
-/// A seat map at one moment.
+/// An encoded snapshot of a seat map.
 pub(super) struct Encoded {
     pub(super) written: Written,
     seq: u64,
@@ -56,7 +57,7 @@ impl Default for SeatMaps {
 }
 
 impl SeatMaps {
-    /// A performance's map; none if nothing is sold for it.
+    /// Returns a performance's encoded map, or `None` if the ledger does not have the performance.
     pub(super) async fn get(
         &self,
         selling: &Selling,
@@ -70,7 +71,7 @@ impl SeatMaps {
         if let Some(known) = self.current(selling, id)? {
             return Ok(Some(known));
         }
-        // The catalog is looked at first: the seats are not older than the version that they are tagged with.
+        // Read the catalog version first, so that the seats are never older than the version in their tag.
         let Some(version) = version(selling, id) else { return Ok(None) };
         let reading = selling.clone();
         let templates = self.templates.clone();
@@ -95,7 +96,7 @@ impl SeatMaps {
         Ok(Some(encoded))
     }
 
-    /// The map that is there, if it is current enough.
+    /// Returns the cached map if it is recent enough.
     fn current(&self, selling: &Selling, id: PerformanceId) -> Result<Option<Arc<Encoded>>, Problem> {
         let Some(known) = self.latest.get(&id) else { return Ok(None) };
         if version(selling, id) != Some(known.version) {

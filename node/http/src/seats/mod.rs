@@ -1,4 +1,4 @@
-//! Seats: a performance's map, its changes, and what is free of an event.
+//! Seat routes: a performance's seat map, its live changes, and availability by event.
 
 mod json;
 mod maps;
@@ -30,20 +30,20 @@ pub(crate) fn router(app: &App) -> Routes {
         .api(&routes::MOVIE_SEATS, routes!(of_movie))
 }
 
-/// A performance's seats, for the documentation: the answer itself is written byte by byte.
+/// A performance's seats with their status and prices.
 #[derive(ToSchema)]
 #[schema(as = Seats)]
 #[allow(dead_code, reason = "describes what is written elsewhere")]
 struct SeatsBody {
     /// The performance.
     performance_id: String,
-    /// Grows with every change; the stream's events go on from here.
+    /// Sequence number that increases with every change. Stream events continue from it.
     seq: u64,
-    /// The map that the seats stand on. Lengths are hundredths of the distance between two seats.
+    /// Dimensions and stage. Lengths are in hundredths of the distance between two seats.
     seat_map: MapBody,
     /// The sections.
     sections: Vec<SectionBody>,
-    /// In the order of their seats.
+    /// The rows, in the same order as `seats`.
     rows: Vec<RowBody>,
     /// The price categories.
     categories: Vec<CategoryBody>,
@@ -51,12 +51,12 @@ struct SeatsBody {
     seats: Vec<SeatBody>,
     /// The general-admission areas.
     areas: Vec<AreaBody>,
-    /// What is sold, and for how much. A pair that is not listed is not sold.
+    /// Prices by category and concession. A combination that is not listed is not sold.
     prices: Vec<PriceBody>,
-    /// The concessions; the first is the usual one.
+    /// The concessions; the first is the default.
     #[schema(example = json!(["adult", "child"]))]
     concessions: Vec<String>,
-    /// Of all prices.
+    /// Currency of all prices.
     #[schema(example = "USD")]
     currency: String,
 }
@@ -68,7 +68,7 @@ struct MapBody {
     width: u32,
     height: u32,
     stage: Option<StageBody>,
-    /// The best available seats are those nearest to it. Left out where the ranks of rows decide.
+    /// The best available seats are those nearest to this point. Omitted if row ranks decide.
     focal_point: Option<[u32; 2]>,
     version: u32,
 }
@@ -89,22 +89,22 @@ struct StageBody {
 struct SectionBody {
     name: String,
     key: String,
-    /// The tint of the ground of its seats. Left out if it has none.
+    /// Background color of the section. Omitted if it has none.
     #[schema(example = "#3b6fd4")]
     color: Option<String>,
 }
 
-/// A row: where it begins, and how good it is. Rows that have one label in two blocks are two rows here.
+/// A row with its first seat and its rank. A row label that spans two blocks appears as two rows.
 #[derive(ToSchema)]
 #[schema(as = SeatsRow)]
 #[allow(dead_code, reason = "describes what is written elsewhere")]
 struct RowBody {
-    /// The number after the dash of its first seat's id.
+    /// Index of the row's first seat: the number after the dash in the seat's id.
     first: u32,
-    /// The best available seats are sought in rows of a lower rank first; of equal ones, in this order. Where the map has a
-    /// `focal_point`, ranks only break ties.
+    /// Best-available selection prefers lower ranks, then the order of this list.
+    /// If the map has a `focal_point`, ranks only break ties.
     rank: u32,
-    /// If its seats stand at a table, the table's number: `1` of the row `Table 1`. Left out otherwise.
+    /// The table number, such as `1` for the row `Table 1`. Omitted if the row is not a table.
     table: Option<String>,
 }
 
@@ -122,7 +122,7 @@ struct CategoryBody {
 #[schema(as = SeatsSeat)]
 #[allow(dead_code, reason = "describes what is written elsewhere")]
 struct SeatBody {
-    /// An id of this hall and map: others name nothing.
+    /// Seat id, valid only for this hall and seat map.
     #[schema(example = "k7m2-118")]
     id: String,
     /// The section's name.
@@ -133,13 +133,13 @@ struct SeatBody {
     y: u32,
     /// The category's key.
     price_category: String,
-    /// A wheelchair place.
+    /// Whether this is a wheelchair space.
     accessible: bool,
-    /// Beside a wheelchair place.
+    /// Whether this is a companion seat next to a wheelchair space.
     companion: bool,
-    /// Whether not all is seen from it. Left out where all is.
+    /// True if the view is restricted; omitted otherwise.
     restricted_view: Option<bool>,
-    /// Whether an aisle or a gap parts it from the seat before it. Left out where none does.
+    /// True if an aisle or gap separates the seat from the previous one; omitted otherwise.
     apart: Option<bool>,
     /// `free`, `held`, `booked` or `killed`.
     #[schema(example = "free")]
@@ -169,37 +169,38 @@ struct PriceBody {
     /// The category's key.
     category: String,
     concession: String,
-    /// Minor units.
+    /// Price in minor units.
     amount: i64,
 }
 
-/// What is free of a performance.
+/// The availability of a performance.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PerformanceSeats)]
 struct SummaryBody {
     /// The performance.
     #[schema(value_type = String)]
     performance_id: PerformanceId,
-    /// When it starts.
+    /// Start time.
     starts_at: String,
-    /// When it starts by the venue's clocks.
+    /// Start time in the venue's time zone.
     local_starts_at: String,
     /// The venue.
     venue: VenueReference,
     /// The hall.
     hall: HallReference,
-    /// How many places are free.
+    /// Number of available tickets.
     free: u32,
-    /// How many there are.
+    /// Total capacity.
     capacity: u32,
     /// The lowest price.
     from_price: Option<MoneyBody>,
 }
 
-/// See a performance's seats
+/// Get a performance's seats
 ///
-/// Every seat with its place, price category and status, and every area with its free places. `seq` says how current the
-/// answer is: of a hall with 5,000 seats and more, it may be half a second old. The stream goes on from there.
+/// Returns every seat with its position, price category and status, and every general-admission area with its
+/// availability. `seq` identifies the state, and the event stream continues from it. For halls with 5,000 or
+/// more seats, the response may be up to half a second old.
 #[utoipa::path(
     operation_id = "read_performance_seats",
     get, path = routes::PERFORMANCE_SEATS.path, tag = "selling",
@@ -221,9 +222,9 @@ async fn read(
         .map(|answer| own.guard(answer))
 }
 
-/// See what is free of an event
+/// Get an event's availability
 ///
-/// Its coming performances by their start.
+/// Lists the event's upcoming performances by start time.
 #[utoipa::path(
     get, path = routes::EVENT_SEATS.path, tag = "selling",
     params(
@@ -241,9 +242,9 @@ async fn of_event(
     summary(&app, id, &page, None)
 }
 
-/// See what is free of a movie
+/// Get a movie's availability
 ///
-/// Its coming performances by their start.
+/// Lists the movie's upcoming performances by start time.
 #[utoipa::path(
     get, path = routes::MOVIE_SEATS.path, tag = "selling",
     params(

@@ -1,4 +1,4 @@
-//! Live seats: server-sent events.
+//! Live seat updates as server-sent events.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -24,7 +24,7 @@ use crate::shares::Share;
 use crate::{App, kinds, routes};
 
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
-/// How soon a browser comes back after its stream ended.
+/// Sets the browser's reconnection delay.
 const RETRY: &[u8] = b"retry: 1000\n\n";
 const LAST_EVENT_ID: &str = "last-event-id";
 
@@ -33,13 +33,14 @@ pub(crate) struct StreamQuery {
     after: Option<u64>,
 }
 
-/// Watch a performance's seats
+/// Stream a performance's seat changes
 ///
-/// Server-sent events; the id of each is its `seq`. First comes `snapshot` with `{"seq", "seats": "ffhb…", "areas":
-/// [free, …]}`, one letter for each seat (the number in its id after the dash): `f`ree, `h`eld, `b`ooked, `k`illed. Then
-/// `seats` with `{"seq", "seats": [[number, letter], …], "areas": [[number, free], …]}`. A client that comes back with
-/// `Last-Event-ID` goes on where it was, if what happened since is still known. After `reset` the stream ends: load the
-/// map again and come back.
+/// Returns server-sent events whose ids are their `seq`. The first event is `snapshot`, with
+/// `{"seq", "seats": "ffhb…", "areas": [free, …]}`. `seats` has one character per seat, indexed by the number
+/// after the dash in the seat's id: `f`ree, `h`eld, `b`ooked or `k`illed. Changes follow as `seats` events,
+/// with `{"seq", "seats": [[number, status], …], "areas": [[number, free], …]}`. A client that reconnects
+/// with `Last-Event-ID` resumes from there if the missed changes are still buffered. After a `reset` event
+/// the stream ends; reload the map and reconnect.
 #[utoipa::path(
     get, path = routes::PERFORMANCE_SEATS_STREAM.path, tag = "selling",
     params(
@@ -73,14 +74,15 @@ pub(crate) async fn stream(
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static("text/event-stream")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
-        // Proxies that collect answers before they pass them on are asked not to.
+        // Ask reverse proxies not to buffer the stream.
         (header::HeaderName::from_static("x-accel-buffering"), HeaderValue::from_static("no")),
     ];
     Ok((headers, Body::from_stream(events)).into_response())
 }
 
-/// Begins to watch: after what the client has, or with all seats. They come from this node's replica of the venue's group;
-/// without one, from its home, which tells this node once for all who watch here.
+/// Subscribes to seat changes, resuming from `after` or starting with a snapshot. Changes come from the local
+/// replica of the venue's group. Without one they come from its leader, over one subscription shared by all
+/// clients of this node.
 async fn begin(
     app: &App,
     id: PerformanceId,
@@ -99,11 +101,11 @@ async fn begin(
     }
     let is_ours =
         app.replica.context().group(Partition::Venue(id.partition()), app.replica.id()) == app.replica.id();
-    // The catalog may have heard of a performance before this replica's ledger has come so far: its home knows it.
+    // The catalog may learn of a performance before the local ledger has it. In that case, use the leader.
     let is_here = is_ours && selling.sold(id)?.is_some();
     let watch = if is_here { selling.watch_seats(id, max) } else { mirror.watch_seats(id, max) };
     let mut watch = watch.ok_or_else(busy)?;
-    // Read after the watch began, so that nothing falls between.
+    // Read after subscribing, so that no change is missed.
     let current = if is_here { selling.sold(id)?.map(|sold| sold.seq) } else { mirror.current(id).await? };
     let current = current.ok_or_else(unknown)?;
     if after.is_some_and(|after| watch.resume(after, current)) {

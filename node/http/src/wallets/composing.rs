@@ -1,4 +1,5 @@
-//! A pass in words. It names no person or price: whoever gave a ticket away still gets its void pass.
+//! Builds the text of a wallet pass. It contains no name or price, because the sender of a transferred ticket
+//! still receives the voided pass.
 
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;
@@ -45,7 +46,8 @@ impl Composer for App {
         let [section, row, seat] = place.unwrap_or_default();
         let mut notes = vec![
             field("printed-kind", &line(texts, &hall, &performance.sale, &ticket.place).kind),
-            // A till hands out a whole booking by its number: who was given one ticket is not told that.
+            // The booking number lets someone collect the whole booking at a till, so omit it from
+            // transferred tickets.
             match ticket.gift {
                 Some(_) => field("ticket-number", &id.ticket.to_string()),
                 None => field("booking-number", &BookingNumber::from(order.id).to_string()),

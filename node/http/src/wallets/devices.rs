@@ -1,6 +1,8 @@
-//! The web service that Apple's devices ask. Paths, bodies and statuses are Apple's, so the OpenAPI document leaves them out.
+//! The Apple Wallet web service that devices call. Apple defines its paths, bodies and statuses, so it is not
+//! in the OpenAPI document.
 //!
-//! The node that pushes also answers: a phone that it woke never meets an older copy of the catalog.
+//! The node that sends a push also handles these requests, so a notified phone never reads an older copy of
+//! the catalog.
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -18,9 +20,9 @@ use crate::extract::{Json, Query};
 use crate::routing::Routes;
 use crate::{App, Problem, kinds, routes};
 
-/// What passes name as their service; devices add `/v1/…`.
+/// The web service path written into passes. Devices append `/v1/…`.
 pub(super) const ROOT: &str = "/v1/apple-wallet";
-/// Of a device's identifier and of its push token.
+/// Maximum length of a device identifier or a push token.
 const NAME_BYTES_MAX: usize = 200;
 const COMPLAINTS_MAX: usize = 5;
 const COMPLAINT_CHARS_MAX: usize = 500;
@@ -34,7 +36,7 @@ pub(super) fn router(app: &App) -> Routes {
         .on(&routes::APPLE_LOG, log)
 }
 
-/// Device, pass type and pass.
+/// Path parameters: device identifier, pass type and pass id.
 type RegistrationPath = Path<(String, String, String)>;
 
 #[derive(Deserialize)]
@@ -50,7 +52,7 @@ async fn register(
     Json(PushAddress { push_token }): Json<PushAddress>,
 ) -> Result<StatusCode, Problem> {
     let key = key(&app, path, &headers).await?;
-    // It becomes part of a path at the push service.
+    // Validate strictly, because the token becomes part of a URL path at the push service.
     if !is_name(&push_token, u8::is_ascii_hexdigit) {
         return Err(Problem::invalid(
             "/pushToken",
@@ -80,7 +82,8 @@ struct Since {
     passes_updated_since: String,
 }
 
-/// The device's identifier is its only proof here; the ids of passes give no right to them.
+/// Lists a device's changed passes. The device identifier is the only credential, which is safe because a
+/// pass id grants no access.
 async fn changes(
     State(app): State<App>,
     Path((device, pass_type)): Path<(String, String)>,
@@ -89,7 +92,7 @@ async fn changes(
     check_type(&app, &pass_type)?;
     let passes = app.replica.snapshot()?.wallets().on_device(&device).map_err(Failure::from)?;
     let latest = passes.iter().map(|(_pass, revision)| *revision).max().unwrap_or(0);
-    // A tag from beyond the latest revision, as after a backup was restored, says nothing.
+    // Ignore a tag newer than the latest revision, which can occur after a backup is restored.
     let seen = since.passes_updated_since.parse().ok().filter(|seen| *seen <= latest).unwrap_or(0_u64);
     let changed: Vec<_> =
         passes.into_iter().filter_map(|(pass, revision)| (revision > seen).then_some(pass)).collect();
@@ -113,7 +116,7 @@ struct Complaints {
     logs: Vec<String>,
 }
 
-/// Anybody can write here, so it is logged only for who looks for a mistake.
+/// Logs errors reported by devices. The route is unauthenticated, so it logs only at debug level.
 async fn log(State(app): State<App>, Json(complaints): Json<Complaints>) -> Result<StatusCode, Problem> {
     app.wallets.apple.as_ref().ok_or_else(not_offered)?;
     for complaint in complaints.logs.iter().take(COMPLAINTS_MAX) {
@@ -135,7 +138,7 @@ async fn key(
     Ok(RegistrationKey { performance: order.performance, pass, device: Device::Apple(device) })
 }
 
-/// A pass and its order, for who has the pass's token.
+/// Verifies the pass's authentication token, and returns the pass id and its order.
 async fn proved(
     app: &App,
     pass_type: &str,

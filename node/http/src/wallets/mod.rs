@@ -1,4 +1,5 @@
-//! Tickets for the wallets of phones. `composing` puts a pass into words; `devices` answers Apple's phones.
+//! Tickets for Apple Wallet and Google Wallet. `composing` builds a pass's text; `devices` serves Apple
+//! devices.
 
 mod composing;
 mod devices;
@@ -27,16 +28,16 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(devices::router(app))
 }
 
-/// Apple Wallet, if it is set up and its certificate has not ended.
+/// Returns the Apple Wallet provider if it is configured and its certificate has not expired.
 #[must_use]
 pub fn apple(app: &App) -> Option<&Apple> {
     app.wallets.apple.as_ref().filter(|apple| timestamp(app.now_ms()) < apple.expires_at())
 }
 
-/// A ticket as `.pkpass`.
+/// Returns a ticket as a `.pkpass` download.
 ///
 /// # Errors
-/// `wallet-not-offered`; `unknown-ticket` unless who asks may come with it.
+/// `wallet-not-offered`; `unknown-ticket` unless the caller holds the ticket.
 pub async fn pkpass(
     app: &App,
     ticket: TicketId,
@@ -48,10 +49,10 @@ pub async fn pkpass(
     packed(app, apple, &id, &pass)
 }
 
-/// Brings a ticket to Google, and gives the address at which it is saved to a wallet.
+/// Uploads a ticket to Google Wallet and returns the URL that saves it to a wallet.
 ///
 /// # Errors
-/// As [`pkpass`], and `wallet-failed`.
+/// The errors of [`pkpass`], and `wallet-failed`.
 pub async fn google_link(
     app: &App,
     ticket: TicketId,
@@ -67,16 +68,17 @@ pub async fn google_link(
     };
     google.write_class(&pass.occasion, now).await.map_err(failed)?;
     let written = google.write_object(&pass, now).await;
-    // After the writes, and also if the answer was lost: should they have overtaken an update, that is owed again.
+    // Register after the writes, even if their response was lost. They may have overwritten a newer update,
+    // and registering schedules that update again.
     let key = RegistrationKey { performance, pass: id, device: Device::Google };
     ask(app, Command::Register { key, push_token: String::new() }).await?;
     written.and_then(|()| google.link(&pass, now)).map_err(failed)
 }
 
-/// A ticket for Apple Wallet
+/// Download a ticket for Apple Wallet
 ///
-/// A signed pass in the language of `Accept-Language`, for who may come with the ticket. It follows its date, and is void once
-/// the ticket is cancelled or offered to somebody else.
+/// For the ticket's holder. Returns a signed pass in the language of `Accept-Language`. The pass updates when
+/// the performance changes, and becomes void when the ticket is cancelled or a transfer starts.
 #[utoipa::path(
     get, path = routes::TICKET_APPLE.path, tag = "selling",
     params(
@@ -95,17 +97,17 @@ async fn apple_pass(
     pkpass(&app, id, &tokens::asker(&caller, &headers), Language::of_visit(&headers, None)).await
 }
 
-/// Where a pass is saved to a wallet.
+/// A link that saves a pass to Google Wallet.
 #[derive(Serialize, ToSchema)]
 struct WalletLink {
-    /// An address at Google. Whoever opens it first has the pass.
+    /// A Google URL. The first person to open it gets the pass.
     url: String,
 }
 
-/// A ticket for Google Wallet
+/// Add a ticket to Google Wallet
 ///
-/// Brings the ticket to Google in the language of `Accept-Language`, for who may come with it. Asking again gives a link to the
-/// same pass.
+/// For the ticket's holder. Uploads the ticket to Google in the language of `Accept-Language`. Repeating the
+/// request returns a link to the same pass.
 #[utoipa::path(
     post, path = routes::TICKET_GOOGLE.path, tag = "selling",
     params(
@@ -126,8 +128,8 @@ async fn google_pass(
     Ok(axum::Json(WalletLink { url }))
 }
 
-/// The pass of a ticket's present serial, for who may see its code. Its venue's home may be a box office, which has no keys of
-/// wallets: it is only asked for the order.
+/// Builds the pass for the ticket's current serial, if the caller may see its code. The venue's leader may be
+/// a box office without wallet keys, so only the order is fetched from it.
 async fn issued(
     app: &App,
     ticket: TicketId,
@@ -150,7 +152,8 @@ async fn issued(
 fn packed(app: &App, apple: &Apple, id: &PassId, pass: &Pass) -> Result<Response, Problem> {
     let now = timestamp(app.now_ms());
     let bytes = apple.pkpass(pass, devices::ROOT, &token(&app.request_secret, id), now);
-    // Wallet wants this header. `If-Modified-Since` is not heeded: a pass can change twice within a second.
+    // Apple Wallet requires this header. `If-Modified-Since` is ignored, because a pass can change twice in
+    // one second.
     let modified = now.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
     let headers = [
         (header::CONTENT_TYPE, "application/vnd.apple.pkpass"),
