@@ -1,4 +1,4 @@
-//! `/account`: what is known of who is signed in, to change and to remove.
+//! `/account`: view, edit and delete the signed-in account.
 
 use std::time::Duration;
 
@@ -21,40 +21,40 @@ use super::visit::{Frame, Here, Posted, Visit, age_words, go_to};
 struct AccountPage {
     frame: Frame,
     problem: Option<ProblemView>,
-    /// The key of what was done just before.
+    /// Message key of the confirmation for the preceding action.
     saved: Option<&'static str>,
     version: u64,
     email: String,
-    /// None where nobody is written to.
+    /// `None` if e-mail delivery is not configured.
     proof: Option<Proof>,
     name: String,
     zip: String,
     stays: Vec<Stay>,
 }
 
-/// How the account stands with its address.
+/// Verification state of the account's e-mail address.
 struct Proof {
     is_proved: bool,
-    /// The address that it gets once that is proved.
+    /// The new e-mail address that is awaiting verification.
     next: Option<String>,
 }
 
-/// A session.
+/// An active session.
 struct Stay {
     id: String,
-    /// `Firefox, Linux`
+    /// For example `Firefox, Linux`.
     device: String,
-    /// How long ago it was used, unless it is the one that asks.
+    /// Time since last use. `None` for the current session.
     last_used: Option<String>,
 }
 
-/// Whether something was saved just before.
+/// Query flag that is set by the redirect after a save.
 #[derive(Debug, Deserialize)]
 pub(super) struct Saved {
     saved: Option<String>,
 }
 
-/// Shows the account.
+/// Shows the account page.
 pub(super) async fn account(visit: Visit, Query(Saved { saved }): Query<Saved>) -> Result<Response, Problem> {
     let (signed, account) = own(&visit)?;
     let saved = saved.map(|what| match what.as_str() {
@@ -95,7 +95,7 @@ fn page(
     })
 }
 
-/// As people write it.
+/// Formats an e-mail address in its human-readable form.
 fn readable(email: &EmailAddress) -> String {
     email.readable().as_ref().unwrap_or(email).to_string()
 }
@@ -110,13 +110,13 @@ fn stay(visit: &Visit, by: &Claims, session: &Session) -> Stay {
     }
 }
 
-/// Everything that is kept about who is signed in, as a file.
+/// Downloads all data stored about the signed-in account.
 pub(super) async fn export(visit: Visit) -> Result<Response, Problem> {
     let signed = *visit.caller.caller().account()?;
     marquee_http::export::answer(&visit.app, &signed).await
 }
 
-/// The form with what is known.
+/// Form with the profile details.
 #[derive(Deserialize)]
 pub(super) struct FactsForm {
     version: u64,
@@ -125,7 +125,7 @@ pub(super) struct FactsForm {
     zip: String,
 }
 
-/// Saves what is known.
+/// Saves the profile details.
 pub(super) async fn save(visit: Visit, posted: Posted<FactsForm>) -> Result<Response, Problem> {
     let (signed, account) = own(&visit)?;
     let form = posted.form;
@@ -142,7 +142,7 @@ pub(super) async fn save(visit: Visit, posted: Posted<FactsForm>) -> Result<Resp
     finish(&visit, &signed, account, saved)
 }
 
-/// The form with another password.
+/// Form that changes the password.
 #[derive(Deserialize)]
 pub(super) struct PasswordForm {
     version: u64,
@@ -186,14 +186,14 @@ pub(super) fn finish(
     }
 }
 
-/// The form that ends one session, or all others.
+/// Form that ends one session or all other sessions.
 #[derive(Deserialize)]
 pub(super) struct EndForm {
-    /// Empty for all others.
+    /// Session id, or empty for all other sessions.
     session: String,
 }
 
-/// Ends sessions.
+/// Ends one session or all other sessions.
 pub(super) async fn end_sessions(visit: Visit, posted: Posted<EndForm>) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
     if posted.form.session.is_empty() {
@@ -206,7 +206,7 @@ pub(super) async fn end_sessions(visit: Visit, posted: Posted<EndForm>) -> Resul
     Ok(go_to("/account?saved=yes#sessions"))
 }
 
-/// The form that deletes the account.
+/// Form that deletes the account.
 #[derive(Deserialize)]
 pub(super) struct DeletionForm {
     #[serde(deserialize_with = "typed")]

@@ -1,4 +1,4 @@
-//! Letters about an account itself: its address, and who signs in.
+//! Account security e-mails: e-mail address verification and changes, and sign-in alerts.
 
 use jiff::tz::TimeZone;
 use marquee_http::told::device_words;
@@ -10,7 +10,7 @@ use marquee_texts::Texts;
 use super::letters::{Fact, Letters, Words};
 
 impl Letters {
-    /// What an account is written about itself; none if it is about something else, or its link is of no use any more.
+    /// Composes an account e-mail. Returns `None` for other kinds of message, or if the link has expired.
     pub(super) fn about_account(&self, texts: Texts, message: &Message) -> Option<Words> {
         let (account, right, path, [title, words, does, foot]) = match &message.draft.about {
             About::Address { account } => (
@@ -52,7 +52,7 @@ impl Letters {
         })
     }
 
-    /// When and with what somebody signed in, and how that is ended.
+    /// Composes a sign-in alert with the time, the device, and links to end the session.
     fn signed_in(&self, texts: Texts, agent: &UserAgent, at_ms: u64) -> Words {
         let when = texts.when(at_ms, &TimeZone::UTC, 0).text;
         let page = |path: &str| Some(format!("{}/{path}", self.0.public_url));

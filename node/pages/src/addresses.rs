@@ -1,6 +1,6 @@
-//! `/account/address/…` and `/keep-address`: where links lead that were sent to an account's address.
+//! `/account/address/…` and `/keep-address`: change, verify and restore an account's e-mail address.
 //!
-//! Looking at these pages changes nothing, since programs look at links as well.
+//! A `GET` on these pages changes nothing, because mail scanners also follow links.
 
 use askama::Template;
 use axum::http::HeaderMap;
@@ -33,7 +33,7 @@ struct KeepPage {
     frame: Frame,
     problem: Option<ProblemView>,
     token: String,
-    /// Whether the link is of no use any more.
+    /// Whether the link is expired or invalid.
     is_over: bool,
 }
 
@@ -41,7 +41,7 @@ fn link(visit: &Visit, token: &str, right: Right) -> Option<AccountLink> {
     AccountLink::read_address(token, right, &visit.app.request_secret, visit.app.now_ms())
 }
 
-/// The form with another address.
+/// Form that changes the e-mail address.
 #[derive(Deserialize)]
 pub(super) struct AddressForm {
     version: u64,
@@ -51,7 +51,7 @@ pub(super) struct AddressForm {
     current_password: Password,
 }
 
-/// Gives the account another address: at once where nobody is written to, else once it is proved.
+/// Changes the e-mail address: after verification, or immediately if e-mail delivery is not configured.
 pub(super) async fn change(
     visit: Visit,
     Client(address): Client,
@@ -73,7 +73,7 @@ pub(super) async fn change(
     finish(&visit, &signed, account, changed.await)
 }
 
-/// Sends the link once more by which the address is proved.
+/// Resends the verification link.
 pub(super) async fn write_again(visit: Visit, _posted: Posted<NoFields>) -> Result<Response, Problem> {
     sends(&visit)?;
     let (_signed, account) = own(&visit)?;
@@ -81,7 +81,7 @@ pub(super) async fn write_again(visit: Visit, _posted: Posted<NoFields>) -> Resu
     Ok(go_to("/account?saved=sent"))
 }
 
-/// Asks whether the address is to be proved.
+/// Shows the confirmation form for a verification link.
 pub(super) async fn ask(visit: Visit, Query(Token { token }): Query<Token>) -> Result<Response, Problem> {
     sends(&visit)?;
     let over = link(&visit, &token, Right::ProveAddress).is_none().then(|| Problem::new(kinds::LINK_OVER));
@@ -89,7 +89,7 @@ pub(super) async fn ask(visit: Visit, Query(Token { token }): Query<Token>) -> R
     visit.show(&ProofPage { frame: visit.frame(Here::Account), problem, token })
 }
 
-/// Proves the address.
+/// Verifies the e-mail address.
 pub(super) async fn prove(visit: Visit, posted: Posted<Token>) -> Result<Response, Problem> {
     sends(&visit)?;
     let (by, token) = (*visit.caller.caller().account()?, posted.form.token);
@@ -104,7 +104,7 @@ pub(super) async fn prove(visit: Visit, posted: Posted<Token>) -> Result<Respons
     }
 }
 
-/// Shows the form to keep an address.
+/// Shows the form that undoes a change of e-mail address.
 pub(super) async fn still_there(
     visit: Visit,
     Query(Token { token }): Query<Token>,
@@ -115,7 +115,7 @@ pub(super) async fn still_there(
     visit.show(&KeepPage { frame: visit.frame(Here::SignIn), problem, token, is_over: over.is_some() })
 }
 
-/// Keeps the address, with another password, and signs in.
+/// Restores the previous e-mail address, sets a new password and signs in.
 pub(super) async fn keep(
     visit: Visit,
     Client(address): Client,

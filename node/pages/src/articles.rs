@@ -1,42 +1,43 @@
-//! The articles of the help centre, and how one is found by what somebody writes.
+//! Help center articles and their search.
 //!
-//! They are texts of the binary, in every language that the pages have: each node serves them, also when it is cut off.
+//! The articles are compiled into the binary in every supported language, so a node serves them even when it
+//! is disconnected.
 
 use marquee_search::fold::fold;
 use marquee_texts::{Cut, Texts};
 
-/// An article.
+/// A help article.
 pub(super) struct Article {
-    /// Its name in addresses.
+    /// URL slug.
     pub(super) name: &'static str,
-    /// The key of its title.
+    /// Message key of the title.
     title: &'static str,
-    /// What it says.
+    /// The paragraphs.
     parts: &'static [Part],
-    /// The key of words in which people ask for it, and which it does not say.
+    /// Message key of extra search keywords that do not appear in the text.
     also: &'static str,
-    /// What it shows of the visitor's own bookings.
+    /// How the article uses the visitor's bookings.
     pub(super) own: Own,
 }
 
-/// A paragraph: the key of its text, and where its marked part leads.
+/// A paragraph: its message key, and the link target of its marked span.
 struct Part {
     key: &'static str,
     link: Option<&'static str>,
-    /// Whether it is true only where people are written to.
+    /// Whether the paragraph applies only when e-mail delivery is configured.
     is_mailed: bool,
 }
 
-/// What an article has to do with the visitor's own bookings.
+/// How an article uses the visitor's bookings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Own {
-    /// Nothing.
+    /// Does not show them.
     Nothing,
-    /// It shows them.
+    /// Lists them.
     Bookings,
-    /// It sends their tickets again.
+    /// Offers to resend their tickets.
     Letters,
-    /// It leads to where they are given back.
+    /// Links to their cancellation pages.
     Cancelling,
 }
 
@@ -52,7 +53,7 @@ const fn mailed(key: &'static str, href: &'static str) -> Part {
     Part { key, link: Some(href), is_mailed: true }
 }
 
-/// All of them; first what people ask most.
+/// All articles, with the most common questions first.
 pub(super) static ARTICLES: [Article; 9] = [
     Article {
         name: "no-ticket",
@@ -131,15 +132,15 @@ pub(super) static ARTICLES: [Article; 9] = [
     },
 ];
 
-/// A paragraph in somebody's language.
+/// A translated paragraph.
 pub(super) struct Paragraph {
     pub(super) words: Cut,
-    /// Where what is marked leads.
+    /// Link target of the marked span.
     pub(super) link: Option<&'static str>,
 }
 
 impl Article {
-    /// The one with this name.
+    /// Looks up an article by its slug.
     pub(super) fn named(name: &str) -> Option<&'static Self> {
         ARTICLES.iter().find(|article| article.name == name)
     }
@@ -148,13 +149,13 @@ impl Article {
         texts.t(self.title).into_owned()
     }
 
-    /// What it says, where people are written to or not.
+    /// Returns the paragraphs, omitting those about e-mail unless `sends_mail` is set.
     pub(super) fn paragraphs(&self, texts: Texts, sends_mail: bool) -> Vec<Paragraph> {
         let parts = self.parts.iter().filter(|part| sends_mail || !part.is_mailed);
         parts.map(|part| Paragraph { words: texts.cut(part.key), link: part.link }).collect()
     }
 
-    /// Its text without marks: what somebody who answers can begin with.
+    /// Returns the article as plain text, which support agents use as a reply template.
     pub(super) fn text(&self, texts: Texts, sends_mail: bool) -> String {
         let paragraphs = self.paragraphs(texts, sends_mail).into_iter();
         let texts = paragraphs.map(|Paragraph { words, .. }| words.before + &words.marked + &words.after);
@@ -162,9 +163,10 @@ impl Article {
     }
 }
 
-/// The articles that what somebody wrote is about, the best first.
+/// Returns the articles that match a query, best first.
 ///
-/// A word counts the more the fewer articles have it, and most in a title: so no language needs a list of words that say nothing.
+/// Words are weighted by inverse document frequency and count double in a title, so no language needs a
+/// stop-word list.
 pub(super) fn find(texts: Texts, asked: &str) -> Vec<&'static Article> {
     let folded: Vec<(String, String)> = ARTICLES
         .iter()
@@ -173,7 +175,7 @@ pub(super) fn find(texts: Texts, asked: &str) -> Vec<&'static Article> {
             (fold(&article.title(texts)), fold(&whole))
         })
         .collect();
-    // Short words begin too many others.
+    // Short words must match exactly, because they are prefixes of too many others.
     let fits = |known: &str, word: &str| if word.len() > 4 { known.starts_with(word) } else { known == word };
     let has = |text: &str, word: &str| text.split(' ').any(|known| fits(known, word));
     let mut scores = [0.0; ARTICLES.len()];

@@ -1,8 +1,8 @@
-//! Scripts and pictures: embedded, and served under an address that changes with their content.
+//! Scripts and images, embedded in the binary and served from content-hashed URLs.
 //!
-//! All of them share one hash, so that modules find each other by relative addresses. The texts of scripts are made of the
-//! node's texts, a module a language. Each is compressed once, as well as it can be, and sent without its comments: those
-//! are for who reads the folder. Style sheets stand in the pages themselves ([`super::sheets`]).
+//! All assets share one hash, so modules can import each other by relative URL. Translations for scripts are
+//! generated from the node's messages, one module per language. Each asset is stripped of comments and
+//! compressed once, at the highest level. Style sheets are inlined in the pages ([`super::sheets`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Cursor, Write};
@@ -35,12 +35,12 @@ struct Assets {
 struct Asset {
     bytes: Bytes,
     content_type: &'static str,
-    /// The same compressed, made when it is asked for first.
+    /// Compressed forms, computed on first request.
     brotli: OnceLock<Bytes>,
     gzip: OnceLock<Bytes>,
 }
 
-/// How an asset is sent.
+/// HTTP content encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Coding {
     Brotli,
@@ -50,13 +50,13 @@ enum Coding {
 
 static ASSETS: LazyLock<Assets> = LazyLock::new(Assets::load);
 
-/// What the address of every asset begins with, without a slash at its end.
+/// Returns the URL prefix of all assets, without a trailing slash.
 pub(super) fn base() -> &'static str {
     &ASSETS.base
 }
 
-/// A module and all that it imports, so that a page can name them at once instead of one wave after the other. What is
-/// imported later, by `import()`, is not among them.
+/// Returns a module and its transitive static imports, so that a page can preload them all in one round trip.
+/// Dynamic `import()` calls are not followed.
 pub(super) fn modules(entry: &str) -> Vec<&'static str> {
     closure(&ASSETS.by_name, entry)
 }
@@ -77,13 +77,13 @@ fn known<'a>(by_name: &'a BTreeMap<String, Asset>, name: &str) -> Option<&'a str
     by_name.get_key_value(name).map(|(name, _asset)| name.as_str())
 }
 
-/// The names of what a module imports at once.
+/// Returns the asset names of a module's static imports.
 fn imports<'a>(name: &'a str, asset: &'a Asset) -> impl Iterator<Item = String> + 'a {
     let lines = asset.text().lines().filter(|line| line.starts_with("import "));
     lines.filter_map(|line| line.split('"').nth(1)).map(|from| resolved(name, from))
 }
 
-/// The name of what a module names by a path relative to its folder.
+/// Resolves the relative import path `from` against the folder of the module `name`.
 fn resolved(name: &str, from: &str) -> String {
     let folder = name.rsplit_once('/').map_or("", |(folder, _name)| folder);
     match from.strip_prefix("../") {
@@ -93,14 +93,14 @@ fn resolved(name: &str, from: &str) -> String {
     }
 }
 
-/// The folders of scripts whose pages have texts of their own: the editor of halls, the seat map, and the scanner.
+/// Script folders that get their own translation modules: the hall editor, the seat map and the scanner.
 const EDITOR: &str = "editor/";
 const SEAT_MAP: &str = "seat-map/";
 const DOOR: &str = "door/";
-/// The same of the till and the organizer's page of a box office, which share scripts.
+/// Folders of the till and the organizer's box office page, which share scripts and one translation module.
 const OFFICE: [&str; 2] = ["office/", "till/"];
 
-/// The texts of scripts: the names of modules, each with what it is.
+/// Generates the translation modules for scripts, as pairs of asset name and source.
 fn texts(by_name: &BTreeMap<String, Asset>) -> Vec<(String, String)> {
     let read = |names: Vec<&str>| {
         let mut said = Said::default();
@@ -135,12 +135,12 @@ fn texts(by_name: &BTreeMap<String, Asset>) -> Vec<(String, String)> {
     Language::ALL.iter().flat_map(of).collect()
 }
 
-/// A file of the folder, as it is written; empty if there is none.
+/// Returns the unmodified content of an asset file, or an empty string if it does not exist.
 pub(super) fn source(name: &str) -> String {
     Files::get(name).map_or_else(String::new, |file| String::from_utf8_lossy(&file.data).into_owned())
 }
 
-/// The names of all files of the folder that end so, in order.
+/// Returns the sorted names of all asset files with the given suffix.
 pub(super) fn named(ending: &str) -> Vec<String> {
     let mut names: Vec<_> = Files::iter().filter(|name| name.ends_with(ending)).map(Into::into).collect();
     names.sort();
@@ -157,26 +157,28 @@ pub(super) async fn asset(
     let coding = Coding::of(&asked);
     let body = match asset.ready(coding) {
         Some(body) => body,
-        // The first who asks waits for the compression; nobody else on this thread does.
+        // Compress on a blocking thread, so that other requests on this thread are not delayed.
         None => tokio::task::spawn_blocking(move || asset.compressed(coding))
             .await
             .map_err(|error| Problem::internal(&error))?,
     };
     let mut response = has.answer(&ETag::of(&[&asset.bytes]), || asset.answer(coding, body));
     response.headers_mut().insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    // A page of another version of the node, kept open, asks by another hash: it gets what there is, for the moment.
+    // A page left open from another version requests another hash. Serve the current asset, but do not cache
+    // it.
     let kept = if hash == ASSETS.hash { "public, max-age=31536000, immutable" } else { "no-cache" };
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(kept));
     Ok(response)
 }
 
-/// Serves the service worker. It may ask every origin, since the nodes that it is told of change while it stays; it only
-/// asks those.
+/// Serves the failover service worker. Its policy allows every origin, because the list of nodes changes
+/// while the worker stays installed. It only contacts those nodes.
 pub(super) async fn switch_worker(has: IfNoneMatch) -> Result<Response, Problem> {
     worker("switch-worker.js", "default-src 'none'; connect-src https: http:", &has)
 }
 
-/// A service worker under its content security policy. Its address stays the same, so browsers ask for it again.
+/// Serves a service worker with its content security policy. The URL never changes, so browsers must
+/// revalidate it.
 pub(super) fn worker(name: &str, policy: &'static str, has: &IfNoneMatch) -> Result<Response, Problem> {
     let worker = ASSETS.by_name.get(name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let body = worker.bytes.clone();
@@ -204,12 +206,12 @@ impl Asset {
         Self { bytes, content_type: content_type(name), brotli: OnceLock::new(), gzip: OnceLock::new() }
     }
 
-    /// A script's text.
+    /// Returns the source text of a script.
     fn text(&self) -> &str {
         std::str::from_utf8(&self.bytes).unwrap_or_default()
     }
 
-    /// What is sent, if it was made already.
+    /// Returns the encoded body if it is already cached.
     fn ready(&self, coding: Coding) -> Option<Bytes> {
         match coding {
             Coding::Brotli => self.brotli.get().cloned(),
@@ -238,8 +240,8 @@ impl Asset {
     }
 }
 
-/// A script without indentation, and without those comments that have lines of their own. Nothing else is changed, so what a
-/// browser shows to who looks for a mistake reads like the file.
+/// Strips indentation and whole-line comments from a script. Nothing else changes, so the code in a browser's
+/// debugger still reads like the source file.
 fn without_comments(name: &str, bytes: Vec<u8>) -> Vec<u8> {
     if !name.ends_with(".js") {
         return bytes;
@@ -262,14 +264,14 @@ fn without_comments(name: &str, bytes: Vec<u8>) -> Vec<u8> {
 
 fn gzip(bytes: &[u8]) -> Bytes {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::best());
-    // Memory takes every byte.
+    // Writing to a `Vec` cannot fail.
     _ = encoder.write_all(bytes);
     encoder.finish().unwrap_or_default().into()
 }
 
 fn brotli(bytes: &[u8]) -> Bytes {
     let mut compressed = Vec::new();
-    // Memory gives and takes every byte.
+    // In-memory I/O cannot fail.
     _ = brotli::BrotliCompress(&mut Cursor::new(bytes), &mut compressed, &BrotliEncoderParams::default());
     compressed.into()
 }
@@ -329,7 +331,7 @@ mod tests {
         for name in ["editor/tool-draw.js", "editor/panel.js", "editor/storing.js"] {
             assert!(!named.contains(&name) && ASSETS.by_name.contains_key(name), "{name} in {named:?}");
         }
-        // What comes later brings its texts itself.
+        // Lazily loaded modules must load their own translations.
         let kills = modules("editor/kills-page.js");
         for (name, asset) in ASSETS.by_name.iter().filter(|(name, _asset)| name.starts_with(EDITOR)) {
             let is_first = named.contains(&name.as_str()) || kills.contains(&name.as_str());
@@ -357,7 +359,7 @@ mod tests {
         let left = "import { a } from \"./a.js\";\nconst b = a / 2; // half\nexport { b };\n";
         assert_eq!(String::from_utf8(sent).unwrap(), left);
         assert_eq!(without_comments("icon.svg", b"// a\n".to_vec()), b"// a\n");
-        // Where a comment has code behind it on its last line, that would be lost.
+        // Code that follows a comment on its last line would be stripped with it.
         for name in Files::iter().filter(|name| name.ends_with(".js")) {
             let file = Files::get(&name).unwrap();
             let text = std::str::from_utf8(&file.data).unwrap();

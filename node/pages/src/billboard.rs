@@ -1,4 +1,4 @@
-//! The top of the home page: one event in large, and shelves of others by occasion.
+//! The top of the home page: one featured event, and themed shelves of other events.
 
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -16,9 +16,9 @@ use super::event::about::summary;
 use super::figure::Figure;
 use super::visit::Visit;
 
-/// How many events the feed is asked for: what is followed comes first, and must leave room for what is near.
+/// Number of events requested from the feed. Followed events come first and must leave room for nearby ones.
 const PICKS: usize = 4 * SHELF_EVENTS;
-/// What is farther away is not called near.
+/// Maximum distance at which an event is labeled as nearby.
 const NEAR_KM: f64 = 100.0;
 
 #[derive(Default)]
@@ -34,14 +34,14 @@ pub(super) struct Feature {
 }
 
 pub(super) struct Shelf {
-    /// The key of its heading.
+    /// Message key of the heading.
     pub(super) key: &'static str,
     pub(super) heading: Cow<'static, str>,
     pub(super) cards: Vec<Card>,
 }
 
 impl Billboard {
-    /// It goes without the visitor's feed when the index fails.
+    /// Builds the billboard, omitting the visitor's feed if the search index fails.
     pub(super) async fn of(visit: &Visit, address: IpAddr, now_ms: u64) -> Self {
         let (app, texts) = (&visit.app, visit.texts());
         let request = FeedRequest { limit: Some(PICKS.to_string()), ..FeedRequest::default() };
@@ -66,11 +66,12 @@ impl Billboard {
             .iter()
             .partition(|picked| matches!(picked.because, Because::Followed(_) | Because::LikeBooked(_)));
         let is_near = others.first().and_then(|first| first.distance_km).is_some_and(|km| km <= NEAR_KM);
-        // Tomorrow stands in for an empty night, unless the weekend begins with the same.
+        // If nothing is on tonight, show tomorrow instead, unless the weekend shelf starts with the same
+        // performance.
         let first_date = |shelf: &[ListedEvent]| Some(shelf.first()?.next.as_ref()?.id);
         let stands_in =
             around.tonight.is_empty() && first_date(&around.tomorrow) != first_date(&around.weekend);
-        // What stands on a shelf above makes room for something else.
+        // Move events that already appear on a shelf above to the end.
         let above =
             || around.weekend.iter().chain(if stands_in { &around.tomorrow } else { &around.tonight });
         others.sort_by_key(|picked| above().any(|listed| listed.event.id == picked.event.id));

@@ -1,4 +1,4 @@
-//! `/bookings/{order}`: a booking with its tickets, and how it stands with the money.
+//! `/bookings/{order}`: a booking with its tickets, payment and refunds.
 
 use std::borrow::Cow;
 
@@ -44,65 +44,65 @@ struct BookingPage {
     status: Status,
     title: String,
     when: When,
-    /// That it was moved after the tickets were bought.
+    /// Set if the performance was rescheduled after the purchase.
     moved: Option<Moved>,
     venue: String,
     street: String,
     map_link: String,
-    /// When the doors open.
+    /// Door opening time.
     doors: Option<String>,
     problem: Option<ProblemView>,
     explained: Option<Explained>,
-    /// Whether the next step is taken at once.
+    /// Whether to redirect to the next payment step immediately.
     goes_on: bool,
     seller: String,
     is_pending: bool,
-    /// The hold that was ordered, and whether it is open again for another payment.
+    /// Id of the order's hold. `hold_is_open` is set if it can be used for another payment attempt.
     hold: String,
     hold_is_open: bool,
     payment: &'static str,
-    /// The link that brings a guest back here from elsewhere.
+    /// Link with which a guest can open the booking on another device.
     guest_link: Option<String>,
     tickets: Vec<TicketView>,
-    /// Whether there is a ticket to take along.
+    /// Whether at least one ticket has a QR code.
     has_valid: bool,
-    /// Until when the page is kept on the device for want of a network, in milliseconds since 1970.
+    /// Expiry of the offline copy of this page, in Unix milliseconds.
     keep_until_ms: u64,
-    /// Whether there is a link to be sent on.
+    /// Whether there is a transfer link to share.
     has_offer: bool,
     cancel_href: Option<String>,
     placed: When,
     payment_words: String,
     refunds: Vec<RefundView>,
-    /// What was to be paid.
+    /// The original order total.
     total: String,
-    /// What it cost in the end, if money went back.
+    /// The total after refunds, if there were any.
     remains: Option<String>,
-    /// What can be given back; none if there is nothing left to give.
+    /// The refund policy. `None` if no tickets are left to cancel.
     policy: Option<String>,
 }
 
-/// A start that was moved, and what its buyer can say to that.
+/// Notice of a rescheduled performance, with the buyer's options.
 struct Moved {
     words: String,
-    /// Where the form goes that says that they come; none if they did, or cannot.
+    /// Action URL of the form that confirms attendance. `None` if the buyer has confirmed or cannot.
     come: Option<String>,
     has_said: bool,
-    /// Where one click gives everything back.
+    /// URL of the one-click full refund.
     refund: Option<String>,
 }
 
-/// Where something stands.
+/// A status badge.
 pub(super) struct Status {
-    /// A stable word.
+    /// Stable machine-readable name.
     pub(super) key: &'static str,
-    /// What people read.
+    /// Translated label.
     pub(super) name: Cow<'static, str>,
-    /// How it looks.
+    /// CSS class.
     pub(super) kind: &'static str,
 }
 
-/// What has to be said of a booking beside its status.
+/// An explanation shown in addition to the booking's status.
 struct Explained {
     kind: &'static str,
     title: Cow<'static, str>,
@@ -122,9 +122,9 @@ struct TicketView {
     kind: String,
     price: String,
     qr: Option<String>,
-    /// Who has it or is offered it, if not the buyer.
+    /// The holder or the recipient of a pending transfer, if that is not the buyer.
     whose: Option<String>,
-    /// What who looks can do with it, if they have it.
+    /// Transfer actions, if the viewer holds the ticket.
     passing: Option<Passing>,
 }
 
@@ -140,41 +140,42 @@ struct RefundView {
     status: Status,
 }
 
-/// A link to a booking or a ticket has a guest's token.
+/// Query with the guest token of a booking or ticket link.
 #[derive(Debug, Deserialize)]
 pub(super) struct Key {
     #[serde(default)]
     pub(super) key: String,
 }
 
-/// What the address of a booking may say beside it.
+/// Query parameters of the booking page.
 #[derive(Debug, Deserialize)]
 pub(super) struct Asked {
     #[serde(default)]
     key: String,
-    /// Whether whoever just ordered goes on to where the payment waits for them.
+    /// Set right after checkout, if the buyer must complete the payment on an external page.
     #[serde(default, rename = "go-on")]
     go_on: String,
-    /// Whether they come back from there.
+    /// Set when the buyer returns from the external payment page.
     #[serde(default)]
     back: String,
-    /// What Stripe adds to the address when a bank's page leads back. It lets nobody in here, but does not belong into histories.
+    /// Appended by Stripe when the bank redirects back. It grants no access here, but must stay out of the
+    /// browser history.
     #[serde(default)]
     payment_intent_client_secret: String,
 }
 
-/// From where somebody comes to a booking.
+/// How the visitor reached the booking page.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Arrival {
-    /// From anywhere.
+    /// Ordinary navigation.
     Usual,
-    /// From the checkout: their payment waits for them elsewhere.
+    /// From the checkout, on the way to an external payment page.
     Onward,
-    /// From there.
+    /// Back from the external payment page.
     Back,
 }
 
-/// Shows a booking. A link with a token leaves it in a cookie, so that it does not stay in the address.
+/// Shows a booking. A token in the link is moved to a cookie, so that it does not stay in the URL.
 pub(super) async fn booking(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -200,7 +201,7 @@ pub(super) async fn booking(
     visit.show(&page)
 }
 
-/// An order for who may see it.
+/// Loads an order and the caller's relationship to it. Fails as not found if the caller may not see it.
 pub(super) fn order_of(visit: &Visit, id: OrderId) -> Result<(Proved, Standing), Problem> {
     let unknown = || Problem::not_found("order");
     let proved = visit.app.selling.proved(id)?.ok_or_else(unknown)?;
@@ -224,7 +225,7 @@ fn page(
     let hall_name = hall_words(&showing);
     let venue = venue_words(&showing);
     let when = |at_ms| texts.when(at_ms, &showing.zone, now_ms);
-    // Whoever bought before the start was moved may not know.
+    // Tell buyers who ordered before the performance was rescheduled.
     let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
     let can_cancel = order.valid_tickets().next().is_some()
         && (order.cancel_until_ms > now_ms || standing.may_act_for_seller());
@@ -275,7 +276,8 @@ fn page(
     })
 }
 
-/// What is said of a start that was moved from `before`. Whoever bought is asked whether they come, as long as everything comes back.
+/// Builds the notice for a performance rescheduled from `before`. While a full refund is available, it asks
+/// the buyer to confirm attendance.
 fn moved(visit: &Visit, order: &Order, standing: Standing, before: String) -> Result<Moved, Problem> {
     let (now_ms, texts) = (visit.app.now_ms(), visit.texts());
     let moved = texts.with("moved-from", "before", before);
@@ -300,7 +302,7 @@ fn moved(visit: &Visit, order: &Order, standing: Standing, before: String) -> Re
     })
 }
 
-/// Notes that the buyer comes although the start was moved.
+/// Records that the buyer will attend the rescheduled performance.
 pub(super) async fn come(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -324,14 +326,14 @@ fn hold_is_open(visit: &Visit, order: &Order) -> Result<bool, Problem> {
     }))
 }
 
-/// What was paid for an order, and what went back or is on its way, in minor units.
+/// The captured amount of an order and its settled or pending refunds, in minor units.
 pub(super) struct Paid {
     pub(super) captured: i64,
     pub(super) back: i64,
 }
 
 impl Paid {
-    /// None while nothing was paid.
+    /// Returns `None` if no payment has been captured.
     pub(super) fn of(order: &Order) -> Option<Self> {
         let PaymentStatus::Captured { .. } = order.payment else { return None };
         let settled = order.refunds.iter().filter(|refund| refund.status.is_paid_back());
@@ -344,18 +346,18 @@ impl Paid {
     }
 }
 
-/// Whether an order has tickets, or will have some once it is paid.
+/// Returns whether an order has tickets, or will have once it is paid.
 fn has_tickets(order: &Order) -> bool {
     order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Cancelled)
 }
 
-/// How many tickets somebody has of an order; of one of which all were cancelled, how many those were.
+/// Counts the tickets that are not cancelled, or all tickets if every one is.
 pub(super) fn live_tickets(order: &Order) -> usize {
     let live = order.tickets.iter().filter(|ticket| ticket.status != TicketStatus::Cancelled).count();
     if live == 0 { order.tickets.len() } else { live }
 }
 
-/// The key of what stands above all.
+/// Returns the message key of the page heading.
 fn headline(order: &Order) -> &'static str {
     match order.status {
         OrderStatus::Booked => "your-tickets",
@@ -373,7 +375,7 @@ fn headline(order: &Order) -> &'static str {
     }
 }
 
-/// An order's status, for people.
+/// Returns the status badge of an order.
 pub(super) fn status_of(texts: Texts, status: OrderStatus) -> Status {
     let (key, name, kind) = match status {
         OrderStatus::AwaitingPayment => ("awaiting_payment", "order-awaiting-payment", "warn"),
@@ -386,16 +388,16 @@ pub(super) fn status_of(texts: Texts, status: OrderStatus) -> Status {
     Status { key, name: texts.t(name), kind }
 }
 
-/// Whether the page changes by itself.
+/// Returns whether the page should refresh automatically.
 fn is_pending(order: &Order) -> bool {
     let payment = match order.payment {
-        // Who comes back from their bank is often faster than the bank's word.
+        // The buyer often returns from the bank before its confirmation arrives.
         PaymentStatus::Pending | PaymentStatus::ActionRequired { .. } => true,
         PaymentStatus::Free | PaymentStatus::Captured { .. } | PaymentStatus::Declined { .. } => false,
     };
     let refunding = order.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
     let waits = matches!(order.status, OrderStatus::AwaitingPayment | OrderStatus::Lapsed);
-    // What a till owes waits for the buyer, not the buyer for it.
+    // A box office refund stays pending until the buyer collects it, so refreshing would not help.
     (waits && payment) || (refunding && !order.is_paid_at_counter())
 }
 
@@ -421,7 +423,8 @@ fn payment_words(texts: Texts, order: &Order) -> String {
     texts.t(key).into_owned()
 }
 
-/// The key of the text that says how a box office was paid. Whether an invoice was settled is not known here.
+/// Returns the message key for a box office payment method. Whether an invoice has been paid is not tracked
+/// here.
 pub(super) fn counter_payment(order: &Order) -> &'static str {
     match order.choice.method.as_str() {
         "cash" => "counter-cash",
@@ -430,7 +433,8 @@ pub(super) fn counter_payment(order: &Order) -> &'static str {
     }
 }
 
-/// What a gateway said, or a person when they cancelled: it is kept as it was said, and a few of it are known in all languages.
+/// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few
+/// have translations.
 pub(super) fn said(texts: Texts, words: &str) -> String {
     let key = match words {
         "" => "gateway-refused",
@@ -442,11 +446,12 @@ pub(super) fn said(texts: Texts, words: &str) -> String {
     texts.t(key).into_owned()
 }
 
-/// Why tickets were cancelled, as it is kept.
+/// Cancellation reasons as stored in the ledger.
 pub(super) const CANCELLED_BY_BUYER: &str = "Cancelled by the buyer";
 pub(super) const CANCELLED_BY_ORGANIZER: &str = "Cancelled by the organizer";
 
-/// `is_back` is who comes from where the payment waited for them: they may be faster than its word.
+/// Explains the state of the payment. `is_back` is set if the buyer has just returned from the external
+/// payment page, possibly before its confirmation.
 fn explained(texts: Texts, order: &Order, hold_is_open: bool, is_back: bool) -> Option<Explained> {
     let step = |href, name| NextStep { href, name: texts.t(name) };
     let again = step(format!("/performances/{}", order.performance), "choose-seats-again");
@@ -526,7 +531,7 @@ fn tickets(visit: &Visit, order: &Order, showing: &Showing, hall: &HallMap) -> V
     views.filter(|ticket| ticket.status != "pending").collect()
 }
 
-/// Section, row and seat, each with its word.
+/// Returns the labeled section, row and seat, or the area.
 pub(super) fn place_facts(texts: Texts, hall: &HallMap, place: Place) -> Vec<Fact> {
     let fact = |name, value: &str| Fact { name: texts.t(name), value: value.to_owned() };
     match place {
@@ -539,7 +544,7 @@ pub(super) fn place_facts(texts: Texts, hall: &HallMap, place: Place) -> Vec<Fac
     }
 }
 
-/// A ticket's code as a picture: dark on light, whatever the colours of the page.
+/// Renders a ticket code as an SVG QR code, dark on light regardless of the page theme.
 pub(super) fn qr(code: &str) -> String {
     use qrcode::render::svg;
     let Ok(made) = qrcode::QrCode::with_error_correction_level(code, qrcode::EcLevel::M) else {
@@ -547,7 +552,7 @@ pub(super) fn qr(code: &str) -> String {
     };
     let picture =
         made.render::<svg::Color<'_>>().min_dimensions(208, 208).dark_color(svg::Color("#000")).build();
-    // Within a page there is no XML declaration.
+    // Inline SVG must not have an XML declaration.
     picture.find("<svg").map_or_else(String::new, |start| picture[start..].to_owned())
 }
 
@@ -567,13 +572,13 @@ fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> RefundView {
     };
     RefundView {
         amount: texts.money(refund.amount, order.currency),
-        // Programs cancel without a reason.
+        // API clients may cancel without a reason.
         reason: if refund.reason.is_empty() { String::new() } else { said(texts, &refund.reason) },
         status: Status { key, name: texts.t(name), kind },
     }
 }
 
-/// Offers a ticket of a booking to somebody else.
+/// Starts the transfer of one of the booking's tickets.
 pub(super) async fn transfer(
     visit: Visit,
     axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
@@ -584,7 +589,7 @@ pub(super) async fn transfer(
     after(&visit, id, offered)
 }
 
-/// Takes that back.
+/// Cancels a pending transfer.
 pub(super) async fn call_back(
     visit: Visit,
     axum::extract::Path((order, index)): axum::extract::Path<(String, u8)>,
@@ -601,7 +606,7 @@ fn ticket_at(order: &str, index: u8) -> Result<TicketId, Problem> {
     is_ticket.then(|| order.ticket(index)).ok_or_else(|| Problem::not_found("ticket"))
 }
 
-/// The booking after a form, at the form's ticket; or with what was wrong.
+/// Redirects to the ticket on the booking page, or shows the page with the error.
 fn after(visit: &Visit, id: TicketId, done: Result<(), Problem>) -> Result<Response, Problem> {
     match done {
         Ok(()) => Ok(go_to(&format!("/bookings/{}#{id}", id.order()))),

@@ -1,4 +1,4 @@
-//! `/bookings`: what somebody bought or was given.
+//! `/bookings`: the visitor's bookings and tickets received by transfer.
 
 use askama::Template;
 use axum::response::Response;
@@ -15,41 +15,41 @@ use super::booking::{Paid, Status, live_tickets, status_of};
 use super::ticket::ticket_status;
 use super::visit::{Frame, Here, Visit};
 
-/// How many bookings a page shows: the next date may have been booked long before others.
+/// Bookings per page. This is large because the next performance may have been booked long before the others.
 const BOOKINGS: usize = 100;
-/// For how long after its start a date is still the next one, in milliseconds.
+/// How long after its start a performance still counts as upcoming, in milliseconds.
 const STILL_MS: u64 = 4 * 3_600_000;
 
 #[derive(Template)]
 #[template(path = "bookings.html")]
 struct BookingsPage {
     frame: Frame,
-    /// None for guests. The next date first.
+    /// Upcoming bookings, soonest first. `None` for guests.
     cards: Option<Vec<Card>>,
-    /// What is over or was cancelled, the latest first.
+    /// Past and cancelled bookings, most recent first.
     past: Vec<Card>,
     next: Option<String>,
-    /// Whether guests find theirs by mail.
+    /// Whether guests can recover their bookings by e-mail.
     sends_mail: bool,
 }
 
-/// A booking, or a ticket that somebody else gave.
+/// A booking, or a ticket received by transfer.
 struct Card {
     href: String,
     title: String,
     when: When,
     venue: String,
-    /// How many tickets, or who gave this one.
+    /// The ticket count, or the sender of a transferred ticket.
     tickets: String,
     status: Status,
-    /// What it cost, less what went back. Empty for what was given.
+    /// The total after refunds. Empty for a transferred ticket.
     total: String,
     starts_at_ms: u64,
-    /// Whether there is a ticket, or will be one.
+    /// Whether there is a valid or pending ticket.
     is_live: bool,
 }
 
-/// Lists the bookings of who is signed in: those to come, the next one first, and below them those that are over.
+/// Lists the signed-in account's bookings: upcoming ones first, then past ones.
 pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> {
     let (frame, sends_mail) = (visit.frame(Here::Bookings), visit.app.settings.cluster.mail.is_sent());
     let Some(account) = visit.caller.caller().account_id() else {
@@ -70,7 +70,7 @@ pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> 
     visit.show(&BookingsPage { frame, cards: Some(cards), past, next, sends_mail })
 }
 
-/// The order, if the account placed it; and the tickets of it that the account was given.
+/// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.
 fn cards_of(visit: &Visit, order: &Order, account: AccountId) -> Vec<Card> {
     let Some(showing) = visit.app.selling.showing_or_draft(order.performance) else { return Vec::new() };
     let bought = (order.buyer.account == Some(account)).then(|| Card::bought(visit, order, &showing));

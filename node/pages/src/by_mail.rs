@@ -1,4 +1,4 @@
-//! `/forgotten-password`, `/new-password` and `/find-bookings`: ways back by mail.
+//! `/forgotten-password`, `/new-password` and `/find-bookings`: account and booking recovery by e-mail.
 
 use askama::Template;
 use axum::http::HeaderMap;
@@ -23,7 +23,7 @@ struct ByMailPage {
     problem: Option<ProblemView>,
     title: String,
     words: String,
-    /// Where the form goes.
+    /// The form's action URL.
     action: &'static str,
     email: String,
     is_sent: bool,
@@ -35,11 +35,11 @@ struct NewPasswordPage {
     frame: Frame,
     problem: Option<ProblemView>,
     token: String,
-    /// Whether the link is of no use any more.
+    /// Whether the link is expired or invalid.
     is_over: bool,
 }
 
-/// What somebody wants to have by mail.
+/// The kind of recovery e-mail requested.
 #[derive(Clone, Copy)]
 enum Wanted {
     Password,
@@ -47,7 +47,7 @@ enum Wanted {
 }
 
 impl Wanted {
-    /// The page with the form, or with what comes of it.
+    /// Builds the page with the form or its result.
     fn page(self, visit: &Visit, email: String, is_sent: bool, problem: Option<&Problem>) -> ByMailPage {
         let texts = visit.texts();
         let (title, words, action) = match self {
@@ -87,7 +87,8 @@ impl Wanted {
         visit.app.limits.sign_up(address)?;
         let (replica, language) = (visit.app.replica.clone(), visit.texts().language().tag());
         let forms = sign_in_forms(email)?.0;
-        // The answer comes before: how long it takes tells nothing of who is known.
+        // Send in the background, so that the response time does not reveal whether the e-mail address is
+        // known.
         tokio::spawn(async move {
             let written = match self {
                 Self::Password => recovery::forgot_password(&replica, &forms, language).await,
@@ -101,24 +102,24 @@ impl Wanted {
     }
 }
 
-/// Where nobody is written to, there are no such pages.
+/// Fails as not found if e-mail delivery is not configured.
 pub(super) fn sends(visit: &Visit) -> Result<(), Problem> {
     visit.app.settings.cluster.mail.is_sent().then_some(()).ok_or_else(|| Problem::new(kinds::NOT_FOUND))
 }
 
-/// The form of a page.
+/// Form that requests a recovery e-mail.
 #[derive(Deserialize)]
 pub(super) struct Asked {
     #[serde(default)]
     email: String,
 }
 
-/// Shows the form for who forgot a password.
+/// Shows the forgotten password form.
 pub(super) async fn forgotten(visit: Visit) -> Result<Response, Problem> {
     Wanted::Password.show(&visit)
 }
 
-/// Sends a link to choose another one.
+/// Sends a password reset link.
 pub(super) async fn remind(
     visit: Visit,
     address: Client,
@@ -127,24 +128,24 @@ pub(super) async fn remind(
     Wanted::Password.send(&visit, address, posted.form.email)
 }
 
-/// Shows the form for who lost the page of a booking.
+/// Shows the form for recovering booking links.
 pub(super) async fn lost(visit: Visit) -> Result<Response, Problem> {
     Wanted::Bookings.show(&visit)
 }
 
-/// Sends the pages of what was booked with an address.
+/// Sends the links to all bookings made with an e-mail address.
 pub(super) async fn find(visit: Visit, address: Client, posted: Posted<Asked>) -> Result<Response, Problem> {
     Wanted::Bookings.send(&visit, address, posted.form.email)
 }
 
-/// What a link from a letter carries.
+/// The token of an e-mailed link.
 #[derive(Deserialize)]
 pub(super) struct Token {
     #[serde(default)]
     pub(super) token: String,
 }
 
-/// Shows the form to choose a password.
+/// Shows the new password form.
 pub(super) async fn new_password(
     visit: Visit,
     Query(Token { token }): Query<Token>,
@@ -157,7 +158,7 @@ pub(super) async fn new_password(
     visit.show(&page)
 }
 
-/// The form to choose a password.
+/// Form that sets a new password.
 #[derive(Deserialize)]
 pub(super) struct Chosen {
     #[serde(default)]
@@ -166,7 +167,7 @@ pub(super) struct Chosen {
     pub(super) password: Password,
 }
 
-/// Changes the password, and signs in.
+/// Sets the new password and signs in.
 pub(super) async fn choose(
     visit: Visit,
     Client(address): Client,

@@ -1,4 +1,4 @@
-//! `/bookings/{order}/cancel`: which tickets, what comes back, and only then the button.
+//! `/bookings/{order}/cancel`: select tickets, review the refund, then confirm.
 
 use askama::Template;
 use axum::http::{Uri, header};
@@ -36,37 +36,37 @@ struct CancelPage {
 /// A ticket that can be cancelled.
 struct CancelLine {
     id: String,
-    /// Whether it is chosen before anybody chooses: what was given away is another's.
+    /// Whether the ticket is preselected. Transferred tickets are not.
     is_chosen: bool,
     place: String,
     price: String,
     refund: String,
-    /// What was paid for what, and what comes back of it.
+    /// The ticket type, its price and its refund.
     words: String,
-    /// Who loses it, if it was given or offered to somebody else.
+    /// Names the person who loses the ticket, if it was transferred or a transfer is pending.
     whose: Option<String>,
 }
 
-/// What is about to be cancelled.
+/// The cancellation awaiting confirmation.
 struct Review {
     lines: Vec<CancelLine>,
     total: String,
-    /// The ids, with spaces between them.
+    /// Space-separated ticket ids.
     tickets: String,
 }
 
-/// Which tickets it is about.
+/// The tickets selected for cancellation.
 #[derive(Clone, Copy)]
 enum Chosen<'t> {
-    /// That is to be asked.
+    /// No selection has been made yet.
     NotYet,
-    /// Every valid one.
+    /// All valid tickets.
     All,
     Named(&'t [TicketId]),
 }
 
-/// Asks which tickets; with `review` in the query, shows what comes back of those named, or of `all`. A letter's link has a guest's
-/// token, which is left in a cookie.
+/// Shows the ticket selection. With `review` in the query, shows the refund for the named tickets or for
+/// `all`. A guest token from an e-mailed link is moved to a cookie.
 pub(super) async fn choose(visit: Visit, Id(id): Id<OrderId>, uri: Uri) -> Result<Response, Problem> {
     let (mut is_review, mut is_all, mut key) = (false, false, None);
     let mut named: Vec<TicketId> = Vec::new();
@@ -163,7 +163,7 @@ fn page(
     })
 }
 
-/// What is said of a ticket that its buyer cancels though it is, or may soon be, somebody else's.
+/// Returns the warning for cancelling a ticket that was transferred or has a pending transfer.
 fn loser(texts: Texts, ticket: &Ticket) -> Option<String> {
     match (&ticket.gift, &ticket.offered) {
         (Some(gift), _) => Some(texts.with("cancel-given", "name", &gift.holder.name)),
@@ -172,13 +172,13 @@ fn loser(texts: Texts, ticket: &Ticket) -> Option<String> {
     }
 }
 
-/// The form that cancels.
+/// Form that confirms the cancellation.
 #[derive(Debug, Deserialize)]
 pub(super) struct CancelForm {
     tickets: String,
 }
 
-/// Cancels tickets, and shows the booking with its refund.
+/// Cancels tickets and redirects to the booking, which shows the refund.
 pub(super) async fn cancel(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -187,7 +187,7 @@ pub(super) async fn cancel(
     let (_proved, standing) = order_of(&visit, id)?;
     let tickets: Result<Vec<TicketId>, _> = posted.form.tickets.split_whitespace().map(str::parse).collect();
     let tickets = tickets.map_err(|_no_id| Problem::not_found("ticket"))?;
-    // None named would mean all: that is never what a form without tickets wants.
+    // The service treats an empty list as all tickets, which an empty form never intends.
     if tickets.is_empty() {
         return Err(Problem::new(kinds::EMPTY_SELECTION));
     }

@@ -1,4 +1,4 @@
-//! An event in a list.
+//! The card that represents an event in a list.
 
 use std::sync::Arc;
 
@@ -9,10 +9,10 @@ use marquee_texts::{Texts, When};
 
 use super::figure::Figure;
 
-/// Up to how many dates are counted.
+/// Maximum number of performances to count.
 const DATES: usize = 60;
 
-/// For the macro `event_card`.
+/// View model of the `event_card` macro.
 pub(super) struct Card {
     pub(super) href: String,
     pub(super) poster: Figure,
@@ -21,9 +21,9 @@ pub(super) struct Card {
     pub(super) when: Option<When>,
     pub(super) place: String,
     pub(super) from: Option<String>,
-    /// How many dates it has, or why it is in the list.
+    /// The number of performances, or the reason the event is listed.
     pub(super) note: String,
-    /// In tenths: 10 to 50.
+    /// Mean rating in tenths of a star: 10 to 50.
     pub(super) stars: Option<u64>,
     pub(super) is_promoted: bool,
 }
@@ -34,7 +34,7 @@ impl Card {
         let next = listed.next.as_deref();
         let venue = next.and_then(|next| catalog.venue(next.venue));
         let dates = catalog.ahead_of(listed.event.id, now_ms).take(DATES + 1).count();
-        // The page opens at the date that the card names.
+        // Link to the performance that the card shows.
         let later =
             next.filter(|next| catalog.next_of(next.event, now_ms).is_some_and(|first| first.id != next.id));
         let query = later.map(|next| format!("?at={}&date={}", next.venue, next.id)).unwrap_or_default();
@@ -58,7 +58,7 @@ impl Card {
         }
     }
 
-    /// With its next date, wherever that is.
+    /// Builds a card for the event's next performance at any venue.
     pub(super) fn of(catalog: &CatalogIndex, texts: Texts, event: &Arc<Event>, now_ms: u64) -> Self {
         let listed =
             ListedEvent { event: Arc::clone(event), next: catalog.next_of(event.id, now_ms).cloned() };
@@ -66,12 +66,12 @@ impl Card {
     }
 }
 
-/// A venue with its city, unless its name ends with that.
+/// Formats a venue with its city, unless the name already ends with the city.
 pub(super) fn place_of(VenueFacts { name, city, .. }: &VenueFacts) -> String {
     if name.ends_with(city.as_str()) { name.clone() } else { format!("{name}, {city}") }
 }
 
-/// The lowest price of a performance.
+/// Formats the lowest price of a performance.
 pub(super) fn from_price(texts: Texts, performance: &Performance) -> Option<String> {
     let least = performance.sale.prices.iter().map(|price| price.amount).min()?;
     Some(texts.money(least, performance.sale.currency))

@@ -1,4 +1,4 @@
-//! `/checkout/{hold}`: who buys, how they pay, and how long the seats are kept.
+//! `/checkout/{hold}`: buyer details, payment, and the time left on the hold.
 
 use std::time::Duration;
 
@@ -24,11 +24,11 @@ use super::problems::ProblemView;
 use super::visit::{Frame, Here, NoFields, Posted, Visit, go_to, random_text};
 use super::words::clock;
 
-/// How long the browser waits for the payment before it is shown that it is under way.
+/// How long the request waits for the payment result before showing the payment as pending.
 const SETTLE_WAIT: Duration = Duration::from_secs(4);
 
-/// Where an order binds a consumer only if its button says that it must be paid: the European Economic Area (Directive
-/// 2011/83/EU, article 8(2)) and the United Kingdom, which kept the rule.
+/// Countries where an order binds a consumer only if the button states the obligation to pay: the European
+/// Economic Area (Directive 2011/83/EU, article 8(2)) and the United Kingdom, which retained the rule.
 const OBLIGATION_IS_SAID_IN: [&str; 31] = [
     "AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GB", "GR", "HR", "HU", "IE", "IS",
     "IT", "LI", "LT", "LU", "LV", "MT", "NL", "NO", "PL", "PT", "RO", "SE", "SI", "SK",
@@ -40,9 +40,9 @@ struct CheckoutPage {
     frame: Frame,
     hold: String,
     performance: PerformanceId,
-    /// The held seats as JSON, for the browser's other tabs: pairs of id and concession.
+    /// The held seats as JSON pairs of seat id and concession, for the browser's other tabs.
     seats: String,
-    /// Whether the same seats are sold under other concessions.
+    /// Whether other concessions are available for these seats.
     has_other_types: bool,
     order_button: String,
     title: String,
@@ -59,9 +59,9 @@ struct CheckoutPage {
     account: Option<AccountView>,
     email: String,
     name: String,
-    /// The gateway's form, within the page.
+    /// The gateway's embedded payment form.
     form: Option<PaymentForm>,
-    /// Who sells.
+    /// Name of the seller.
     seller: String,
     policy: String,
     problem: Option<ProblemView>,
@@ -84,7 +84,7 @@ struct AccountView {
     email: String,
 }
 
-/// Shows the checkout.
+/// Shows the checkout page.
 pub(super) async fn checkout(visit: Visit, Id(id): Id<HoldId>) -> Result<Response, Problem> {
     let hold = match hold_of(&visit, id)? {
         Kept::Open(hold) => hold,
@@ -98,7 +98,7 @@ pub(super) async fn checkout(visit: Visit, Id(id): Id<HoldId>) -> Result<Respons
     Ok(response)
 }
 
-/// Says that a hold is over, and offers its performance again.
+/// Shows the page for an expired hold, with a link back to its performance.
 fn lapsed(visit: &Visit, performance: PerformanceId) -> Result<Response, Problem> {
     let showing = visit.app.selling.showing(performance).ok_or_else(Problem::hold_lapsed)?;
     let page = LapsedPage {
@@ -116,7 +116,8 @@ fn lapsed(visit: &Visit, performance: PerformanceId) -> Result<Response, Problem
     visit.show_refused(StatusCode::GONE, &page)
 }
 
-/// Lets the page load the gateway's form, which may open a window of the buyer's wallet, and learn at which shop it is.
+/// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's
+/// origin.
 fn with_form(visit: &Visit, page: &CheckoutPage, mut response: Response) -> Response {
     let app = &visit.app;
     let policy = page.form.as_ref().and_then(|form| app.siblings.payment_policy(&app.geo, form));
@@ -132,17 +133,17 @@ fn with_form(visit: &Visit, page: &CheckoutPage, mut response: Response) -> Resp
     response
 }
 
-/// What became of seats that somebody chose.
+/// The state of a hold at checkout.
 enum Kept {
-    /// They are kept.
+    /// The seats are still held.
     Open(Hold),
-    /// They were ordered: whoever comes back, reloads or asks again is shown the booking.
+    /// An order was placed. Going back, reloading or resubmitting shows the booking.
     Ordered(OrderId),
-    /// They are on sale again.
+    /// The hold expired and the seats are on sale again.
     Lapsed(PerformanceId),
 }
 
-/// A hold for who made it: with this account, or in this browser.
+/// Looks up a hold that belongs to this account or browser.
 fn hold_of(visit: &Visit, id: HoldId) -> Result<Kept, Problem> {
     let ledger_failed = marquee_cluster::replica::Failure::from;
     let snapshot = visit.app.replica.snapshot()?;
@@ -235,7 +236,8 @@ fn seats_of<'c>(hold: &Hold, hall: &HallMap, concessions: &'c [String]) -> Vec<(
     seats.collect()
 }
 
-/// The key of the words on the button that orders. A page in German addresses consumers in Germany and Austria, wherever the venue is.
+/// Returns the message key of the order button. A German page addresses consumers in Germany and Austria,
+/// wherever the venue is.
 fn order_button(country: &str, language: Language) -> &'static str {
     if language == Language::German || OBLIGATION_IS_SAID_IN.contains(&country) {
         "order-and-pay"
@@ -249,7 +251,7 @@ fn until(texts: Texts, at_ms: u64, showing: &Showing, now_ms: u64) -> When {
     When { text: format!("{} {}", when.time, when.zone), ..when }
 }
 
-/// What is agreed about cancelling, before one agrees.
+/// Formats the cancellation policy shown before purchase.
 fn policy_words(texts: Texts, showing: &Showing, now_ms: u64) -> String {
     let performance = &showing.performance;
     let policy = performance.sale.refund;
@@ -258,7 +260,7 @@ fn policy_words(texts: Texts, showing: &Showing, now_ms: u64) -> String {
     refund_words(texts, policy.share_basis_points, &until, until_ms > now_ms)
 }
 
-/// The form of the checkout.
+/// The checkout form.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct PayForm {
     #[serde(default)]
@@ -269,7 +271,7 @@ pub(super) struct PayForm {
     method: String,
 }
 
-/// Orders what the hold keeps, and shows the booking.
+/// Orders the held seats and redirects to the booking.
 pub(super) async fn pay(
     visit: Visit,
     Id(id): Id<HoldId>,
@@ -295,7 +297,8 @@ pub(super) async fn pay(
         Err(problem) => return Err(problem),
     };
     let settled = visit.app.selling.settled(order, SETTLE_WAIT).await?;
-    // Whoever has to go on at the gateway or a bank is brought there by the booking's page, which they come back to.
+    // If the gateway or bank requires a further step, the booking page forwards the buyer there. It is also
+    // the return URL.
     let must_go_on = settled
         .as_ref()
         .is_some_and(|settled| matches!(settled.order.payment, PaymentStatus::ActionRequired { .. }));
@@ -303,7 +306,7 @@ pub(super) async fn pay(
     response.headers_mut().extend(visit.paid_cookie(id, order).map(|cookie| (header::SET_COOKIE, cookie)));
     if settled.is_some_and(|settled| settled.order.buyer.account.is_none()) {
         let cookie = visit.order_cookie(order, hold.secret);
-        // Beside the other one, not in its place.
+        // Append, so that the other cookie is not replaced.
         cookie.map(|cookie| response.headers_mut().append(header::SET_COOKIE, cookie));
     }
     Ok(response)
@@ -338,7 +341,7 @@ async fn request(
     Ok(OrderRequest { hold: id, secret: hold.secret, buyer, payment })
 }
 
-/// Somebody who has no account here, by what a form says.
+/// Validates form fields and builds a buyer without an account.
 pub(super) fn person(email: &str, name: &str) -> Result<Buyer, Problem> {
     let email: EmailAddress =
         email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
@@ -351,7 +354,7 @@ pub(super) fn person(email: &str, name: &str) -> Result<Buyer, Problem> {
     })
 }
 
-/// Asks for more time.
+/// Extends the hold.
 pub(super) async fn extend(
     visit: Visit,
     Id(id): Id<HoldId>,
@@ -372,7 +375,7 @@ pub(super) async fn extend(
     }
 }
 
-/// Gives the seats back and goes to choose others.
+/// Releases the hold and redirects to the seat selection.
 pub(super) async fn release(
     visit: Visit,
     Id(id): Id<HoldId>,

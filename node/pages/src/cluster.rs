@@ -1,4 +1,4 @@
-//! `/operator/cluster`: how the cluster does, for operators.
+//! `/operator/cluster`: cluster status for operators.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use marquee_texts::Texts;
 
 use super::visit::{Frame, Here, Visit};
 
-/// How many venues the page names.
+/// Maximum number of venues listed.
 const VENUES: usize = 300;
 
 #[derive(Template)]
@@ -33,7 +33,7 @@ struct ClusterPage {
     commands: Commands,
 }
 
-/// What operators may write instead; the same in every language.
+/// Commands and requests shown on the page. They are not translated.
 struct Commands {
     conflicts: &'static str,
     request: &'static str,
@@ -48,7 +48,7 @@ struct RegionView {
 struct NodeView {
     id: String,
     name: String,
-    /// How its tag looks, and what it says.
+    /// CSS class of the badge. `state` is its label.
     kind: &'static str,
     state: String,
     http: String,
@@ -61,7 +61,7 @@ struct NodeView {
 struct GroupView {
     id: String,
     home: String,
-    /// Whether somebody else should be home.
+    /// Whether the group is not led by its preferred node.
     is_away: bool,
     is_solo: bool,
     term: u64,
@@ -101,7 +101,7 @@ struct CounterView {
     counts: Vec<(String, u64)>,
 }
 
-/// Shows the cluster to an operator.
+/// Shows the cluster status. Requires the operator role.
 pub(super) async fn cluster(visit: Visit) -> Result<Response, Problem> {
     visit.caller.caller().require(Role::Operator)?;
     let cluster = gather(&visit.app, VENUES).await;
@@ -154,19 +154,19 @@ fn page(frame: Frame, cluster: &ClusterBody) -> ClusterPage {
     }
 }
 
-/// Nodes by number, in a language.
+/// Node names by id, and the translations.
 struct Names<'c> {
     texts: Texts,
     nodes: BTreeMap<&'c str, &'c str>,
 }
 
 impl Names<'_> {
-    /// A node as people call it.
+    /// Returns the name of a node, or its id if the name is unknown.
     fn of(&self, node: &str) -> String {
         self.nodes.get(node).map_or_else(|| node.to_owned(), |name| (*name).to_owned())
     }
 
-    /// Who is home of a group.
+    /// Returns the name of a group's leader.
     fn home(&self, group: &GroupBody) -> String {
         let home = group.home.as_ref();
         home.map_or_else(|| self.texts.t("cluster-nobody").into_owned(), |home| self.of(home))
@@ -275,7 +275,7 @@ impl TakeoverView {
 }
 
 impl OwnerView {
-    /// None if the group has no venues.
+    /// Returns `None` if the group has no venues.
     fn new(group: &GroupBody, cluster: &ClusterBody, names: &Names<'_>) -> Option<Self> {
         if group.venues == 0 {
             return None;

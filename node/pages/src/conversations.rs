@@ -1,4 +1,4 @@
-//! `/conversations`: what somebody asked support, and what they were answered; with an account, or by the link that guests get.
+//! `/conversations`: a customer's support conversations, accessed with an account or a guest link.
 
 use askama::Template;
 use axum::http::header;
@@ -16,9 +16,9 @@ use super::booking::{Key, Status};
 use super::problems::ProblemView;
 use super::visit::{Frame, Here, Posted, Visit, go_to, random_text};
 
-/// How many conversations a page shows.
+/// Conversations per page.
 const CONVERSATIONS: usize = 30;
-/// How many bookings somebody chooses among.
+/// Maximum number of bookings offered in the form.
 const BOOKINGS: usize = 20;
 const HOUR_MS: u64 = 3_600_000;
 
@@ -43,7 +43,7 @@ struct QuestionPage {
     frame: Frame,
     problem: Option<ProblemView>,
     form: Asked,
-    /// The bookings of who is signed in: numbers and words.
+    /// Id and label of each of the signed-in account's bookings.
     bookings: Vec<(String, String)>,
     sends_mail: bool,
     request: String,
@@ -58,11 +58,11 @@ struct ConversationPage {
     subject: String,
     status: Status,
     lines: Vec<LineView>,
-    /// The booking that it is about.
+    /// Number of the related booking.
     order: Option<String>,
-    /// Where answers go, if they go anywhere.
+    /// The e-mail address that receives replies, if any.
     email: Option<String>,
-    /// What a guest keeps to come back.
+    /// Link with which a guest can return to the conversation.
     guest_link: Option<String>,
     is_closed: bool,
     message: String,
@@ -76,7 +76,7 @@ struct LineView {
     at: When,
 }
 
-/// The form of a question.
+/// Form that opens a conversation.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Asked {
     #[serde(default)]
@@ -91,7 +91,7 @@ pub(super) struct Asked {
     name: String,
 }
 
-/// The form below a conversation.
+/// Form that replies to or closes a conversation.
 #[derive(Deserialize)]
 pub(super) struct Said {
     #[serde(default)]
@@ -102,7 +102,7 @@ pub(super) struct Said {
     seen: u16,
 }
 
-/// Where a conversation stands, in words.
+/// Returns the status badge of a conversation.
 pub(super) fn status(texts: Texts, state: State) -> Status {
     let (name, kind) = match state {
         State::Open => ("conv-open", "warn"),
@@ -112,12 +112,12 @@ pub(super) fn status(texts: Texts, state: State) -> Status {
     Status { key: state.word(), name: texts.t(name), kind }
 }
 
-/// Somebody's instant: their page has no place whose clock would count.
+/// Formats a time in UTC, because these pages have no venue time zone.
 pub(super) fn when(visit: &Visit, at_ms: u64) -> When {
     visit.texts().when(at_ms, &jiff::tz::TimeZone::UTC, visit.app.now_ms())
 }
 
-/// Lists the conversations of who is signed in.
+/// Lists the signed-in account's conversations.
 pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> {
     let Some(account) = visit.caller.caller().account_id() else { return Ok(go_to("/conversations/new")) };
     let before = page.position::<ConversationId>()?;
@@ -136,7 +136,7 @@ pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> 
     visit.show(&OwnPage { frame: visit.frame(Here::Elsewhere), rows, next })
 }
 
-/// Shows the form of a question; it may name a booking already.
+/// Shows the form for a new conversation. The query may preselect a booking.
 pub(super) async fn blank(visit: Visit, Query(form): Query<Asked>) -> Result<Response, Problem> {
     let page = question(&visit, form, None).await;
     visit.show(&page)
@@ -145,7 +145,7 @@ pub(super) async fn blank(visit: Visit, Query(form): Query<Asked>) -> Result<Res
 async fn question(visit: &Visit, form: Asked, problem: Option<&Problem>) -> QuestionPage {
     let mut bookings = Vec::new();
     if let Some(account) = visit.caller.caller().account_id() {
-        // Who has none to choose writes the number.
+        // If the list is unavailable, the customer can type the booking number.
         let orders = visit.app.selling.bought_by(account, None, BOOKINGS).await.unwrap_or_default();
         bookings.extend(orders.iter().filter_map(|proved| {
             let showing = visit.app.selling.showing(proved.order.performance)?;
@@ -160,8 +160,8 @@ async fn question(visit: &Visit, form: Asked, problem: Option<&Problem>) -> Ques
         form,
         bookings,
         sends_mail: visit.app.settings.cluster.mail.is_sent(),
-        // Whoever goes back, where the page is made anew, and sends the same has asked once. Later, or after a refusal, they ask
-        // again.
+        // The key is stable for an hour, so going back to a re-rendered form and resubmitting the same text
+        // creates no duplicate. After that, or after a rejection, it is a new request.
         request: match problem {
             None => format!("question-{}", visit.app.now_ms() / HOUR_MS),
             Some(_refused) => random_text(),
@@ -169,7 +169,7 @@ async fn question(visit: &Visit, form: Asked, problem: Option<&Problem>) -> Ques
     }
 }
 
-/// Begins a conversation.
+/// Opens a conversation.
 pub(super) async fn begin(visit: Visit, client: Client, posted: Posted<Asked>) -> Result<Response, Problem> {
     let (key, secret, form) = (posted.key_of_content(), posted.token(), posted.form);
     let is_guest = visit.caller.signed().is_none();
@@ -197,7 +197,7 @@ pub(super) async fn begin(visit: Visit, client: Client, posted: Posted<Asked>) -
     }
 }
 
-/// Shows a conversation. A link with a token leaves it in a cookie, so that it does not stay in the address.
+/// Shows a conversation. A token in the link is moved to a cookie, so that it does not stay in the URL.
 pub(super) async fn conversation(
     visit: Visit,
     Id(id): Id<ConversationId>,
@@ -211,7 +211,7 @@ pub(super) async fn conversation(
     }
     match page(&visit, id, String::new(), None).await {
         Ok(page) => visit.show(&page),
-        // The link in a letter to somebody with an account: they sign in, and come back.
+        // E-mailed links for account holders have no token, so ask them to sign in and come back.
         Err(problem) if problem.code() == kinds::UNKNOWN_CONVERSATION.code && !is_known(&visit) => {
             Err(Problem::new(kinds::UNAUTHENTICATED))
         }
@@ -219,7 +219,7 @@ pub(super) async fn conversation(
     }
 }
 
-/// Whether somebody has an account here, or a token.
+/// Returns whether the visitor is signed in or has a guest token.
 fn is_known(visit: &Visit) -> bool {
     visit.caller.signed().is_some() || visit.asker().token.is_some()
 }
@@ -259,7 +259,7 @@ async fn page(
     })
 }
 
-/// Asks on, or closes the conversation.
+/// Adds a reply or closes the conversation.
 pub(super) async fn say(
     visit: Visit,
     Id(id): Id<ConversationId>,
@@ -268,7 +268,7 @@ pub(super) async fn say(
     support::read_own(&visit.app.replica, id, &visit.asker()).await?;
     let key = posted.key();
     let Said { message, closes, seen } = posted.form;
-    // What somebody writes before they close is said as well.
+    // Text entered before closing is sent too.
     let said = match closes && message.trim().is_empty() {
         true => Ok(seen),
         false => ask_on(&visit, (id, key), &message, seen).await,
@@ -289,7 +289,7 @@ pub(super) async fn say(
     }
 }
 
-/// Says something for who asked; tells the number of the line.
+/// Adds a message from the customer and returns its number.
 async fn ask_on(
     visit: &Visit,
     (id, key): (ConversationId, Option<marquee_ledger::Key>),

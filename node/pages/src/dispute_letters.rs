@@ -1,4 +1,4 @@
-//! Letters to organizers whose buyers dispute a payment.
+//! E-mails that notify organizers of payment disputes.
 
 use marquee_http::Problem;
 use marquee_ledger::order::{GatewayAct, RefundStatus};
@@ -8,7 +8,8 @@ use marquee_texts::Texts;
 use super::letters::{Letters, Words};
 
 impl Letters {
-    /// That a payment is disputed, or what came of it; none if more is known by now: that is another letter.
+    /// Composes the e-mail for a dispute or its outcome. Returns `None` if the dispute has changed state
+    /// since, which has its own e-mail.
     pub(super) async fn dispute(
         &self,
         texts: Texts,
@@ -16,7 +17,7 @@ impl Letters {
         name: &str,
         act: GatewayAct,
     ) -> Result<Option<Words>, Problem> {
-        // A node that has just started may not know everything yet: then the letter is written later.
+        // A node that has just started may still be catching up. The error makes the e-mail retry later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;

@@ -1,6 +1,7 @@
-//! The scanner page: a shell that any node answers, and the only page that may use a camera.
+//! The scanner page: a shell that any node can serve, and the only page allowed to use the camera.
 //!
-//! It says nothing of a venue or a person, since its service worker keeps it on the phone. `assets/door/page.js` tells how it works.
+//! It contains no venue or personal data, because its service worker caches it on the phone. See
+//! `assets/door/page.js` for how it works.
 
 use askama::Template;
 use axum::http::HeaderValue;
@@ -25,7 +26,8 @@ pub(super) async fn door(visit: Visit) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// The page's service worker. It may ask no other node: a phone's key and its unsent scans are kept under this one's address.
+/// Serves the scanner's service worker. It may contact only this node, because the phone's key and unsent
+/// scans are stored under this origin.
 pub(super) async fn worker(has: IfNoneMatch) -> Result<Response, Problem> {
     assets::worker("door/worker.js", "default-src 'none'; connect-src 'self'", &has)
 }

@@ -1,7 +1,7 @@
-//! `/embed.js` and `/embed/venues/{id}`: a venue's programme within its own website.
+//! `/embed.js` and `/embed/venues/{id}`: a venue's schedule, embedded in its own website.
 //!
-//! This is the only page that others may frame. It stands outside the layer of sessions, reads and sets no cookie and has no form, so
-//! a click on it that somebody was tricked into does nothing but open a page of ours.
+//! This is the only page that other sites may frame. It bypasses the session middleware, uses no cookies and
+//! has no forms, so clickjacking can do nothing but open one of our pages.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use serde::Deserialize;
 use super::visit::{Visit, rendered};
 use super::{assets, sheets};
 
-/// The most events, and the most days and showtimes of each. Links lead to the rest.
+/// Limits on events, and on days and showtimes per event. Links lead to the rest.
 const EVENTS_MAX: usize = 24;
 const DAYS_MAX: usize = 3;
 const SHOWTIMES_MAX: usize = 24;
@@ -43,13 +43,13 @@ struct EmbeddedPage {
     sold_out: BTreeSet<PerformanceId>,
 }
 
-/// An event with its next showtimes in the venue.
+/// An event with its next showtimes at the venue.
 struct Bill {
     event: EventId,
     title: String,
     facts: String,
     poster: String,
-    /// None of them is empty.
+    /// Showtimes grouped by day. No day is empty.
     days: Vec<Vec<Showtime>>,
     has_more: bool,
 }
@@ -58,11 +58,11 @@ struct Showtime {
     id: PerformanceId,
     when: When,
     formats: String,
-    /// Why it cannot be bought at this time; empty if it can.
+    /// The reason tickets are not on sale now, or empty if they are.
     closed: String,
 }
 
-/// How the website around it looks. What is not known here is left to the browser.
+/// Theme and language of the embedding site. Unknown values fall back to the browser's preferences.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Host {
@@ -70,17 +70,17 @@ pub(super) struct Host {
     lang: String,
 }
 
-/// The line of HTML for a venue's website.
+/// Returns the embed code for a venue's website.
 pub(super) fn line(visit: &Visit, venue: VenueId) -> String {
     format!("<script src=\"{}\" data-venue=\"{venue}\" async></script>", visit.absolute("/embed.js"))
 }
 
-/// Serves the script of that line. Like a worker's, its address never changes.
+/// Serves the embed script. Its URL never changes, as for a service worker.
 pub(super) async fn script(has: IfNoneMatch) -> Result<Response, Problem> {
     assets::worker("programme/embed.js", "default-src 'none'", &has)
 }
 
-/// Shows the programme.
+/// Shows the embedded schedule.
 pub(super) async fn venue(
     State(app): State<App>,
     Id(venue): Id<VenueId>,

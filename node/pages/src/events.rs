@@ -1,4 +1,4 @@
-//! `/`: what is on.
+//! `/`: the home page with the list of events.
 
 use askama::Template;
 use axum::response::Response;
@@ -16,10 +16,10 @@ use super::card::Card;
 use super::problems::{ProblemView, UNKNOWN_PLACE, WRONG_DATE, WRONG_KIND};
 use super::visit::{Frame, Here, Visit};
 
-/// How many events a page shows, and how many below shelves.
+/// Events per page, without and with shelves above the list.
 const EVENTS: usize = 24;
 const EVENTS_BELOW: usize = 12;
-/// How far away a venue may be from a postal code.
+/// Search radius around a location.
 const NEAR_KM: f64 = 80.0;
 
 #[derive(Template)]
@@ -28,10 +28,10 @@ struct EventsPage {
     frame: Frame,
     filter: Filter,
     kinds: Vec<Kind>,
-    /// The same list of all kinds.
+    /// URL of this list without the kind filter.
     any_kind: String,
     problem: Option<ProblemView>,
-    /// Empty when the visitor looks for something.
+    /// Empty when a filter is active.
     billboard: Billboard,
     cards: Vec<Card>,
     next: Option<String>,
@@ -39,7 +39,7 @@ struct EventsPage {
     calendar: String,
 }
 
-/// What the visitor looks for, as it was written.
+/// The filter as entered by the visitor.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(super) struct Filter {
     #[serde(default)]
@@ -53,11 +53,11 @@ pub(super) struct Filter {
 struct Kind {
     key: &'static str,
     name: String,
-    /// The same list of this kind.
+    /// URL of this list filtered by this kind.
     href: String,
 }
 
-/// Lists what is on.
+/// Lists upcoming events.
 pub(super) async fn list(
     visit: Visit,
     Client(address): Client,
@@ -109,7 +109,7 @@ pub(super) async fn list(
     visit.show(&page)
 }
 
-/// Where a list goes on, as it stands in addresses.
+/// List position as encoded in a pagination cursor.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Position {
     Performance(u64, PerformanceId),
@@ -135,7 +135,8 @@ impl From<Position> for After {
 }
 
 impl Filter {
-    /// Without a reader it is for a subscription, to which a city is that city alone, known or not.
+    /// Parses the filter. Feeds and calendars pass no `reader`: a city name then matches only that city, even
+    /// if it is unknown.
     pub(super) fn read(
         &self,
         app: &marquee_http::App,
@@ -171,7 +172,7 @@ impl Filter {
         self.kind.is_empty() && self.place.trim().is_empty() && self.date.is_empty()
     }
 
-    /// The address of a list with these filters, from a cursor on.
+    /// Builds the URL of a list with this filter and an optional cursor.
     pub(super) fn address(&self, path: &str, cursor: Option<&str>) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         for (name, value) in [("kind", &self.kind), ("place", &self.place), ("date", &self.date)] {

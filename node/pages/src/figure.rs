@@ -1,4 +1,4 @@
-//! Pictures as pages show them: the one that was brought for a place, else another that will do, else generated art.
+//! Selects images for pages: the upload for the role, else another suitable upload, else generated artwork.
 
 use data_encoding::BASE64;
 use marquee_print::art::{BACKDROP, POSTER};
@@ -6,14 +6,15 @@ use marquee_search::fold::fold;
 use marquee_state::catalog::entity::{Event, Venue};
 use marquee_state::catalog::showcase::{Focus, Picture, PictureRole, WIDTHS};
 
-/// A picture, for the macro `figure`.
+/// View model of the `figure` macro.
 pub(crate) struct Figure {
     pub(crate) src: String,
-    /// Empty for art, which has every size.
+    /// Empty for generated artwork, which is scalable.
     pub(crate) srcset: String,
-    /// A `data:` address of its blurred first sight. May be empty.
+    /// `data:` URL of the blurred placeholder. May be empty.
     pub(crate) preview: String,
-    /// Classes that keep its focal point in a crop; the policy of pages allows no `style`.
+    /// CSS classes that keep the focal point visible when cropping. The content security policy forbids
+    /// `style` attributes.
     pub(crate) focus: String,
     pub(crate) alt: String,
     pub(crate) width: u32,
@@ -47,12 +48,13 @@ impl Figure {
         pictures.iter().filter(|picture| picture.role == PictureRole::Gallery).map(Self::new).collect()
     }
 
-    /// How wide the whole picture is when it covers a box, in the box's unit.
+    /// Returns the full width of the image when scaled to cover a box, in the box's unit.
     pub(crate) fn covering(&self, width: u32, height: u32) -> u32 {
         width.max(height * self.width / self.height.max(1))
     }
 
-    /// Where there is a poster only, its colours fill the place: its letters would fight with the title.
+    /// Selects a wide image. If there is only a poster, uses its blurred colors, because its lettering would
+    /// clash with the title.
     fn wide(pictures: &[Picture]) -> Option<Self> {
         Self::first(pictures, &[PictureRole::Hero, PictureRole::Gallery]).or_else(|| {
             let poster = Self::first(pictures, &[PictureRole::Poster])?;
@@ -66,7 +68,7 @@ impl Figure {
 
     fn new(picture: &Picture) -> Self {
         let Picture { hash, width, height, focus: Focus { x, y }, .. } = *picture;
-        // The first width that is not less than its own gives it whole.
+        // Stop at the first width that holds the image at full size.
         let widths = &WIDTHS[..=WIDTHS.partition_point(|served| *served < width).min(WIDTHS.len() - 1)];
         let sources =
             widths.iter().map(|served| format!("/pictures/{hash}/{served}.webp {}w", width.min(*served)));
@@ -87,7 +89,7 @@ impl Figure {
     }
 }
 
-/// A draft's art tells its title, so it takes the key of the preview.
+/// A draft's artwork shows its title, so the URL needs the preview key.
 fn art_path(event: &Event, shape: &str) -> String {
     let key = event.showcase.draft.map(|draft| format!("&key={}", draft.preview)).unwrap_or_default();
     format!("/events/{}/{shape}.svg?v={}{key}", event.id, event.stamp.version)

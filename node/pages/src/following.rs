@@ -1,4 +1,4 @@
-//! Following events, venues and people: the button on their pages, and `/account/following`.
+//! Following events, venues and performers: the button on their pages, and `/account/following`.
 
 use askama::Template;
 use axum::response::Response;
@@ -21,14 +21,14 @@ use super::figure::Figure;
 use super::person::portrait;
 use super::visit::{Frame, Here, Posted, Visit, go_to, if_prompt, local};
 
-/// How many of a performer's events or a venue's dates are looked at for the next one.
+/// Maximum number of a performer's events or a venue's performances scanned to find the next one.
 const LOOKED_AT_MAX: usize = 50;
 
-/// For the macro `follow_button`.
+/// View model of the `follow_button` macro.
 pub(super) struct Followable {
     /// `event`, `venue` or `performer`.
     pub(super) kind: &'static str,
-    /// Its id, or a performer's name.
+    /// The event or venue id, or the performer's name.
     pub(super) id: String,
     pub(super) name: String,
     pub(super) is_followed: bool,
@@ -44,19 +44,19 @@ struct FollowingPage {
 struct Row {
     follow: Followable,
     kind: String,
-    /// None of what is gone from the catalog.
+    /// Link and image. `None` if the item has left the catalog.
     page: Option<(String, Figure)>,
     next: Option<Card>,
 }
 
-/// The form that follows something, or follows it no more.
+/// Form that follows or unfollows an item.
 #[derive(Debug, Deserialize)]
 pub(super) struct FollowForm {
     kind: String,
     id: String,
     /// `on` or `off`.
     follow: String,
-    /// The page that it stands on.
+    /// The page to return to.
     #[serde(default)]
     back: String,
 }
@@ -72,12 +72,13 @@ impl Followable {
     }
 }
 
-/// What the visitor follows: nothing for a guest; none if it is not known, and then no button is shown.
+/// Returns the items the visitor follows (none for a guest). Returns `None` if they are unavailable, which
+/// hides the button.
 pub(super) async fn followed(visit: &Visit) -> Option<Vec<Followed>> {
     let (replica, Some(signed)) = (&visit.app.replica, visit.caller.signed()) else {
         return Some(Vec::new());
     };
-    // The home that has lists has the address of the button's form.
+    // The button's form needs a leader at the feature level that supports lists.
     if !are_reachable(&visit.app, signed.account) {
         return None;
     }
@@ -85,7 +86,7 @@ pub(super) async fn followed(visit: &Visit) -> Option<Vec<Followed>> {
     Some(follows.into_iter().map(|follow| follow.what).collect())
 }
 
-/// Shows all that somebody follows, each with what comes next.
+/// Lists the followed items, each with its next performance.
 pub(super) async fn list(visit: Visit) -> Result<Response, Problem> {
     let (replica, now_ms) = (&visit.app.replica, visit.app.now_ms());
     let account = visit.caller.caller().account()?.account;
@@ -95,7 +96,7 @@ pub(super) async fn list(visit: Visit) -> Result<Response, Problem> {
     visit.show(&FollowingPage { frame: visit.frame(Here::Account), rows })
 }
 
-/// The same as [`follow`], for forms that name their page by the address.
+/// Like [`follow`], for forms that identify their event page by the URL path.
 pub(super) async fn follow_at_event(
     visit: Visit,
     Id(event): Id<EventId>,
@@ -105,7 +106,7 @@ pub(super) async fn follow_at_event(
     follow(visit, posted).await
 }
 
-/// Follows something, and shows the form's page again.
+/// Follows or unfollows an item and redirects back to the page with the form.
 pub(super) async fn follow(visit: Visit, posted: Posted<FollowForm>) -> Result<Response, Problem> {
     let by = visit.caller.signed().ok_or_else(|| Problem::new(kinds::UNAUTHENTICATED))?.account;
     let FollowForm { kind, id, follow, back } = posted.form;

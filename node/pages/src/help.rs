@@ -1,4 +1,4 @@
-//! `/help`: the help centre. What an article says in general it also says of the visitor's own bookings, with what can be done.
+//! `/help`: the help center. Articles also list the visitor's own bookings, with the relevant actions.
 
 use std::time::Duration;
 
@@ -17,12 +17,12 @@ use super::articles::{ARTICLES, Article, Own, Paragraph, find};
 use super::booking::{Status, order_of, status_of};
 use super::visit::{Frame, Here, NoFields, Posted, Visit, go_to};
 
-/// How many of somebody's bookings an article shows, and how many are looked at for them.
+/// Number of bookings an article shows, and number fetched to choose them from.
 const SHOWN: usize = 3;
 const LOOKED: usize = 20;
-/// How long an article waits for them: what it says in general must not.
+/// Timeout for loading the bookings, so that they cannot hold up the article.
 const BOOKINGS_MAX: Duration = Duration::from_millis(1_500);
-/// Until when a performance that began concerns somebody, in milliseconds.
+/// How long after its start a performance is still listed, in milliseconds.
 const OVER_MS: u64 = 24 * 3_600_000;
 
 #[derive(Template)]
@@ -30,9 +30,9 @@ const OVER_MS: u64 = 24 * 3_600_000;
 struct HelpPage {
     frame: Frame,
     words: String,
-    /// Names and titles: those that were found, or all.
+    /// The matching articles, or all of them.
     articles: Vec<Link>,
-    /// Whether nothing was found.
+    /// Whether the search had no results.
     is_vain: bool,
 }
 
@@ -47,18 +47,18 @@ struct ArticlePage {
     frame: Frame,
     title: String,
     paragraphs: Vec<Paragraph>,
-    /// None for guests, whose bookings nobody knows.
+    /// `None` for guests, whose bookings are unknown.
     own: Option<Vec<OwnBooking>>,
     has_own: bool,
-    /// Whether tickets can be sent again.
+    /// Whether tickets can be resent.
     sends: bool,
     cancels: bool,
-    /// To whom tickets were just sent.
+    /// Whether tickets were just resent.
     is_sent: bool,
     others: Vec<Link>,
 }
 
-/// A booking of the visitor's.
+/// One of the visitor's bookings.
 struct OwnBooking {
     id: String,
     title: String,
@@ -67,26 +67,26 @@ struct OwnBooking {
     status: Status,
     has_tickets: bool,
     can_cancel: bool,
-    /// When it was to begin, if it was moved.
+    /// The original start, if the performance was rescheduled.
     moved: Option<String>,
     policy: String,
 }
 
-/// What is looked for.
+/// The search query.
 #[derive(Deserialize)]
 pub(super) struct Sought {
     #[serde(default)]
     q: String,
 }
 
-/// Whether the page is shown after a form.
+/// Query flag that is set by the redirect after tickets were resent.
 #[derive(Deserialize)]
 pub(super) struct After {
     #[serde(default)]
     sent: bool,
 }
 
-/// Lists the articles, or those that are about something.
+/// Lists all articles, or those that match a search.
 pub(super) async fn help(visit: Visit, Query(Sought { q }): Query<Sought>) -> Result<Response, Problem> {
     let texts = visit.texts();
     let is_asked = !q.trim().is_empty();
@@ -126,7 +126,7 @@ pub(super) async fn article(
     visit.show(&page)
 }
 
-/// What somebody booked that is not over; none for guests, and while it cannot be known.
+/// Returns the visitor's upcoming bookings. Returns `None` for guests, or if the bookings are unavailable.
 async fn bookings(visit: &Visit) -> Option<Vec<OwnBooking>> {
     let account = visit.caller.caller().account_id()?;
     let asked = visit.app.selling.bought_by(account, None, LOOKED);
@@ -168,7 +168,7 @@ impl OwnBooking {
     }
 }
 
-/// Sends the tickets of a booking to its buyer once more.
+/// Resends a booking's tickets to its buyer.
 pub(super) async fn send_again(
     visit: Visit,
     Id(id): Id<OrderId>,

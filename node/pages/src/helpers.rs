@@ -1,4 +1,4 @@
-//! How those are called who did something for others.
+//! Display names of staff who acted on a customer's behalf.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use marquee_ledger::AccountId;
 
 use super::visit::Visit;
 
-/// The names of some accounts. Whose account is gone, or cannot be read, has none.
+/// Looks up account names, omitting accounts that are deleted or unavailable.
 pub(super) async fn names(
     visit: &Visit,
     accounts: impl Iterator<Item = AccountId>,

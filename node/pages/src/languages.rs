@@ -1,4 +1,4 @@
-//! `/language`: the visitor chooses the language of the pages.
+//! `/language`: selects the page language.
 
 use axum::http::header;
 use axum::response::Response;
@@ -8,16 +8,16 @@ use serde::Deserialize;
 
 use super::visit::{Posted, Visit, go_to, local};
 
-/// The form below every page.
+/// The language form in the footer of every page.
 #[derive(Debug, Deserialize)]
 pub(super) struct LanguageForm {
     lang: String,
-    /// The page to go back to.
+    /// The page to return to.
     #[serde(default)]
     back: String,
 }
 
-/// Remembers the language, and shows the page again.
+/// Stores the language in a cookie and redirects back.
 pub(super) async fn choose(visit: Visit, posted: Posted<LanguageForm>) -> Result<Response, Problem> {
     let language = Language::by_tag(&posted.form.lang)
         .ok_or_else(|| Problem::invalid("/lang", "choose one of the languages shown"))?;

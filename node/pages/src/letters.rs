@@ -1,7 +1,7 @@
-//! Letters: what people are written, in words, with their tickets.
+//! Composes e-mails and attaches tickets.
 //!
-//! A letter says what is so when it is sent. It is made of the same texts as the pages, once as text and once as HTML, and leads to the
-//! page where something can be done.
+//! An e-mail reflects the state at the time it is sent. It uses the same translations as the pages, has a
+//! plain-text and an HTML part, and links to the page where the recipient can act.
 
 use askama::Template;
 use futures_util::FutureExt as _;
@@ -33,26 +33,28 @@ use tokio::time::Instant;
 use super::printed::calendar_text;
 use super::ticket_letters::given_to;
 
-/// How many bookings a letter lists.
+/// Maximum number of bookings listed in an e-mail.
 const BOOKINGS: usize = 20;
-/// Among how many orders that somebody was written about they are looked for: some are of tickets that they gave on.
+/// Number of the recipient's orders scanned to find them. Some are skipped because their tickets were
+/// transferred.
 const BOOKINGS_READ: usize = 200;
-/// How many times such a letter is put off when a venue's home gives no answer, before it goes without what was booked there.
+/// Number of times a booking list is retried when a venue's home node does not respond. After that, it is
+/// sent without that venue's bookings.
 const BOOKINGS_TRIES: u16 = 3;
-/// Tickets are set for one letter at a time, and as long as that took nothing is set: an on-sale leaves thousands of letters, which
-/// must not take its processors.
+/// Limits ticket rendering to one e-mail at a time, each followed by a pause as long as the rendering took.
+/// An on-sale queues thousands of e-mails, which must not starve it of CPU.
 static SETTING: Semaphore = Semaphore::const_new(1);
-/// How many pages such a letter leads to.
+/// Maximum number of links in a booking list.
 const FACTS: usize = 50;
-/// How long whoever was declined may be about to pay in another way, in milliseconds.
+/// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.
 const OTHERWISE_MS: u64 = 60_000;
-/// By when every node has heard that a performance was moved, in milliseconds.
+/// Time within which a rescheduling is assumed to reach every node, in milliseconds.
 const HEARD_MS: u64 = 10 * 60_000;
 
-/// Writes the letters of a node.
+/// Composes the e-mails that a node sends.
 pub struct Letters(pub App);
 
-/// What a letter says.
+/// The content of an e-mail.
 #[derive(Template)]
 #[template(path = "letter.html")]
 pub(super) struct Words {
@@ -60,22 +62,22 @@ pub(super) struct Words {
     pub(super) subject: String,
     pub(super) headline: String,
     pub(super) paragraphs: Vec<String>,
-    /// What stands in a list: a booking's date, place and seats; or bookings with their pages.
+    /// List items: a booking's start time, venue and seats, or bookings with their links.
     pub(super) facts: Vec<Fact>,
-    /// What can be done, and where.
+    /// Label and URL of the primary action.
     pub(super) action: Option<(String, String)>,
-    /// What can be done instead.
+    /// Label and URL of the secondary action.
     pub(super) instead: Option<(String, String)>,
     pub(super) foot: String,
-    /// Who gets answers, if not the sender.
+    /// The `Reply-To` e-mail address, if it is not the sender's.
     pub(super) reply_to: Option<String>,
-    /// Where letters like this are refused, if they can be.
+    /// The unsubscribe URL, for optional e-mails.
     pub(super) unsubscribe: Option<String>,
 }
 
 pub(super) struct Fact {
     pub(super) words: String,
-    /// The page that it has.
+    /// URL that the item links to.
     pub(super) link: Option<String>,
 }
 
@@ -139,7 +141,7 @@ impl Composer for Letters {
 }
 
 impl Letters {
-    /// Orders, from the homes of their venues; those that are unknown are left out.
+    /// Fetches orders from their venues' home nodes, omitting unknown ones.
     pub(super) async fn orders(&self, ids: Vec<OrderId>) -> Result<Vec<Order>, Problem> {
         let context = self.0.replica.context();
         let mut orders = Vec::new();
@@ -166,7 +168,7 @@ impl Letters {
         notice: Notice,
         written_ms: u64,
     ) -> Result<Option<(Words, Vec<Attachment>)>, Problem> {
-        // A node that has just started may not know everything yet: then the letter is written later.
+        // A node that has just started may still be catching up. The error makes the e-mail retry later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![id]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
@@ -180,7 +182,8 @@ impl Letters {
             return Ok(words.map(|words| (words, Vec::new())));
         }
         let has_valid = order.valid_tickets().next().is_some();
-        // Whose name was removed is not written to any more, nor a former address: the link is for who has the order. And tickets that were cancelled meanwhile are told of by themselves.
+        // Never send to an erased buyer or a former e-mail address, because the link grants access to the
+        // order. Tickets cancelled in the meantime get their own e-mail.
         let is_moot = match notice {
             Notice::Booked | Notice::Moved { .. } => !has_valid,
             Notice::Unfulfilled
@@ -214,7 +217,7 @@ impl Letters {
         words.facts.push(format!("{}: {number}", texts.t("booking-number")).into());
         words.action = Some((texts.t("letter-see-booking").into_owned(), self.page_of(&order)));
         if matches!(notice, Notice::Moved { .. }) && self.0.now_ms() < order.whole_until_ms {
-            // Who gave all tickets away does not say for others that they come.
+            // A buyer who transferred all tickets cannot confirm attendance for the recipients.
             if order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none()) {
                 let page = format!("{}#moved", self.page_of(&order));
                 words.action = Some((texts.t("will-come").into_owned(), page));
@@ -232,20 +235,20 @@ impl Letters {
         Ok(Some((words, attachments)))
     }
 
-    /// Whether a performance begins at another time than this.
+    /// Returns whether the performance no longer starts at `from_ms`.
     ///
     /// # Errors
-    /// When this node may not have heard of it yet.
+    /// Fails if the rescheduling may not have reached this node yet.
     pub(super) fn is_moved(&self, showing: &Showing, from_ms: u64, written_ms: u64) -> Result<bool, Problem> {
         if from_ms != showing.performance.schedule.starts_at_ms {
             return Ok(true);
         }
-        // Either this node has not heard of it yet, or it was moved back.
+        // Either the change has not reached this node yet, or it was reverted.
         let is_late = self.0.now_ms().saturating_sub(written_ms) > HEARD_MS;
         if is_late { Ok(false) } else { Err(Problem::not_found("order")) }
     }
 
-    /// Where one click gives all tickets of an order back.
+    /// Returns the URL of the one-click full refund.
     fn refund_of(&self, order: &Order) -> String {
         let page = format!("{}/bookings/{}/cancel?review=all", self.0.public_url, order.id);
         match order.buyer.account {
@@ -254,7 +257,8 @@ impl Letters {
         }
     }
 
-    /// That a payment failed; none if they have paid for the same places otherwise.
+    /// Composes the declined-payment e-mail. Returns `None` if the buyer has since paid for the same seats
+    /// another way.
     async fn unpaid(
         &self,
         texts: Texts,
@@ -285,7 +289,7 @@ impl Letters {
         Ok(Some(Words { action: Some((texts.t("choose-seats-again").into_owned(), page)), ..words }))
     }
 
-    /// The tickets that admit, and the entry for the buyer's calendar.
+    /// Builds the attachments for the buyer: the valid tickets and a calendar entry.
     async fn tickets(&self, texts: Texts, order: &Order) -> Result<Vec<Attachment>, Problem> {
         let account = order.buyer.account.map(|account| (account, Roles::default()));
         let asker = Asker { account, token: Some(order.secret), ticket_token: None };
@@ -293,7 +297,7 @@ impl Letters {
         self.papers(texts, order, None, &asker, named).await
     }
 
-    /// The same of all of an order's tickets that somebody has, or of one.
+    /// Builds the PDF and calendar attachments for all tickets that `asker` holds, or for `only` one.
     pub(super) async fn papers(
         &self,
         texts: Texts,
@@ -327,7 +331,7 @@ impl Letters {
         }
     }
 
-    /// What was booked with the address, the latest first.
+    /// Composes the list of bookings made with the recipient's e-mail address, newest first.
     async fn bookings(&self, texts: Texts, message: &Message) -> Result<Option<Words>, Problem> {
         let state = self.0.replica.snapshot()?;
         let ids = state.messages().orders(&message.draft.to, BOOKINGS_READ).map_err(Failure::from)?;
@@ -347,7 +351,7 @@ impl Letters {
             }
         }
         orders.truncate(BOOKINGS);
-        // Who was given a ticket has its page, and only who bought has the order's.
+        // A transfer recipient gets only the ticket's link. The order's link is for the buyer.
         let facts = orders.iter().flat_map(|order| self.listed(texts, order, &message.draft.to));
         let facts: Vec<Fact> = facts.take(FACTS).collect();
         Ok((!facts.is_empty()).then(|| Words {
@@ -358,7 +362,8 @@ impl Letters {
         }))
     }
 
-    /// An answer of support; or that a question came, without its text: anybody may have written that for somebody else.
+    /// Composes a support reply, or the receipt for a question. The receipt omits the text, because anyone
+    /// can enter someone else's e-mail address.
     async fn conversation(
         &self,
         texts: Texts,
@@ -392,7 +397,8 @@ impl Letters {
         }))
     }
 
-    /// What an address has of an order: its page, and those of the tickets that it was given.
+    /// Returns the links an e-mail address is entitled to: the order if it is the buyer's, and tickets
+    /// transferred to it.
     fn listed(&self, texts: Texts, order: &Order, to: &EmailAddress) -> Vec<Fact> {
         let Some(showing) = self.0.selling.showing_or_draft(order.performance) else { return Vec::new() };
         let when = texts.when(showing.performance.schedule.starts_at_ms, &showing.zone, 0);
@@ -420,12 +426,12 @@ impl Words {
         }
     }
 
-    /// What the link says by which letters like this are refused.
+    /// Returns the label of the unsubscribe link.
     fn stop(&self) -> String {
         Texts::of(Language::by_tag(self.language).unwrap_or(Language::English)).t("letter-stop").into_owned()
     }
 
-    /// The letter without its looks.
+    /// Renders the plain-text part.
     fn text(&self) -> String {
         let fact = |Fact { words, link }: &Fact| match link {
             Some(link) => format!("{words}\n{link}"),
@@ -443,7 +449,7 @@ impl Words {
     }
 }
 
-/// What happened to an order.
+/// Context for composing an e-mail about an order.
 pub(super) struct Story<'s> {
     pub(super) texts: Texts,
     pub(super) order: &'s Order,
@@ -498,7 +504,8 @@ impl Story<'_> {
         Words { paragraphs, facts, ..Words::titled(*texts, texts.with(key, "title", title)) }
     }
 
-    /// Who offers a ticket. Anybody writes their name, and mail programs make links of addresses: those are nobody's name here.
+    /// Returns the name of a transfer's sender. Names are user input and mail clients linkify URLs, so a name
+    /// that looks like a URL or e-mail address is replaced.
     fn giver(&self, ticket: u8) -> String {
         let giver = self.order.tickets.get(usize::from(ticket)).map(|given| &self.order.holder(given).name);
         let is_name = |name: &&String| {

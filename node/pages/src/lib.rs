@@ -1,42 +1,53 @@
-//! The web pages: server-rendered HTML, with small ES modules where something moves.
+//! The web pages: server-rendered HTML, with small ES modules for the interactive parts.
 //!
-//! A page is a handler that asks the services, a plain struct of what is shown (a *view model*: texts, no domain types),
-//! and a template in `templates/` that is compiled into the binary. Assets (`assets/`) are embedded and served under an
-//! address with their hash. What anybody may see has a tag and is asked for again (`304`); what is somebody's own is not kept.
-//! There is no build step: what is in the folder is what the browser runs, without its comments.
+//! A page consists of a handler that calls the services, a *view model* (a plain struct of display strings,
+//! without domain types), and a template in `templates/` that is compiled into the binary. Assets (`assets/`)
+//! are embedded and served from URLs that contain their hash. Public pages have an `ETag` and are revalidated
+//! (`304`); personal pages are not cached. There is no build step: the browser runs the files in the folder,
+//! with their comments stripped.
 //!
-//! The main path works without JavaScript: every step is a form. With it, the seat map replaces the best-available form,
-//! the checkout counts down, and a booking whose payment is under way changes by itself.
+//! The purchase flow works without JavaScript, because every step is a form. With JavaScript, the seat map
+//! replaces the best-available form, the checkout shows a countdown, and a booking with a pending payment
+//! updates automatically.
 //!
-//! **Trust.** Everything comes from this node and nothing is inline (the policy stands in `http::front`). Forms carry a
-//! token in the field `csrf`, scripts in the header `X-CSRF-Token`, read from `<meta name="csrf-token">`. A form that
-//! changes something also carries a random `request`: sent twice, it is carried out once. A guest's browser is known by
-//! the visitor's cookie, for which holds are made; the right to a guest's booking is a cookie of the booking's own
-//! address, set when it is placed, or by its link with `?key=`.
+//! **Security.** All resources come from this node and nothing is inline (the content security policy is in
+//! `http::front`). Forms send a CSRF token in the `csrf` field. Scripts read it from
+//! `<meta name="csrf-token">` and send it in the `X-CSRF-Token` header. A form that changes state also sends
+//! a random `request` value, which makes it idempotent. A guest is identified by the visitor cookie, which
+//! owns the guest's holds. Access to a guest's booking comes from a cookie scoped to the booking's path,
+//! which is set when the order is placed or when its `?key=` link is opened.
 //!
-//! **Languages.** A page is in the language that its browser chose below it, or accepts first of those that there are (see
-//! `marquee_texts`). Templates have no text of their own: they say `frame.t("key")`. What operators see is English.
+//! **Languages.** A page uses the language selected in its footer, or else the first supported language that
+//! the browser accepts (see `marquee_texts`). Templates contain no text; they call `frame.t("key")`.
 //!
-//! **When the node dies.** Pages know the cluster's other nodes (`assets/nodes.js`): scripts ask the next one, and a service
-//! worker (`assets/switch-worker.js`) sends the browser there when it goes to another page. What that means for sessions
-//! stands in `nodes.js`. A node without siblings serves neither.
+//! **Failover.** Pages know the other nodes of the cluster (`assets/nodes.js`). If this node fails, scripts
+//! retry on the next one, and a service worker (`assets/switch-worker.js`) redirects the next navigation
+//! there. `nodes.js` describes the effect on sessions. A standalone node uses neither script.
 //!
-//! **Hooks for browser tests.** Elements that a test wants carry `data-testid`. The seat page says `data-ready="true"` on
-//! `seat-page` once the map is shown, and `data-seq` grows with every change that arrived; `live` has `data-state`
-//! (`waiting`, `live`, `reset`). Seats are picked by the checkboxes `[data-seat-id]` in `seat-list` (open the `<details>`
-//! of section and row first) or on `seat-map-canvas`. What was chosen is `basket-seat[data-seat-id]`, `basket-total` and
-//! `basket-continue`; what went wrong is in `notices`, where `proposal-take`, `proposal-other` and `find-nearest` stand too;
-//! `hint-apart` and `hint-single` say what may be wrong with a choice, `line` that the map is not live. The checkout has `checkout`, `countdown`, `extend`, `release`,
-//! `pay` and `payment-form[data-ready]`, within which the gateway has a frame; a booking has `order-status[data-status]`, `payment-pending`, `next-step`,
-//! `ticket[data-ticket-id][data-status]`, `qr`, `cancel-link`, `cancel-review`, `refund-total`, `cancel-confirm` and
-//! `refund[data-status]`. A ticket that can be given away has `give`; on offer it has `offer` with `offer-link`, `copy-link`
-//! and `call-back`; `whose` says who has it. Who follows the link sees `offered-ticket` and `accept`; whose it is then,
-//! `ticket-status[data-status]` and `given-by`. The seat map editor has `editor[data-ready][data-hall][data-version]`; things of the hall are
-//! `tree-thing[data-kind]`, what is wrong is `problem[data-key]`, and `saved[data-state]` says whether all is saved. Who
-//! was sent on from a node that died sees `moved`. A refusal is `problem[data-code]` within a page, `error-page[data-code]`
-//! as a page.
+//! **Hooks for browser tests.** Elements used by tests have a `data-testid`:
 //!
-//! **Architecture invariant**: pages decide nothing; they ask the same services as the API.
+//! - Seat page: `seat-page` gets `data-ready="true"` once the map is shown, and its `data-seq` increases with
+//!   every change received. `live` has `data-state` (`waiting`, `live`, `reset`). Select seats with the
+//!   `[data-seat-id]` checkboxes in `seat-list` (first open the `<details>` of the section and the row) or on
+//!   `seat-map-canvas`. The selection appears in `basket-seat[data-seat-id]`, `basket-total` and
+//!   `basket-continue`. Errors appear in `notices`, along with `proposal-take`, `proposal-other` and
+//!   `find-nearest`. `hint-apart` and `hint-single` warn about a selection, and `line` warns that the map is
+//!   not live.
+//! - Checkout: `checkout`, `countdown`, `extend`, `release`, `pay`, and `payment-form[data-ready]`, which
+//!   contains the gateway's iframe.
+//! - Booking: `order-status[data-status]`, `payment-pending`, `next-step`,
+//!   `ticket[data-ticket-id][data-status]`, `qr`, `cancel-link`, `cancel-review`, `refund-total`,
+//!   `cancel-confirm` and `refund[data-status]`.
+//! - Transfers: a transferable ticket has `give`, and a pending transfer has `offer` with `offer-link`,
+//!   `copy-link` and `call-back`. `whose` names the holder. The recipient sees `offered-ticket` and `accept`,
+//!   and after accepting, `ticket-status[data-status]` and `given-by`.
+//! - Seat map editor: `editor[data-ready][data-hall][data-version]`. Hall elements are
+//!   `tree-thing[data-kind]`, validation errors are `problem[data-key]`, and `saved[data-state]` shows
+//!   whether all changes are saved.
+//! - Failover: a visitor redirected from a failed node sees `moved`.
+//! - Errors: `problem[data-code]` within a page, and `error-page[data-code]` for an error page.
+//!
+//! **Architecture invariant**: pages contain no business logic; they call the same services as the API.
 
 mod account;
 mod account_letters;
@@ -104,10 +115,10 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, Problem, csrf, kinds, page_session, routes};
 use tower::ServiceExt;
 
-/// Everything that a node serves: the API, the pages, and what answers where nothing is.
+/// Builds the node's complete router: the API, the pages and the fallback handlers.
 ///
 /// # Errors
-/// When the API's documentation cannot be written, which a test would notice.
+/// Fails if the OpenAPI document cannot be serialized, which the tests would catch.
 pub fn router(app: App) -> Result<Router, serde_json::Error> {
     let everything = marquee_http::router::router(&app)?.merge(pages(&app));
     Ok(everything.fallback(not_found).method_not_allowed_fallback(method_not_allowed).with_state(app))
@@ -117,7 +128,7 @@ async fn method_not_allowed(method: Method) -> Problem {
     Problem::new(kinds::METHOD_NOT_ALLOWED).detail(format!("{method} is not one of the resource's methods"))
 }
 
-/// All pages, and their assets.
+/// Builds the routes for all pages and their assets.
 fn pages(app: &App) -> Router<App> {
     let pages = Routes::new(app)
         .on(&routes::PAGE_EVENTS, events::list)
@@ -230,14 +241,15 @@ fn pages(app: &App) -> Router<App> {
     layered(pages.split().0, app).merge(others.split().0)
 }
 
-/// Behind these layers a browser has a session or is a known guest, and problems are answered as pages.
+/// Adds the middleware that identifies the browser as a session or a guest and renders problems as error
+/// pages.
 fn layered(pages: Router<App>, app: &App) -> Router<App> {
     pages
         .layer(middleware::from_fn_with_state(app.clone(), problems::as_pages))
         .layer(middleware::from_fn_with_state(app.clone(), page_session::keep))
 }
 
-/// What answers where there is nothing: a page for browsers, a problem document for programs.
+/// Handles unknown paths: browsers get an error page, API clients a problem document.
 async fn not_found(State(app): State<App>, request: Request) -> Response {
     let nothing = || async { Problem::new(kinds::NOT_FOUND) };
     let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
@@ -249,8 +261,9 @@ async fn not_found(State(app): State<App>, request: Request) -> Response {
     page.oneshot(request).await.into_response()
 }
 
-/// Answers nothing: a script that was told that its access token has expired asks for this, and the layer before the
-/// pages exchanges it. The form token is for the till, whose page has none.
+/// Refreshes the session. A script whose access token has expired calls this route, and the session
+/// middleware renews the token. The response has no body, but a header with the CSRF token for the till,
+/// whose page contains none.
 async fn keep_going(State(app): State<App>, caller: PageCaller) -> Response {
     let token = [(csrf::HEADER, csrf::token(&app, &caller))];
     (StatusCode::NO_CONTENT, [(header::CACHE_CONTROL, "no-store")], token).into_response()

@@ -1,4 +1,4 @@
-//! The watchlist and other lists of events: their buttons on an event's page, `/account/lists`, and a list that is shared.
+//! The watchlist and other event lists: their buttons on the event page, `/account/lists`, and shared lists.
 
 use askama::Template;
 use axum::extract::Path;
@@ -14,10 +14,10 @@ use serde::Deserialize;
 use super::card::Card;
 use super::visit::{Frame, Here, Posted, Visit, go_to, if_prompt, local};
 
-/// In which of the visitor's lists an event is.
+/// Which of the visitor's lists contain an event.
 pub(super) struct Listing {
     pub(super) is_watched: bool,
-    /// The names of their other lists, and whether it is in each.
+    /// The name of each other list, and whether it contains the event.
     pub(super) others: Vec<(String, bool)>,
 }
 
@@ -25,12 +25,12 @@ pub(super) struct Listing {
 #[template(path = "lists.html")]
 struct ListsPage {
     frame: Frame,
-    /// Names and headings of all lists; none on a shared one.
+    /// Name and heading of each of the owner's lists. Empty when viewing a shared list.
     tabs: Vec<(String, String)>,
     is_own: bool,
     name: String,
     heading: String,
-    /// The latest first. What is gone from the catalog has no card, but can be taken out.
+    /// Newest first. An event that has left the catalog has no card, but can still be removed.
     entries: Vec<(EventId, Option<Card>)>,
     link: Option<String>,
 }
@@ -41,7 +41,7 @@ pub(super) struct Chosen {
     list: String,
 }
 
-/// The secret stands in the query, which is not logged.
+/// Query of a share link. The secret is in the query string because that is not logged.
 #[derive(Deserialize)]
 pub(super) struct Link {
     #[serde(default)]
@@ -54,7 +54,7 @@ pub(super) struct ListForm {
     edit: Verb,
     #[serde(default)]
     event: String,
-    /// The page that it stands on.
+    /// The page to return to.
     back: String,
 }
 
@@ -69,7 +69,7 @@ enum Verb {
 }
 
 impl Listing {
-    /// None for a guest, or when it is not known.
+    /// Returns `None` for a guest, or if the lists are unavailable.
     pub(super) async fn of(visit: &Visit, event: EventId) -> Option<Self> {
         let replica = &visit.app.replica;
         let signed = visit.caller.signed().filter(|signed| are_reachable(&visit.app, signed.account))?;
@@ -83,7 +83,7 @@ impl Listing {
     }
 }
 
-/// Shows one of somebody's own lists, and leads to the others.
+/// Shows one of the visitor's lists, with tabs for the others.
 pub(super) async fn own(visit: Visit, Query(chosen): Query<Chosen>) -> Result<Response, Problem> {
     let account = visit.caller.caller().account()?.account;
     let lists = visit.app.replica.snapshot()?.accounts().lists(account).map_err(Failure::from)?;
@@ -97,7 +97,7 @@ pub(super) async fn own(visit: Visit, Query(chosen): Query<Chosen>) -> Result<Re
     })
 }
 
-/// Shows a list to whoever has its link.
+/// Shows a shared list to anyone who has its link.
 pub(super) async fn shared(
     visit: Visit,
     Path(account): Path<String>,
@@ -118,7 +118,7 @@ pub(super) async fn shared(
     visit.show(&page)
 }
 
-/// Changes a list, and shows the form's page again.
+/// Edits a list and redirects back to the page with the form.
 pub(super) async fn edit(visit: Visit, Posted { form, .. }: Posted<ListForm>) -> Result<Response, Problem> {
     let edit = match form.edit {
         Verb::Add => ListEdit::Add(event_id(&form.event)?),

@@ -1,4 +1,4 @@
-//! `/account/notifications`: what somebody was told, and what they want to be written about.
+//! `/account/notifications`: the visitor's notifications and e-mail preferences.
 
 use askama::Template;
 use axum::response::Response;
@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use super::visit::{Frame, Here, Posted, Visit, age_words, go_to};
 
-/// How many notifications a page shows.
+/// Notifications per page.
 const SHOWN: usize = 30;
 
 #[derive(Template)]
@@ -21,7 +21,7 @@ struct NotificationsPage {
     frame: Frame,
     saved: bool,
     unread: usize,
-    /// The latest one on the page: what is later has not been seen.
+    /// Id of the newest notification on the page. Later ones must not be marked as read.
     latest: String,
     items: Vec<Item>,
     next: Option<String>,
@@ -34,14 +34,14 @@ struct Item {
     is_read: bool,
 }
 
-/// Something that one may be written about or not.
+/// A checkbox for one optional e-mail topic.
 pub(super) struct Choice {
     pub(super) name: &'static str,
     pub(super) words: String,
     pub(super) is_wanted: bool,
 }
 
-/// All choices, as they are.
+/// Returns the checkbox for every topic, with its current state.
 pub(super) fn choices(texts: Texts, unwanted: Unwanted) -> Vec<Choice> {
     let choice = |topic: Topic| Choice {
         name: topic.name(),
@@ -51,7 +51,7 @@ pub(super) fn choices(texts: Texts, unwanted: Unwanted) -> Vec<Choice> {
     Topic::ALL.into_iter().map(choice).collect()
 }
 
-/// What letters about a topic are.
+/// Returns the label of an e-mail topic.
 pub(super) fn topic_words(texts: Texts, topic: Topic) -> String {
     let key = match topic {
         Topic::Reminders => "letters-reminders",
@@ -62,13 +62,13 @@ pub(super) fn topic_words(texts: Texts, topic: Topic) -> String {
     texts.t(key).into_owned()
 }
 
-/// Whether something was saved just before.
+/// Query flag that is set by the redirect after a save.
 #[derive(Debug, Deserialize)]
 pub(super) struct Saved {
     pub(super) saved: Option<String>,
 }
 
-/// Shows what somebody was told.
+/// Shows the visitor's notifications.
 pub(super) async fn list(
     visit: Visit,
     page: Page,
@@ -96,13 +96,13 @@ pub(super) async fn list(
     })
 }
 
-/// The form that marks notifications as read.
+/// Form that marks notifications as read.
 #[derive(Deserialize)]
 pub(super) struct ReadForm {
     up_to: String,
 }
 
-/// Marks what was shown as read.
+/// Marks the displayed notifications as read.
 pub(super) async fn read(visit: Visit, posted: Posted<ReadForm>) -> Result<Response, Problem> {
     let by = visit.caller.caller().account()?.account;
     let id: MessageId = posted.form.up_to.parse().map_err(|_no_id| Problem::new(kinds::INVALID))?;
@@ -110,7 +110,7 @@ pub(super) async fn read(visit: Visit, posted: Posted<ReadForm>) -> Result<Respo
     Ok(go_to("/account/notifications"))
 }
 
-/// The form with what somebody wants to be written about: what is not ticked is not there.
+/// Form with the e-mail preferences. Unchecked topics are absent.
 #[derive(Deserialize)]
 pub(super) struct ChoicesForm {
     reminders: Option<String>,
@@ -132,7 +132,7 @@ impl ChoicesForm {
     }
 }
 
-/// Saves what somebody wants to be written about.
+/// Saves the e-mail preferences.
 pub(super) async fn choose(visit: Visit, posted: Posted<ChoicesForm>) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
     notifications::want(&visit.app, &by, posted.form.unwanted()).await?;

@@ -1,5 +1,5 @@
-//! Letters that people can refuse: reminders, what organizers announce, news of what they follow, and tickets that came back. Each has the link by which it
-//! is refused, which takes no signing in.
+//! Optional e-mails: reminders, organizer announcements, updates for followers, and waitlist notifications.
+//! Each has an unsubscribe link that works without signing in.
 
 use marquee_http::told::date_of;
 use marquee_http::wording::{hall_words, place_words, venue_words};
@@ -16,7 +16,7 @@ use marquee_texts::Texts;
 use super::letters::{Fact, Letters, Words};
 
 impl Letters {
-    /// One of these letters; none if there is nothing to say any more.
+    /// Composes an optional e-mail. Returns `None` if it is no longer relevant.
     pub(super) async fn optional(&self, texts: Texts, message: &Message) -> Result<Option<Words>, Problem> {
         let draft = &message.draft;
         let words = match &draft.about {
@@ -96,7 +96,7 @@ impl Letters {
         })
     }
 
-    /// That there are tickets for who waits; none if they are gone again.
+    /// Composes the waitlist e-mail that tickets are available. Returns `None` if they no longer are.
     fn returned(&self, texts: Texts, id: PerformanceId) -> Result<Option<Words>, Problem> {
         let showing = self.0.selling.showing(id).ok_or_else(|| Problem::not_found("performance"))?;
         let is_off = showing.performance.status == PerformanceStatus::Cancelled;
@@ -115,7 +115,8 @@ impl Letters {
         }))
     }
 
-    /// What somebody comes to see; none if they have no tickets any more, or bought none that are valid `to_buyer`.
+    /// Loads the performance and seats of a ticket holder. Returns `None` if the recipient no longer holds
+    /// tickets or, with `to_buyer`, bought none that are still valid.
     async fn visit_of(
         &self,
         texts: Texts,
@@ -123,7 +124,7 @@ impl Letters {
         to_buyer: bool,
         to: &EmailAddress,
     ) -> Result<Option<Coming>, Problem> {
-        // A node that has just started may not know everything yet: then the letter is written later.
+        // A node that has just started may still be catching up. The error makes the e-mail retry later.
         let unknown = || Problem::not_found("order");
         let order = self.orders(vec![held.order]).await?.pop().ok_or_else(unknown)?;
         let showing = self.0.selling.showing_or_draft(order.performance).ok_or_else(unknown)?;
@@ -133,7 +134,8 @@ impl Letters {
             Some(given) => *index == usize::from(given),
             None => ticket.gift.is_none(),
         };
-        // A ticket may have been given on while the letter waited: its key is for who has it now.
+        // The ticket may have been transferred while the e-mail was queued. Only its current holder may get
+        // its key.
         let has = |(_index, ticket): &(usize, &Ticket)| to_buyer || is_at(order.holder(ticket), to);
         let places = order.valid_tickets().filter(is_theirs).filter(has);
         let places: Vec<String> =
@@ -148,7 +150,7 @@ impl Letters {
         given.unwrap_or_else(|| self.page_of(order))
     }
 
-    /// The page of a ticket for who was given it; none if nobody was.
+    /// Returns the URL of a transferred ticket for its recipient, or `None` if it was not transferred.
     pub(super) fn page_of_given(&self, order: &Order, index: u8) -> Option<String> {
         let gift = order.tickets.get(usize::from(index))?.gift.as_ref()?;
         let page = format!("{}/tickets/{}", self.0.public_url, order.id.ticket(index));
@@ -161,7 +163,7 @@ impl Letters {
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// What somebody comes to see, and where they sit.
+/// The performance a ticket holder is attending, and their seats.
 struct Coming {
     showing: Showing,
     places: Vec<String>,

@@ -1,5 +1,4 @@
-//! Giving a ticket to somebody else, from the page of a booking or of the ticket itself: offered, shown as a link to be
-//! sent on, taken back.
+//! Ticket transfers from the booking or ticket page: start a transfer, show its link, or cancel it.
 
 use marquee_http::{Problem, bookings, tickets, tokens};
 use marquee_ledger::order::{Buyer, Ticket, TicketStatus};
@@ -11,27 +10,27 @@ use serde::Deserialize;
 use super::checkout::person;
 use super::visit::{NoFields, Posted, Visit};
 
-/// What who has a ticket can do with it.
+/// The transfer actions available to a ticket's holder.
 pub(super) struct Passing {
-    /// Where the form goes that offers it; none while it is on offer.
+    /// Action URL of the transfer form. `None` while a transfer is pending.
     pub(super) transfer: Option<String>,
     pub(super) offered: Option<Offered>,
 }
 
-/// An offer that waits to be accepted.
+/// A transfer that has not been accepted yet.
 pub(super) struct Offered {
     pub(super) name: String,
     pub(super) email: String,
-    /// The link that accepts it, to be sent on.
+    /// The acceptance link to share with the recipient.
     pub(super) link: String,
-    /// Whether we write to them, too.
+    /// Whether the recipient also gets the link by e-mail.
     pub(super) is_written: bool,
-    /// Where the form goes that takes it back.
+    /// Action URL of the form that cancels the transfer.
     pub(super) call_back: String,
 }
 
 impl Passing {
-    /// For who has the ticket; its forms go below `base`.
+    /// Returns `None` unless the visitor holds the ticket and it is valid. The form URLs start with `base`.
     pub(super) fn new(
         visit: &Visit,
         order: &Order,
@@ -56,35 +55,36 @@ impl Passing {
     }
 }
 
-/// The form that offers a ticket to somebody.
+/// Form that starts a transfer.
 #[derive(Debug, Deserialize)]
 pub(super) struct TransferForm {
     email: String,
     name: String,
 }
 
-/// Offers a ticket to somebody else.
+/// Starts a ticket transfer.
 ///
 /// # Errors
-/// As [`may_pass_on`](tickets::may_pass_on), and when the form or the ledger refuses.
+/// See [`may_pass_on`](tickets::may_pass_on). Also fails if the form is invalid or the ledger rejects the
+/// transfer.
 pub(super) async fn offer(visit: &Visit, id: TicketId, posted: Posted<TransferForm>) -> Result<(), Problem> {
     tickets::may_pass_on(&visit.app, id, &visit.asker())?;
-    // Who gives it says in which language, until they accept.
+    // Use the sender's language until the recipient accepts.
     let language = visit.app.selling.language(visit.texts().language().tag());
     let to = Buyer { language, ..person(&posted.form.email, &posted.form.name)? };
     Ok(visit.app.selling.transfer(posted.key(), id, to).await?)
 }
 
-/// Takes an offer back.
+/// Cancels a pending transfer.
 ///
 /// # Errors
-/// As [`may_pass_on`](tickets::may_pass_on), and when the ledger refuses: it was accepted a moment ago.
+/// See [`may_pass_on`](tickets::may_pass_on). Also fails if the transfer has just been accepted.
 pub(super) async fn call_back(visit: &Visit, id: TicketId, posted: Posted<NoFields>) -> Result<(), Problem> {
     tickets::may_pass_on(&visit.app, id, &visit.asker())?;
     Ok(visit.app.selling.call_back(posted.key(), id).await?)
 }
 
-/// Who has a ticket that its buyer gave away, or is offered one; for who bought it, and who sells it.
+/// Names the recipient of a completed or pending transfer, for display to the buyer or seller.
 pub(super) fn whose(texts: Texts, ticket: &Ticket, hand: Option<Hand>) -> Option<String> {
     let sees_addresses = hand.is_some_and(Hand::sees_addresses);
     let shown = |name: &str, email: &str| {

@@ -1,4 +1,4 @@
-//! `/performances/{id}`: the seat map, and the form for the best available places.
+//! `/performances/{id}`: the seat map and the best-available form.
 
 use std::borrow::Cow;
 use std::net::IpAddr;
@@ -36,25 +36,25 @@ struct PerformancePage {
     hall: String,
     problem: Option<ProblemView>,
     closed: Option<Closed>,
-    /// For who wants to hear when there are tickets, if there are none now: whether they have just asked.
+    /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
     returns: Option<bool>,
-    /// Whether the box office sells with its line cut: the map is the last one known.
+    /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
     legend: Vec<Category>,
     has_seats: bool,
     has_areas: bool,
     has_accessible: bool,
     has_restricted: bool,
-    /// The most tickets that may be chosen.
+    /// Maximum number of tickets that can be selected.
     limit: u32,
     hold_words: String,
     places: Vec<PlaceGroup>,
     concessions: Vec<Choice>,
-    /// Tells one sending of the form from another.
+    /// Idempotency key of the form.
     request: String,
 }
 
-/// Why nothing is sold.
+/// The reason tickets are not on sale.
 struct Closed {
     title: Cow<'static, str>,
     words: String,
@@ -67,7 +67,7 @@ struct Category {
     prices: String,
 }
 
-/// What the form can be restricted to.
+/// A group of options that restrict the best-available search.
 struct PlaceGroup {
     name: Cow<'static, str>,
     places: Vec<Choice>,
@@ -78,7 +78,7 @@ struct Choice {
     name: String,
 }
 
-/// Whether somebody has just asked to hear when tickets come back.
+/// Query flag that is set by the redirect after joining the waitlist.
 #[derive(Debug, Deserialize)]
 pub(super) struct Returns {
     returns: Option<String>,
@@ -92,7 +92,7 @@ pub(super) async fn seats(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let page = page(&visit, id, None)?;
-    // Browsers say when they fetch a page that nobody has asked for yet.
+    // Do not count prefetches, which browsers mark with `Sec-Purpose`.
     if page.closed.is_none()
         && returns.is_none()
         && sessions::agent(&headers).is_person()
@@ -104,13 +104,13 @@ pub(super) async fn seats(
     visit.show(&PerformancePage { returns, ..page })
 }
 
-/// Where a guest wants to hear when tickets come back.
+/// The waitlist form. Guests enter an e-mail address.
 #[derive(Debug, Deserialize)]
 pub(super) struct ReturnsForm {
     email: Option<String>,
 }
 
-/// Notes that somebody wants to hear when tickets come back.
+/// Adds the visitor to the waitlist.
 pub(super) async fn ask_for_returns(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -146,7 +146,7 @@ fn page(visit: &Visit, id: PerformanceId, problem: Option<&Problem>) -> Result<P
     let is_awaited = is_soon || is_box_office_only || (closed.is_none() && !selling.full([id])?.is_empty());
     let returns = (is_awaited && visit.app.settings.cluster.mail.is_sent()).then_some(false);
     let mut frame = visit.frame(Here::Events);
-    // That banner promises that buying works again in a moment.
+    // Hide the staleness banner, which promises that booking will resume shortly.
     frame.stale.take_if(|_age| is_box_office_only);
     Ok(PerformancePage {
         frame,
@@ -218,7 +218,7 @@ fn legend(texts: Texts, hall: &HallMap, sale: &Sale) -> Vec<Category> {
     shown.collect()
 }
 
-/// Sections with seats, price categories of seats, and areas: `s0`, `c0`, `a0`.
+/// Returns the options for seated sections (`s0`), price categories of seats (`c0`) and areas (`a0`).
 fn places(texts: Texts, hall: &HallMap, sale: &Sale) -> Vec<PlaceGroup> {
     let map = &hall.map;
     let has_seats = |section: usize| map.rows.iter().any(|row| usize::from(row.section) == section);
@@ -264,7 +264,7 @@ fn places(texts: Texts, hall: &HallMap, sale: &Sale) -> Vec<PlaceGroup> {
     groups.into_iter().filter(|group| !group.places.is_empty()).collect()
 }
 
-/// The form for the best available places.
+/// The best-available form.
 #[derive(Debug, Deserialize)]
 pub(super) struct BestForm {
     quantity: u16,
@@ -276,7 +276,7 @@ pub(super) struct BestForm {
     accessible: String,
 }
 
-/// Keeps the best available places and goes on to pay.
+/// Holds the best available seats and redirects to the checkout.
 pub(super) async fn hold(
     visit: Visit,
     Id(id): Id<PerformanceId>,

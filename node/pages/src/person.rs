@@ -1,4 +1,4 @@
-//! `/people/{name}`: somebody who performs, and where. A person is a name that events share.
+//! `/people/{name}`: a performer and their events. A performer is identified only by name.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::figure::Figure;
 use super::following::{Followable, followed};
 use super::visit::{Frame, Here, Visit};
 
-/// How many of their latest events are looked at, and how many are shown.
+/// Number of a performer's latest events scanned, and number shown.
 const LOOKED_AT_MAX: usize = 500;
 const EVENTS: usize = 60;
 
@@ -30,12 +30,12 @@ struct PersonPage {
     cards: Vec<Card>,
 }
 
-/// For the macro `face`.
+/// View model of the `face` macro.
 pub(super) struct Person {
     pub(super) name: String,
     pub(super) href: String,
     pub(super) portrait: Option<Figure>,
-    /// Stand in for the portrait.
+    /// Shown if there is no portrait.
     pub(super) initials: String,
 }
 
@@ -47,20 +47,21 @@ impl Person {
     }
 }
 
-/// Somebody's picture among their events, the youngest first. Only the organizer who listed them first can give them one.
+/// Finds a performer's portrait among `events`, which are ordered newest first. Only the organizer who first
+/// listed the performer can supply it.
 pub(super) fn portrait(events: &[&Arc<Event>], name: &str) -> Option<Figure> {
     let first = events.last()?.stamp.owner;
     events.iter().filter(|event| event.stamp.owner == first).find_map(|event| Figure::portrait(event, name))
 }
 
-/// Shows somebody's events: by their next date, then those without one.
+/// Shows a performer's events, ordered by next performance. Events without one come last.
 pub(super) async fn person(visit: Visit, Path(asked): Path<String>) -> Result<Response, Problem> {
     let (now_ms, texts, frame) = (visit.app.now_ms(), visit.texts(), visit.frame(Here::Elsewhere));
     let followed = followed(&visit).await;
     let page = {
         let catalog = visit.app.replica.catalog_copy().read();
         let mut events: Vec<_> = catalog.featuring(&asked).take(LOOKED_AT_MAX).collect();
-        // Whoever lists the same name later does not change how it is spelt.
+        // Use the spelling of the earliest listing, so that later ones cannot change it.
         let mut names = events.iter().rev().flat_map(|event| &event.facts.performers);
         let name =
             names.find(|name| fold(name) == fold(&asked)).ok_or_else(|| Problem::not_found("performer"))?;

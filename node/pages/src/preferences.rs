@@ -1,4 +1,4 @@
-//! `/account/preferences`: further reminders, one's mobile number, and what comes by SMS or push.
+//! `/account/preferences`: extra reminders, the mobile number, and SMS and push preferences.
 
 use std::collections::BTreeMap;
 
@@ -27,17 +27,17 @@ struct PreferencesPage {
     saved: bool,
     has_sms: bool,
     number: Option<String>,
-    /// Where a code went that waits to be typed in.
+    /// The number that is awaiting verification.
     next_number: Option<String>,
-    /// What stands in the field for a number.
+    /// Current value of the number field.
     typed: String,
-    /// Whether the last SMS was given up.
+    /// Whether the last SMS could not be delivered.
     is_unreached: bool,
     sections: Vec<Section>,
 }
 
 struct Section {
-    /// Keys of texts.
+    /// Message keys of the heading and the hint.
     heading: &'static str,
     hint: &'static str,
     boxes: Vec<Checkbox>,
@@ -49,12 +49,12 @@ struct Checkbox {
     is_ticked: bool,
 }
 
-/// Shows what somebody chose.
+/// Shows the preferences.
 pub(super) async fn show(visit: Visit, Query(Saved { saved }): Query<Saved>) -> Result<Response, Problem> {
     visit.show(&PreferencesPage { saved: saved.is_some(), ..page(&visit)? })
 }
 
-/// Saves what is ticked.
+/// Saves the preferences.
 pub(super) async fn choose(
     visit: Visit,
     posted: Posted<BTreeMap<String, String>>,
@@ -74,7 +74,7 @@ pub(super) struct NumberForm {
     number: String,
 }
 
-/// Has a code sent to a number.
+/// Sends a verification code to a mobile number.
 pub(super) async fn send_code(visit: Visit, posted: Posted<NumberForm>) -> Result<Response, Problem> {
     let (by, typed) = (visit.caller.caller().account()?, posted.form.number);
     match preferences::send_code(&visit.app, by, &typed, visit.texts().language()).await {
@@ -88,7 +88,7 @@ pub(super) struct CodeForm {
     code: String,
 }
 
-/// Proves a number.
+/// Verifies the mobile number with the code.
 pub(super) async fn prove(visit: Visit, posted: Posted<CodeForm>) -> Result<Response, Problem> {
     match preferences::prove(&visit.app, visit.caller.caller().account()?, &posted.form.code).await {
         Ok(()) => Ok(go_to(SAVED)),
@@ -96,7 +96,7 @@ pub(super) async fn prove(visit: Visit, posted: Posted<CodeForm>) -> Result<Resp
     }
 }
 
-/// Forgets the number.
+/// Removes the mobile number.
 pub(super) async fn remove(visit: Visit, _posted: Posted<NoFields>) -> Result<Response, Problem> {
     preferences::change(&visit.app, visit.caller.caller().account()?, ProfileChange::RemovePhone).await?;
     Ok(go_to(SAVED))

@@ -1,6 +1,7 @@
-//! `/preview/{id}?key=…`: a draft's page as it will be, for whoever has its link.
+//! `/preview/{id}?key=…`: a preview of a draft event, for anyone with the link.
 //!
-//! The key stands in the query, which is not logged. The address is among the personal ones, which are neither cached nor indexed.
+//! The key is in the query string because that is not logged. The path counts as a personal page, so it is
+//! neither cached nor indexed.
 
 use axum::response::Response;
 use jiff::tz::TimeZone;
@@ -15,7 +16,7 @@ use super::event::{Excerpt, event_page};
 use super::reviewing::Reviewing;
 use super::visit::{Visit, go_to};
 
-/// A preview link that was found good.
+/// A validated preview link.
 pub(super) struct Preview {
     key: String,
     pub(super) banner: String,
@@ -27,7 +28,7 @@ pub(super) struct Link {
     key: String,
 }
 
-/// Shows a draft; once that is published, its link leads to the event.
+/// Shows a draft, or redirects to the event once it is published.
 pub(super) async fn preview(
     mut visit: Visit,
     front: Storefront,
@@ -55,7 +56,7 @@ pub(super) async fn preview(
     visit.show(&page)
 }
 
-/// Whether and when a draft is published, by the clock of its first venue.
+/// Describes a draft's publication schedule, in the time zone of its first venue.
 pub(super) fn publication_words(visit: &Visit, catalog: &CatalogIndex, draft: &Event) -> String {
     let texts = visit.texts();
     let Some(at_ms) = draft.publish_at_ms() else { return texts.t("draft-unscheduled").into_owned() };
@@ -65,7 +66,7 @@ pub(super) fn publication_words(visit: &Visit, catalog: &CatalogIndex, draft: &E
 }
 
 impl Visit {
-    /// Empty outside of a preview.
+    /// Returns the preview key, or an empty string outside a preview.
     pub(super) fn preview_key(&self) -> &str {
         self.preview.as_ref().map_or("", |preview| &preview.key)
     }

@@ -1,4 +1,4 @@
-//! A booking to take along: its tickets as PDF, and its performance for the buyer's calendar.
+//! Booking downloads: the tickets as PDF, and a calendar entry.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -15,10 +15,10 @@ use marquee_texts::{Language, Texts};
 use super::booking::order_of;
 use super::visit::Visit;
 
-/// Calendars are for programs.
+/// Calendar entries are not translated.
 const ENGLISH: Texts = Texts::of(Language::English);
 
-/// The tickets of a booking as PDF.
+/// Serves a booking's tickets as PDF.
 pub(super) async fn tickets(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -28,7 +28,7 @@ pub(super) async fn tickets(
     pdf(&visit.app, &proved.order, None, &visit.asker(), &query, visit.texts()).await
 }
 
-/// The performance of a booking, for the buyer's calendar.
+/// Serves the calendar entry of a booking.
 pub(super) async fn entry(visit: Visit, front: Storefront, Id(id): Id<OrderId>) -> Result<Response, Problem> {
     let (proved, _standing) = order_of(&visit, id)?;
     let named = (id.to_string(), format!("{}/bookings/{id}", front.0));
@@ -36,8 +36,8 @@ pub(super) async fn entry(visit: Visit, front: Storefront, Id(id): Id<OrderId>) 
     calendar_of(&visit.app, &proved.order, valid, named, &front)
 }
 
-/// An order's performance for calendars, with the places of some of its tickets, under the id and the page of the booking
-/// or the ticket.
+/// Serves a calendar entry for an order's performance that lists the seats of the `valid` tickets. `id` and
+/// `page` identify the booking or ticket.
 pub(super) fn calendar_of<'t>(
     app: &App,
     order: &Order,
@@ -54,7 +54,7 @@ pub(super) fn calendar_of<'t>(
     Ok((headers, document).into_response())
 }
 
-/// The same as text.
+/// Builds the iCalendar text of that entry.
 pub(super) fn calendar_text<'t>(
     app: &App,
     order: &Order,

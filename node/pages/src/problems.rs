@@ -1,4 +1,4 @@
-//! What went wrong, for people: as a page, or within one.
+//! Displays errors to visitors, either as an error page or within a page.
 
 use askama::Template;
 use axum::body::Body;
@@ -15,10 +15,10 @@ use serde::Deserialize;
 
 use super::visit::{Frame, Here, Visit};
 
-/// A problem within a page, beside the form that had it. Problem documents speak English and to programs; what people
-/// read is found by the code.
+/// An error shown next to the form that caused it. Problem documents are in English and meant for API
+/// clients, so the displayed text is looked up by the problem code.
 pub(super) struct ProblemView {
-    /// How it looks.
+    /// CSS class.
     pub(super) kind: &'static str,
     pub(super) code: &'static str,
     title: &'static str,
@@ -26,7 +26,7 @@ pub(super) struct ProblemView {
     is_search: bool,
 }
 
-/// A problem in somebody's language.
+/// The translated title and text of a problem.
 pub(super) struct Told {
     pub(super) title: String,
     pub(super) words: String,
@@ -43,7 +43,8 @@ impl ProblemView {
         }
     }
 
-    /// The same on a page that has a `request` of its own: a form that was sent before can be sent again from there.
+    /// Like `new`, for a page with a fresh `request` key, from which an already submitted form can be
+    /// submitted again.
     pub(super) fn of_form(problem: &Problem) -> Self {
         let mut view = Self::new(problem);
         if view.code == kinds::KEY_REUSED.code {
@@ -52,7 +53,7 @@ impl ProblemView {
         view
     }
 
-    /// What is wrong with a search: without the parameter's name, which people have not seen.
+    /// Like `new`, for search errors. Omits the parameter name, which visitors never see.
     pub(super) fn of_search(problem: &Problem) -> Self {
         Self { is_search: problem.code() == "invalid-query", ..Self::new(problem) }
     }
@@ -68,7 +69,7 @@ impl ProblemView {
 impl Told {
     fn new(texts: Texts, code: &str, title: &str, words: &str) -> Self {
         let Some(told) = texts.known(&format!("problem-{code}")) else {
-            // Few people see these: operators, and organizers who write catalogs by hand.
+            // These are rare, and seen only by operators and by organizers who write catalog files.
             let title = match texts.language() {
                 Language::English => title.to_owned(),
                 Language::German | Language::Spanish => texts.t("problem-other").into_owned(),
@@ -76,7 +77,7 @@ impl Told {
             return Self { title, words: words.to_owned() };
         };
         let details: Vec<_> = wrong_fields(words).map(|key| texts.t(key)).collect();
-        // What else the document says of a field is better in English than not said.
+        // An untranslated field error is better than none.
         let is_about_fields = matches!(code, "invalid" | "password-unfit") && details.is_empty();
         let words = match is_about_fields {
             true => words.to_owned(),
@@ -87,7 +88,7 @@ impl Told {
     }
 }
 
-/// What documents say of fields that are wrong, and the key of the same in all languages.
+/// English field errors and the message keys of their translations.
 const WRONG_FIELDS: [(&str, &str); 12] = [
     ("must be a mobile number with its country code", "wrong-number"),
     ("must be an e-mail address, such as name@example.com", "wrong-email"),
@@ -106,13 +107,13 @@ const WRONG_FIELDS: [(&str, &str); 12] = [
     ("is no booking's number; leave it out if you have none", "wrong-booking"),
 ];
 
-/// What is wrong with the filters of the list of events.
+/// Validation errors for the filters of the event list.
 pub(super) const WRONG_KIND: &str = "choose one of the kinds";
 pub(super) const WRONG_DATE: &str = "write the date as 2026-12-05";
 pub(super) const UNKNOWN_PLACE: &str = "this place is not known";
 
 fn wrong_fields(words: &str) -> impl Iterator<Item = &'static str> {
-    // In the document each begins with a capital letter.
+    // Skip the first character, which is capitalized in the problem document.
     let said = WRONG_FIELDS.iter().filter(|(english, _key)| words.contains(&english[1..]));
     said.map(|(_english, key)| *key)
 }
@@ -144,17 +145,17 @@ struct ErrorPage {
     title: String,
     words: String,
     way_on: Link,
-    /// The request's id, if it helps.
+    /// The request id, for server errors only.
     request: String,
 }
 
-/// A link, and the key of its text.
+/// A link and the message key of its label.
 struct Link {
     href: &'static str,
     name: &'static str,
 }
 
-/// The part of a problem document that a page shows.
+/// The fields of a problem document that an error page shows.
 #[derive(Deserialize)]
 struct Document {
     title: String,
@@ -163,7 +164,8 @@ struct Document {
     code: String,
 }
 
-/// Answers problem documents as pages. Who must sign in first is brought there, and back.
+/// Middleware that renders problem documents as error pages. Unauthenticated visitors are redirected to sign
+/// in and then back.
 pub(super) async fn as_pages(State(app): State<App>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let asked =
@@ -194,7 +196,7 @@ async fn page_of(asked: Asked, visit: Option<Visit>, response: Response) -> Resp
         let then: String = form_urlencoded::byte_serialize(back.as_bytes()).collect();
         return Redirect::to(&format!("/sign-in?then={then}")).into_response();
     }
-    // A session that ended: the page says so, and how to begin another.
+    // No page can be built for an ended session. The detail says how to sign in again.
     let Some(visit) = visit else { return (parts.status, document.detail).into_response() };
     let told = Told::new(visit.texts(), &document.code, &document.title, &document.detail);
     let is_ours = parts.status.is_server_error();

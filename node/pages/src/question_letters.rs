@@ -1,4 +1,4 @@
-//! The letter to who can help: that somebody asks.
+//! The e-mail that notifies support agents of a new question.
 
 use marquee_cluster::queries::support::ConversationById;
 use marquee_http::Problem;
@@ -10,7 +10,8 @@ use marquee_texts::Texts;
 use super::letters::{Letters, Words};
 
 impl Letters {
-    /// None if somebody else has answered meanwhile. What was asked stands on the page only: it may be about anybody.
+    /// Composes the e-mail, or returns `None` if the question has since been answered. The message text is
+    /// left out, because it may contain personal data.
     pub(super) async fn question(&self, texts: Texts, id: ConversationId) -> Result<Option<Words>, Problem> {
         let context = self.0.replica.context();
         let group = context.group(Partition::Shard(id.partition()), self.0.replica.id());

@@ -1,5 +1,5 @@
-//! The form of an event's page that says how it was. Who said something before finds it there; what is wrong is told at the
-//! field, with all that was written.
+//! The review form on the event page. It is prefilled with the visitor's existing review. Errors appear at
+//! their fields, and input is preserved.
 
 use std::borrow::Cow;
 
@@ -18,28 +18,28 @@ use super::event::{Excerpt, event_page};
 use super::problems::ProblemView;
 use super::visit::{Posted, Visit, go_to, if_prompt};
 
-/// The form as it is shown.
+/// View model of the review form.
 #[derive(Default)]
 pub(super) struct Reviewing {
-    /// 0 if none were chosen.
+    /// 0 if no rating is selected.
     pub(super) stars: u8,
     pub(super) text: String,
-    /// Whether it changes what was said before.
+    /// Whether the form edits an existing review.
     pub(super) is_written: bool,
-    /// Why support hid what was said before.
+    /// The reason support hid the existing review.
     pub(super) hidden: Option<String>,
-    /// Whether it was sent and refused.
+    /// Whether a submission was rejected.
     pub(super) is_refused: bool,
     pub(super) stars_fault: Option<Cow<'static, str>>,
     pub(super) text_fault: Option<String>,
-    /// What is wrong with neither.
+    /// An error that belongs to neither field.
     pub(super) problem: Option<ProblemView>,
 }
 
-/// The form with what was sent.
+/// The submitted review form.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct ReviewForm {
-    /// As it was chosen: nothing if it was not.
+    /// The selected rating, or empty if there is none.
     #[serde(default)]
     stars: String,
     #[serde(default)]
@@ -47,7 +47,7 @@ pub(super) struct ReviewForm {
 }
 
 impl Reviewing {
-    /// With what somebody said before.
+    /// Prefills the form with the visitor's existing review.
     pub(super) fn of(own: Option<Review>) -> Self {
         own.map_or_else(Self::default, |own| Self {
             stars: own.stars.into(),
@@ -58,7 +58,7 @@ impl Reviewing {
         })
     }
 
-    /// With what was sent; tells what of it can be kept.
+    /// Applies a submission to the form. Also returns the rating and text if both are valid.
     fn sent(self, texts: Texts, form: &ReviewForm) -> (Self, Option<(Stars, String)>) {
         let stars = form.stars.parse().ok().and_then(|stars: u8| Stars::try_from(stars).ok());
         let text = reviews::sound("/text", &form.text);
@@ -84,7 +84,8 @@ impl Reviewing {
     }
 }
 
-/// What somebody who is signed in said of an event. The page goes without it when its home does not answer.
+/// Loads the signed-in visitor's review of an event. Returns `None` if the home node does not respond in
+/// time.
 pub(super) async fn own(visit: &Visit, event: EventId) -> Option<Review> {
     let replica = &visit.app.replica;
     let account = visit.caller.signed()?.account;
@@ -92,7 +93,7 @@ pub(super) async fn own(visit: &Visit, event: EventId) -> Option<Review> {
     if_prompt(found).await?.into_iter().next()
 }
 
-/// Writes a review, and shows the event's page with it; or with what is wrong.
+/// Saves a review and redirects to the event page, or shows that page with the errors.
 pub(super) async fn review(
     visit: Visit,
     front: Storefront,

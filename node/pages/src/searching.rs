@@ -1,4 +1,4 @@
-//! `/search`: what was found, and how to narrow it.
+//! `/search`: search results and filters.
 
 use askama::Template;
 use axum::response::Response;
@@ -25,12 +25,12 @@ use super::visit::{Frame, Here, Visit};
 #[template(path = "search.html")]
 struct SearchPage {
     frame: Frame,
-    /// The words as they were typed.
+    /// The query as entered.
     typed: String,
-    /// With what the words were taken to say in its fields.
+    /// The form, with filters parsed from the query moved into their fields.
     asked: Form,
     radii: Vec<Radius>,
-    /// Other places of the name or code.
+    /// Other locations with the same name or postal code.
     elsewhere: Vec<Link>,
     is_approximate: bool,
     farther: Option<Link>,
@@ -42,13 +42,13 @@ struct SearchPage {
     understood: Vec<String>,
     meant: Option<Link>,
     near_zips: Option<NearZips>,
-    /// Articles of the help centre.
+    /// Matching help articles.
     help: Vec<Link>,
     cards: Vec<Card>,
     next: Option<String>,
 }
 
-/// What was asked, as it was written.
+/// The search parameters as entered.
 #[derive(Debug, Default, Clone, Deserialize)]
 #[serde(default)]
 pub(super) struct Form {
@@ -105,31 +105,31 @@ struct Card {
     stars: Option<u64>,
 }
 
-/// Some of a text.
+/// A span of text, which may be highlighted.
 struct Part {
     text: String,
     is_marked: bool,
 }
 
-/// What results can be narrowed to.
+/// Options of the kind filter.
 const KINDS: [&str; 14] = [
     "concert", "movie", "theatre", "musical", "opera", "dance", "sport", "comedy", "family", "festival",
     "talk", "other", "venue", "person",
 ];
 
-/// How many articles are named at the most.
+/// Maximum number of help articles listed.
 const ARTICLES_MAX: usize = 2;
 
-/// The distances that are offered, in kilometres: round ones in each unit.
+/// Radius options in kilometers, chosen to be round numbers in kilometers and in miles respectively.
 const RADII_KM: [f64; 6] = [10.0, RADIUS_KM_DEFAULT, 100.0, 250.0, 500.0, RADIUS_KM_MAX];
 const RADII_OF_MILES_KM: [f64; 6] = [16.1, RADIUS_KM_DEFAULT, 80.0, 161.0, 402.0, RADIUS_KM_MAX];
 
-/// "Tonight" ends in the small hours of a day that it does not mean.
+/// "Tonight" ends early the next morning, which must not count as another day.
 const SMALL_HOURS: SignedDuration = SignedDuration::from_hours(6);
 
 const SORTS: [&str; 5] = ["relevance", "date", "distance", "price", "rating"];
 
-/// Shows what was found.
+/// Shows the search results.
 pub(super) async fn search(
     visit: Visit,
     Client(address): Client,
@@ -160,7 +160,7 @@ impl Form {
         answer(&visit.app, sought).await
     }
 
-    /// Where nothing is near: the least distance that finds something, if any does.
+    /// If nothing was found nearby, returns a link with the smallest radius that has a result.
     async fn farther(&self, visit: &Visit, asker: &Asker, found: &SearchBody) -> Option<Link> {
         let place = found.understood.place.as_ref().filter(|_| found.total == 0)?;
         let widest =
@@ -181,7 +181,8 @@ impl Form {
         })
     }
 
-    /// The same search with place, days and price moved from the words into their fields, where they can be changed or emptied.
+    /// Moves the location, dates and price from the query text into their fields, where they can be edited or
+    /// cleared.
     fn spelled_out(&self, told: &UnderstoodBody) -> Self {
         let mut form = self.clone();
         let has_place = told.place.is_some() && self.place.trim().is_empty();
@@ -205,7 +206,7 @@ impl Form {
         form
     }
 
-    /// How many filters are set.
+    /// Counts the active filters.
     fn filters(&self) -> usize {
         let days = if self.from.is_empty() { &self.to } else { &self.from };
         [&self.kind, &self.place, days, &self.price_max, &self.available, &self.accessibility]
@@ -252,7 +253,7 @@ impl Form {
         }
     }
 
-    /// The address of the same with something else.
+    /// Builds the URL of this search with `change` applied.
     fn address(&self, change: impl FnOnce(&mut Self)) -> String {
         let mut other = Self { cursor: String::new(), ..self.clone() };
         change(&mut other);
@@ -278,7 +279,8 @@ impl Form {
     }
 
     fn page(self, visit: &Visit, frame: Frame, mut found: SearchBody, now_ms: u64) -> SearchPage {
-        // The index knows articles in one language. These are named in the reader's.
+        // The index has help articles in one language only. They are listed separately, in the visitor's
+        // language.
         let count_before = found.items.len();
         found.items.retain(|item| item.class != "help");
         found.total = found.total.saturating_sub(count_before - found.items.len());
@@ -330,7 +332,7 @@ impl Form {
         }
     }
 
-    /// What helps who asked for this; on the first page only.
+    /// Returns the matching help articles, on the first page only.
     fn articles(&self, texts: Texts) -> Vec<Link> {
         if !self.cursor.is_empty() {
             return Vec::new();
@@ -374,7 +376,7 @@ fn sorts(texts: Texts) -> Vec<Choice> {
     SORTS.iter().map(|key| Choice { key, name: texts.word("sort", key), count: None }).collect()
 }
 
-/// What there can be for those who need it.
+/// Returns the options of the accessibility filter.
 fn aids(texts: Texts) -> Vec<Choice> {
     let of_performances = Aid::ALL.iter().map(|aid| aid.word());
     let all = std::iter::once("wheelchair").chain(of_performances);
@@ -385,7 +387,7 @@ fn offered_km(texts: Texts, country: &str) -> [f64; 6] {
     if texts.counts_miles(country) { RADII_OF_MILES_KM } else { RADII_KM }
 }
 
-/// An instant of the first and one of the last day that the text names, with the zone of those days.
+/// Returns the time zone of the parsed date range, and an instant on its first and last day.
 fn days(told: &UnderstoodBody) -> Option<(TimeZone, [Timestamp; 2])> {
     let zone = told.zone.as_ref().and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (from, to): (Timestamp, Timestamp) =
@@ -393,7 +395,7 @@ fn days(told: &UnderstoodBody) -> Option<(TimeZone, [Timestamp; 2])> {
     Some((zone, [from, to.checked_sub(SMALL_HOURS).ok()?.max(from)]))
 }
 
-/// What the text was taken to say, in a few words each.
+/// Returns a short label for each filter parsed from the query.
 fn understood(texts: Texts, told: &UnderstoodBody, now_ms: u64) -> Vec<String> {
     let mut words = Vec::new();
     if let Some(place) = &told.place {
@@ -466,7 +468,7 @@ impl Card {
     }
 }
 
-/// A text cut at its marks.
+/// Splits a text into highlighted and plain spans.
 fn parts(marked: MarkedBody) -> Vec<Part> {
     let MarkedBody { text, marks } = marked;
     let mut parts = Vec::new();

@@ -1,6 +1,6 @@
-//! `/terms`, `/privacy` and `/imprint`: what the seller tells their buyers, in their own words.
+//! `/terms`, `/privacy` and `/imprint`: the seller's legal pages.
 //!
-//! The texts are files of the operator's (`cluster.seller.pages`), in Markdown, read whenever they are asked for.
+//! The operator supplies them as Markdown files in `cluster.seller.pages`. They are read on every request.
 
 use std::path::Path;
 
@@ -13,10 +13,10 @@ use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, html};
 
 use super::visit::{Frame, Here, Visit};
 
-/// The longest text. A long one has a tenth of it.
+/// Maximum file size, about ten times that of a long document.
 const BYTES_MAX: u64 = 512 * 1_024;
 
-/// What a seller tells.
+/// A legal page.
 #[derive(Clone, Copy)]
 enum Subject {
     Terms,
@@ -27,7 +27,7 @@ enum Subject {
 impl Subject {
     const ALL: [Self; 3] = [Self::Terms, Self::Privacy, Self::Imprint];
 
-    /// The name of its file without an ending, which is the key of its title too.
+    /// Returns the file name without its extension, which is also the message key of the title.
     const fn name(self) -> &'static str {
         match self {
             Self::Terms => "terms",
@@ -42,7 +42,7 @@ impl Subject {
     }
 }
 
-/// What a seller has not told yet, as settings and files are called.
+/// Returns the names of the seller settings and files that are missing.
 #[must_use]
 pub fn missing(seller: &Seller) -> Vec<String> {
     let facts = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
@@ -61,7 +61,7 @@ pub fn missing(seller: &Seller) -> Vec<String> {
 struct SellerPage {
     frame: Frame,
     title: String,
-    /// What the seller wrote, as HTML.
+    /// The seller's text, rendered as HTML.
     written: Option<String>,
     name: String,
     address: Vec<String>,
@@ -100,7 +100,8 @@ async fn show(visit: Visit, subject: Subject) -> Result<Response, Problem> {
     })
 }
 
-/// A file's text; none if there is none, or none that could be shown, which the log says.
+/// Reads a file. Returns `None` if it is missing, or logs an error and returns `None` if it is too large or
+/// unreadable.
 async fn read(folder: &Path, name: &str) -> Option<String> {
     let path = folder.join(name);
     let size = tokio::fs::metadata(&path).await.ok()?.len();
@@ -112,11 +113,11 @@ async fn read(folder: &Path, name: &str) -> Option<String> {
     let text = text.map_err(
         |error| tracing::error!(path = %path.display(), %error, "a page of the seller's cannot be read"),
     );
-    // Editors of some systems begin a file with a mark of its encoding.
+    // Some editors write a byte order mark.
     text.ok().map(|bytes| String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
 }
 
-/// Markdown as HTML. Markup in it is shown as text, and links lead to pages only.
+/// Renders Markdown as HTML. Raw HTML is escaped, and links with unsafe schemes are disabled.
 fn html_of(markdown: &str) -> String {
     let is_page = |url: &str| {
         ["https://", "http://", "mailto:", "tel:", "/", "#"].iter().any(|begin| url.starts_with(begin))

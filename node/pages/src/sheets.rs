@@ -1,9 +1,9 @@
-//! Style sheets, which stand in the pages themselves.
+//! Style sheets, which are inlined in the pages.
 //!
-//! On a slow line a sheet of its own costs a trip to the node and back before anything is seen; ours are so small that a
-//! page with its sheets still fits into what a server sends before it waits. The layers that all pages share (`style/`) are
-//! one sheet; what an area alone needs is a sheet beside its scripts, in the pages that ask for it. The content security
-//! policy of pages names the hash of each, so that nothing else can style a page.
+//! On a slow connection, an external sheet costs a round trip before the first paint. These sheets are small
+//! enough that a page still fits into the initial congestion window. The shared layers (`style/`) form one
+//! sheet. Feature-specific sheets are next to their scripts and are included only by pages that request them.
+//! The content security policy lists the hash of each sheet, so nothing else can style a page.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::assets::{named, source};
 
-/// The folder whose files, in order, are the sheet of all pages.
+/// The folder whose files are concatenated, in name order, into the shared sheet.
 const SHARED: &str = "style/";
 
 static SHEETS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
@@ -26,17 +26,17 @@ static SHEETS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     sheets
 });
 
-/// The sheet of all pages.
+/// Returns the sheet that all pages include.
 pub(super) fn shared() -> &'static str {
     sheet(SHARED)
 }
 
-/// The sheet of an area, by its file's name; empty if there is none.
+/// Returns a feature's sheet by file name, or an empty string if it does not exist.
 pub(super) fn sheet(name: &str) -> &'static str {
     SHEETS.get(name).map_or("", String::as_str)
 }
 
-/// The sources of style that a page's policy allows: the hash of each sheet.
+/// Returns the `style-src` sources for the content security policy: the hash of each sheet.
 #[must_use]
 pub fn sources() -> &'static str {
     static SOURCES: LazyLock<String> = LazyLock::new(|| {
@@ -46,7 +46,7 @@ pub fn sources() -> &'static str {
     &SOURCES
 }
 
-/// A sheet without comments, and without the blanks that mean nothing. One before a colon does: `a :hover`.
+/// Strips comments and insignificant whitespace. A space before a colon is significant, as in `a :hover`.
 fn compact(mut rest: &str) -> String {
     let (mut kept, mut is_apart) = (String::with_capacity(rest.len()), false);
     while let Some(next) = rest.chars().next() {

@@ -1,4 +1,4 @@
-//! SMS and push messages in words: what the list of notifications says, cut to a phone's size.
+//! Composes SMS and push messages from the notification texts, truncated to fit.
 
 use marquee_http::told::{Told, told};
 use marquee_http::{Problem, preferences};
@@ -68,7 +68,8 @@ impl ShortComposer for Letters {
 }
 
 impl Letters {
-    /// Whether a notification still holds; an error while this node's catalog is behind it.
+    /// Returns whether a notification is still relevant. Fails while this node's catalog has not caught up
+    /// with it.
     fn is_news(&self, noted: &Noted, written_ms: u64) -> Result<bool, Problem> {
         let Some(performance) = noted.performance else { return Ok(true) };
         let showing = self.0.selling.showing(performance).ok_or_else(|| Problem::not_found("performance"))?;
@@ -83,7 +84,8 @@ impl Letters {
     }
 }
 
-/// With plain blanks and dots: one sign that the alphabet of SMS lacks more than doubles a message's price.
+/// Truncates a text, using only ASCII spaces and dots. One character outside the SMS alphabet more than
+/// doubles the cost of a message.
 fn cut(text: &str, chars_max: usize) -> String {
     let plain = text.chars().map(|sign| if sign.is_whitespace() && sign != '\n' { ' ' } else { sign });
     if plain.clone().count() <= chars_max {

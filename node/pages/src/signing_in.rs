@@ -21,10 +21,10 @@ use super::visit::{Frame, Here, NoFields, Posted, Visit, go_to, local};
 struct SignInPage {
     frame: Frame,
     problem: Option<ProblemView>,
-    /// Where to go on to.
+    /// The page to redirect to afterwards.
     then: String,
     email: String,
-    /// Whether a new password can be had by mail.
+    /// Whether password reset by e-mail is available.
     sends_mail: bool,
 }
 
@@ -39,14 +39,14 @@ struct SignUpPage {
     zip: String,
 }
 
-/// Where to go on to afterwards.
+/// Query with the page to redirect to afterwards.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Then {
     #[serde(default)]
     then: String,
 }
 
-/// Shows the form to sign in.
+/// Shows the sign-in form.
 pub(super) async fn sign_in_page(
     visit: Visit,
     Query(Then { then }): Query<Then>,
@@ -63,7 +63,7 @@ pub(super) async fn sign_in_page(
     })
 }
 
-/// Shows the form to make an account.
+/// Shows the sign-up form.
 pub(super) async fn sign_up_page(
     visit: Visit,
     Query(Then { then }): Query<Then>,
@@ -76,7 +76,7 @@ pub(super) async fn sign_up_page(
     visit.show(&SignUpPage { frame, problem: None, then: local(&then).to_owned(), name, email, zip })
 }
 
-/// The form to sign in.
+/// The sign-in form.
 #[derive(Deserialize)]
 pub(super) struct SignInForm {
     email: String,
@@ -124,7 +124,7 @@ pub(super) async fn sign_in(
     }
 }
 
-/// The form to make an account.
+/// The sign-up form.
 #[derive(Deserialize)]
 pub(super) struct SignUpForm {
     #[serde(default)]
@@ -169,7 +169,8 @@ pub(super) fn name(text: &str) -> Result<PersonName, Problem> {
     text.trim().parse().map_err(|error| Problem::invalid("/name", &format!("{error}")))
 }
 
-/// A code that several countries have is kept with the one that the visitor means, unless it is the one from `before`.
+/// Parses a postal code. One that exists in several countries is stored with the visitor's likely country,
+/// unless it is unchanged from `before`.
 pub(super) fn zip(visit: &Visit, text: &str, before: Option<&ZipCode>) -> Result<Option<ZipCode>, Problem> {
     match text.trim() {
         "" => Ok(None),
@@ -181,7 +182,7 @@ pub(super) fn zip(visit: &Visit, text: &str, before: Option<&ZipCode>) -> Result
     }
 }
 
-/// Makes an account and signs in.
+/// Creates an account and signs in.
 pub(super) async fn sign_up(
     visit: Visit,
     Client(address): Client,
@@ -209,7 +210,7 @@ pub(super) async fn sign_up(
     }
 }
 
-/// Signs in who has just chosen a password by a letter, and shows the account.
+/// Signs in after a password was set through an e-mailed link, and redirects to the account page.
 pub(super) async fn sign_in_again(
     visit: &Visit,
     headers: &HeaderMap,
@@ -222,7 +223,8 @@ pub(super) async fn sign_in_again(
     Ok(welcome(&visit.app, &signed_in, (headers, &folded), "/account"))
 }
 
-/// Goes on, with the session's cookies, and one by which the browser is known for this person's.
+/// Redirects to `then`, setting the session cookies and the cookie that marks this browser as known to the
+/// account.
 fn welcome(app: &App, signed_in: &SignedIn, browser: (&HeaderMap, &str), then: &str) -> Response {
     let mut response = go_to(local(then));
     let known = cookies::known(app, browser.0, browser.1);
@@ -244,7 +246,7 @@ pub(super) async fn sign_out(
     Ok(farewell(&app))
 }
 
-/// Goes home, without the session's cookies.
+/// Redirects to the home page and clears the session cookies.
 pub(super) fn farewell(app: &App) -> Response {
     let mut response = go_to("/");
     for cookie in cookies::sign_out_cookies(app).into_iter().flatten() {

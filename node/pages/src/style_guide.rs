@@ -1,6 +1,6 @@
-//! `/styleguide`: what pages are made of, each in all its states, for who works on them.
+//! `/styleguide`: every UI component in each of its states, for developers.
 //!
-//! The colours are read from the style sheet's tokens, so the page cannot say anything else than what is shown.
+//! The colors are read from the design tokens, so the listed values always match what is rendered.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::visit::{Frame, Here, Visit};
 /// The file with the design tokens.
 const TOKENS: &str = "style/1-tokens.css";
 
-/// What is written in which colour on which.
+/// The foreground and background color combinations in use.
 const PAIRS: [(&str, &str); 16] = [
     ("ink", "ground"),
     ("ink", "paper"),
@@ -45,7 +45,7 @@ struct StyleGuidePage {
     money: Money,
 }
 
-/// Samples that are called the same in every language.
+/// Sample texts that are not translated.
 struct Names {
     letters: &'static str,
     play: &'static str,
@@ -64,29 +64,29 @@ struct Money {
     total: String,
 }
 
-/// A colour by its token's name.
+/// A color token with its light and dark values.
 struct Swatch {
     name: String,
     light: String,
     dark: String,
 }
 
-/// A colour on another, and how well it reads.
+/// A color combination and its contrast.
 struct Pair {
     front: &'static str,
     back: &'static str,
-    /// In light and in dark.
+    /// The contrast in the light and the dark scheme.
     readings: [Reading; 2],
 }
 
 struct Reading {
     front: String,
     back: String,
-    /// `7.4 : 1`
+    /// For example `7.4 : 1`.
     ratio: String,
 }
 
-/// Shows the components.
+/// Shows the style guide.
 pub(super) async fn style_guide(visit: Visit) -> Result<Response, Problem> {
     if !visit.app.settings.http.style_guide {
         return Err(Problem::new(kinds::NOT_FOUND));
@@ -133,7 +133,8 @@ fn dollars(texts: Texts, amount: i64) -> String {
 
 type Colours = BTreeMap<String, String>;
 
-/// The colours of the light and of the dark scheme. What is not a plain colour, such as a shadow, is left out.
+/// Parses the colors of the light and dark schemes, skipping tokens that are not plain colors, such as
+/// shadows.
 fn schemes(tokens: &str) -> (Colours, Colours) {
     let (light, dark) = tokens.split_once("prefers-color-scheme: dark").unwrap_or((tokens, ""));
     (colours(light), colours(dark))
@@ -148,7 +149,7 @@ fn colours(tokens: &str) -> Colours {
     plain.collect()
 }
 
-/// `#9c1c3c`
+/// Parses a color such as `#9c1c3c`.
 fn channels(value: &str) -> Option<[u8; 3]> {
     let digits = value.strip_prefix('#').filter(|digits| digits.len() == 6)?;
     let number = u32::from_str_radix(digits, 16).ok()?;
@@ -162,13 +163,13 @@ fn reading(colours: &Colours, front: &str, back: &str) -> Option<Reading> {
     Some(Reading { front: front.clone(), back: back.clone(), ratio: format!("{ratio:.1} : 1") })
 }
 
-/// The contrast of two colours by WCAG 2.2: 1 to 21.
+/// Returns the WCAG 2.2 contrast ratio of two colors: 1 to 21.
 fn contrast(one: [u8; 3], other: [u8; 3]) -> f64 {
     let (one, other) = (luminance(one), luminance(other));
     (one.max(other) + 0.05) / (one.min(other) + 0.05)
 }
 
-/// The relative luminance by WCAG 2.2.
+/// Returns the WCAG 2.2 relative luminance.
 fn luminance(channels: [u8; 3]) -> f64 {
     let [red, green, blue] = channels.map(|channel| {
         let part = f64::from(channel) / 255.0;

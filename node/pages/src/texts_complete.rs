@@ -1,4 +1,5 @@
-//! That no text is missing: none in a language, none where it is used; and that none is left over.
+//! Tests that every message exists in every language, that every key in use exists, and that no message is
+//! unused.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -8,24 +9,24 @@ use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternEl
 use marquee_state::catalog::entity::{Aid, EventKind, VenueKind};
 use marquee_texts::{Language, files};
 
-/// What begins keys that are made of a word of the domain: `problem-` and a code.
+/// Prefixes of keys that are built at run time, such as `problem-` plus a code.
 const MADE: [&str; 4] = ["problem-", "language-", "card-", "what-"];
 
-/// The functions whose first argument is a key.
+/// Methods whose first argument is a message key.
 const ASKING: [&str; 8] =
     [".t(", ".count(", ".count_with(", ".with(", ".with2(", ".with3(", ".cut(", ".cut_with("];
 
-/// Where code says texts.
+/// Source folders that use messages.
 const CODE: [&str; 4] = ["src", "../http/src", "../payments/src", "../texts/src"];
 
-/// What may stand in a template as it is.
+/// Words allowed in templates without translation.
 const NAMES: [&str; 1] = ["Marquee"];
 
-/// A message: what it is made of.
+/// The structure of a message, which must match across languages.
 #[derive(Debug, PartialEq, Eq)]
 struct Shape {
     variables: BTreeSet<String>,
-    /// Whether a part of it is marked.
+    /// Whether it has a span marked with brackets.
     is_cut: bool,
 }
 
@@ -85,7 +86,7 @@ fn templates() -> impl Iterator<Item = (PathBuf, String)> {
     ["templates", "../payments/templates"].into_iter().flat_map(|folder| sources(folder, "html"))
 }
 
-/// Templates, and code without its tests and comments.
+/// Returns all templates and scripts, and the Rust code without tests and comments.
 fn all_sources() -> Vec<(PathBuf, String)> {
     let code = CODE
         .iter()
@@ -99,7 +100,7 @@ fn all_sources() -> Vec<(PathBuf, String)> {
     templates().chain(sources("assets", "js")).chain(code).collect()
 }
 
-/// The literals that directly follow `before`.
+/// Returns the string literals that directly follow `before`.
 fn literals<'t>(text: &'t str, before: &str) -> Vec<&'t str> {
     let follows = |(at, _found): (usize, &str)| text[at + before.len()..].trim_start().strip_prefix('"');
     let literals = text.match_indices(before).filter_map(follows);
@@ -166,7 +167,7 @@ fn every_word_of_the_domain_is_known() {
 fn every_problem_has_words_and_a_kind() {
     let english = messages(Language::English);
     for key in english.keys().filter_map(|key| key.strip_prefix("problem-")) {
-        // `sent-before` is what a form makes of a key that is reused.
+        // `sent-before` is not a problem code: forms use it for a reused idempotency key.
         if key.starts_with("search") || ["other", "sent-before"].contains(&key) || key.ends_with("-words") {
             continue;
         }
@@ -210,7 +211,7 @@ fn no_template_says_anything_by_itself() {
     }
 }
 
-/// A template without the block that names a class of the page.
+/// Removes the `width` block, which holds a CSS class rather than text.
 fn without_width(template: &str) -> String {
     let mut parts = template.split("{% block width %}");
     let first = parts.next().unwrap_or_default();
@@ -218,7 +219,7 @@ fn without_width(template: &str) -> String {
     std::iter::once(first).chain(others).collect()
 }
 
-/// A template without `{{ }}`, `{% %}` and `{# #}`.
+/// Removes `{{ }}`, `{% %}` and `{# #}` from a template.
 fn without_code(template: &str) -> String {
     let mut bare = String::new();
     let mut rest = template;

@@ -1,8 +1,8 @@
-//! `/tickets/{ticket}`: a ticket that somebody was given. Before it is accepted, the page says who gives what and asks;
-//! afterwards it is its holder's ticket.
+//! `/tickets/{ticket}`: a transferred ticket. Before acceptance the page shows the sender, the ticket and an
+//! accept form; afterwards it shows the holder's ticket.
 //!
-//! Both the link of an offer and the one of a guest who has a ticket are the page's address with `?key=`, which leaves its
-//! token in a cookie, as the links of bookings do.
+//! Transfer links and guests' ticket links are both this URL with `?key=`. As for bookings, the token is
+//! moved to a cookie.
 
 use askama::Template;
 use axum::http::{StatusCode, header};
@@ -30,7 +30,7 @@ use super::problems::ProblemView;
 use super::visit::{Frame, Here, NoFields, Posted, Visit, go_to, random_text};
 use super::wallets;
 
-/// A ticket, for who has it.
+/// The ticket page for its holder.
 #[derive(Template)]
 #[template(path = "ticket.html")]
 struct TicketPage {
@@ -42,14 +42,14 @@ struct TicketPage {
     problem: Option<ProblemView>,
     qr: Option<String>,
     wallets: Vec<wallets::Button>,
-    /// Until when the page is kept on the device for want of a network, in milliseconds since 1970.
+    /// Expiry of the offline copy of this page, in Unix milliseconds.
     keep_until_ms: u64,
     passing: Option<Passing>,
-    /// The link that brings a guest back here from elsewhere.
+    /// Link with which a guest can open the ticket on another device.
     guest_link: Option<String>,
 }
 
-/// What is asked of who follows an offer's link.
+/// The page on which the recipient accepts a transfer.
 #[derive(Template)]
 #[template(path = "ticket_offer.html")]
 struct OfferPage {
@@ -57,15 +57,15 @@ struct OfferPage {
     here: String,
     shown: Shown,
     problem: Option<ProblemView>,
-    /// Who would have it; none for guests.
+    /// The account that would receive the ticket. `None` for guests.
     account: Option<Person>,
-    /// What a guest wrote, or to whom it is offered.
+    /// The name a guest entered, or else the recipient's name from the transfer.
     name: String,
     email: String,
     request: String,
 }
 
-/// What is said when a link leads nowhere any more.
+/// The page for a link that is no longer valid.
 #[derive(Template)]
 #[template(path = "ticket_over.html")]
 struct OverPage {
@@ -77,24 +77,24 @@ struct Person {
     email: String,
 }
 
-/// What both pages say of a ticket.
+/// Ticket details shared by the ticket and acceptance pages.
 struct Shown {
     title: String,
     when: When,
-    /// That it was moved after the tickets were bought.
+    /// Set if the performance was rescheduled after the purchase.
     moved: Option<String>,
     venue: String,
     street: String,
     map_link: String,
-    /// When the doors open.
+    /// Door opening time.
     doors: Option<String>,
     place: Vec<Fact>,
     kind: String,
-    /// Who gave it, or gives it.
+    /// Name of the sender.
     giver: String,
 }
 
-/// A ticket with what is around it.
+/// A ticket with its order and performance.
 struct Looked {
     order: Order,
     index: u8,
@@ -102,7 +102,7 @@ struct Looked {
 }
 
 impl Looked {
-    /// None if there is no such ticket.
+    /// Returns `None` if the ticket does not exist.
     fn at(visit: &Visit, id: TicketId) -> Result<Option<Self>, Problem> {
         let selling = &visit.app.selling;
         let Some(index) = id.index() else { return Ok(None) };
@@ -150,7 +150,7 @@ impl Looked {
     }
 }
 
-/// Shows a ticket to who has it, and asks whom it is offered to.
+/// Shows the ticket to its holder, or the accept form to the recipient of a pending transfer.
 pub(super) async fn ticket(
     visit: Visit,
     Id(id): Id<TicketId>,
@@ -169,18 +169,18 @@ pub(super) async fn ticket(
         (Some(looked), Some(Hand::Invited)) => {
             visit.show(&offer_page(&visit, &looked, None, AcceptForm::default()).await?)
         }
-        // Who bought it, and who sells it, see it with its booking.
+        // The buyer and the seller see the ticket on its booking page.
         (Some(_), Some(Hand::Holder | Hand::Of(_))) => Ok(go_to(&format!("/bookings/{}", id.order()))),
         (_, None) if asker.ticket_token.is_some() => over(&visit),
-        // It may be an account's that is not signed in here.
+        // The ticket may belong to an account that is not signed in on this browser.
         (_, None) if asker.account.is_none() => Err(Problem::new(kinds::UNAUTHENTICATED)),
         (_, None) => Err(Problem::not_found("ticket")),
         (None, Some(_)) => Err(Problem::not_found("ticket")),
     }
 }
 
-/// Keeps the link's token in a cookie, so that it does not stay in the address. One that is spent must not take the place
-/// of one that is good.
+/// Moves the link's token to a cookie, so that it does not stay in the URL. A used token must not overwrite a
+/// valid one.
 fn by_link(
     visit: &Visit,
     id: TicketId,
@@ -233,7 +233,7 @@ fn ticket_page(visit: &Visit, looked: &Looked, problem: Option<&Problem>) -> Res
     })
 }
 
-/// Where a ticket stands, for who has it.
+/// Returns the status badge of a ticket for its holder.
 pub(super) fn ticket_status(texts: Texts, ticket: &Ticket) -> Status {
     let (key, name, kind) = match (ticket.status, &ticket.offered) {
         (TicketStatus::Cancelled, _) => ("cancelled", "ticket-cancelled", "bad"),
@@ -252,7 +252,7 @@ async fn offer_page(
 ) -> Result<OfferPage, Problem> {
     let hall = visit.app.selling.map_of(&looked.showing.performance)?;
     let account = match visit.caller.caller().account_id() {
-        // The account's home may be another than the ticket's.
+        // The account may be on a different home node than the ticket.
         Some(account) => Some(visit.app.selling.buyer_of(account, None).await?),
         None => None,
     };
@@ -269,7 +269,7 @@ async fn offer_page(
     })
 }
 
-/// The form that accepts a ticket. Accounts have their own name and address.
+/// Form that accepts a transfer. Only guests enter a name and e-mail address.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct AcceptForm {
     #[serde(default)]
@@ -278,7 +278,7 @@ pub(super) struct AcceptForm {
     name: String,
 }
 
-/// Accepts a ticket, and shows it.
+/// Accepts a transfer and redirects to the ticket.
 pub(super) async fn accept(
     visit: Visit,
     Id(id): Id<TicketId>,
@@ -313,7 +313,7 @@ pub(super) async fn accept(
     }
 }
 
-/// Offers a ticket that somebody was given to somebody else.
+/// Transfers a received ticket to another person.
 pub(super) async fn transfer(
     visit: Visit,
     Id(id): Id<TicketId>,
@@ -323,7 +323,7 @@ pub(super) async fn transfer(
     after(&visit, id, offered)
 }
 
-/// Takes that back.
+/// Cancels a pending transfer.
 pub(super) async fn call_back(
     visit: Visit,
     Id(id): Id<TicketId>,
@@ -333,7 +333,7 @@ pub(super) async fn call_back(
     after(&visit, id, called_back)
 }
 
-/// The ticket's page after a form, with what was wrong with that.
+/// Redirects to the ticket page, or shows it with the error.
 fn after(visit: &Visit, id: TicketId, done: Result<(), Problem>) -> Result<Response, Problem> {
     let problem = match done {
         Ok(()) => return Ok(go_to(&format!("/tickets/{id}"))),
@@ -344,12 +344,12 @@ fn after(visit: &Visit, id: TicketId, done: Result<(), Problem>) -> Result<Respo
         Some(looked) if looked.hand(visit, &visit.asker()) == Some(Hand::Holder) => {
             visit.show_refused(problem.status(), &ticket_page(visit, &looked, Some(&problem))?)
         }
-        // Who offered it to somebody that accepted it has nothing to do with it any more.
+        // Once the recipient has accepted, the sender no longer has access to the ticket.
         Some(_) | None => Err(problem),
     }
 }
 
-/// The ticket as PDF.
+/// Serves the ticket as PDF.
 pub(super) async fn pdf(
     visit: Visit,
     Id(id): Id<TicketId>,
@@ -360,7 +360,7 @@ pub(super) async fn pdf(
     printing::pdf(&visit.app, &order, Some(index), &asker, &query, visit.texts()).await
 }
 
-/// The ticket's performance, for its holder's calendar.
+/// Serves the ticket's calendar entry to its holder.
 pub(super) async fn entry(
     visit: Visit,
     front: Storefront,

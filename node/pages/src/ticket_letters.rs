@@ -1,4 +1,4 @@
-//! Letters about a ticket that another bought: for who is offered it, and who has it. They show nothing else of the booking.
+//! E-mails to the recipient or holder of a transferred ticket. They reveal nothing else about the booking.
 
 use marquee_http::wording::place_words;
 use marquee_http::{Problem, bookings, tokens};
@@ -13,7 +13,7 @@ use marquee_texts::Texts;
 
 use super::letters::{Fact, Letters, Story, Words};
 
-/// The valid tickets of an order that somebody was given at an address.
+/// Returns the valid tickets of an order that were transferred to an e-mail address.
 pub(super) fn given_to<'o>(
     order: &'o Order,
     to: &'o EmailAddress,
@@ -24,7 +24,7 @@ pub(super) fn given_to<'o>(
 }
 
 impl Letters {
-    /// What happened to a ticket; none if its reader has nothing to do with it any more.
+    /// Composes an e-mail about a transferred ticket. Returns `None` if it no longer concerns the recipient.
     pub(super) async fn about_ticket(
         &self,
         texts: Texts,
@@ -32,7 +32,7 @@ impl Letters {
         id: TicketId,
         what: TicketNotice,
     ) -> Result<Option<(Words, Vec<Attachment>)>, Problem> {
-        // A node that has just started may not know everything yet: then the letter is written later.
+        // A node that has just started may still be catching up. The error makes the e-mail retry later.
         let unknown = || Problem::not_found("order");
         let index = id.index().ok_or_else(unknown)?;
         let order = self.orders(vec![id.order()]).await?.pop().ok_or_else(unknown)?;
@@ -69,7 +69,7 @@ impl Letters {
                 words.facts.push(place(ticket).into());
                 papers = self.papers_of_given(texts, &order, index).await?;
             }
-            // Each address is written to once.
+            // Each e-mail address gets only one e-mail, so include all of its tickets.
             TicketNotice::Moved { .. } => {
                 for (index, _gift) in given_to(&order, to) {
                     let words_of = place(&order.tickets[usize::from(index)]);
@@ -83,7 +83,7 @@ impl Letters {
         Ok(Some((words, papers)))
     }
 
-    /// A ticket that somebody was given, as PDF and for their calendar.
+    /// Builds the PDF and calendar attachments for a transferred ticket.
     async fn papers_of_given(
         &self,
         texts: Texts,
@@ -100,7 +100,7 @@ impl Letters {
     }
 }
 
-/// Whether somebody at an address has to do with a ticket still, as far as a letter says so.
+/// Returns whether a notice about a ticket still applies to an e-mail address.
 fn concerns(ticket: &Ticket, what: TicketNotice, to: &EmailAddress) -> bool {
     let is_theirs = ticket.gift.as_ref().is_some_and(|gift| is_at(&gift.holder, to));
     match what {

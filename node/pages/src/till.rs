@@ -1,7 +1,7 @@
-//! `/till`: the counter of a box office.
+//! `/till`: the point of sale of a box office.
 //!
-//! The page is a shell for `assets/till/`. It stands outside the layer that keeps sessions going, because exchanging an expired
-//! token needs the account's home, and a box office sells with its line cut.
+//! The page is a shell for `assets/till/`. It bypasses the session middleware, because renewing an expired
+//! token needs the account's home node, and a box office must keep selling while offline.
 
 use askama::Template;
 use axum::http::{HeaderMap, Uri, header};
@@ -21,7 +21,8 @@ struct TillPage {
     sheets: [&'static str; 5],
 }
 
-/// Shows the shell, in the language of `?lang=` if there is one: the form that sets the cookie needs a session.
+/// Serves the shell. `?lang=` overrides the language, because the form that sets the language cookie needs a
+/// session.
 pub(super) async fn till(uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     let named = query.find_map(|(name, tag)| (name == "lang").then_some(tag));
@@ -39,7 +40,8 @@ pub(super) async fn till(uri: Uri, headers: HeaderMap) -> Result<Response, Probl
             sheets::sheet("till/till.css"),
         ],
     };
-    // A receipt is fetched with the clerk's key, and printed from a frame that inherits this policy. No other node is named.
+    // Receipts are fetched with the clerk's key and printed from a frame that inherits this policy. No other
+    // nodes are allowed.
     let policy = format!(
         "default-src 'self'; style-src {}; img-src 'self' data:; frame-src blob:; object-src blob:; \
          base-uri 'none'; form-action 'self'; frame-ancestors 'self'",

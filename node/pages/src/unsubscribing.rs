@@ -1,7 +1,7 @@
-//! `/letters/{token}`: where the link of a letter leads by which letters like it are refused. It takes no signing in.
+//! `/letters/{token}`: the target of unsubscribe links. It works without signing in.
 //!
-//! Looking at the page changes nothing, since programs look at links as well. What is posted needs no token of a form: mail programs post
-//! here by themselves (RFC 8058), and the address proves who may.
+//! A `GET` changes nothing, because mail scanners also follow links. A `POST` needs no CSRF token: mail
+//! clients post here directly (RFC 8058), and the token in the URL is the authorization.
 
 use askama::Template;
 use axum::extract::Path;
@@ -18,23 +18,23 @@ use super::visit::{Frame, Here, Visit};
 #[template(path = "letters.html")]
 struct LettersPage {
     frame: Frame,
-    /// Where the forms go: this page.
+    /// Action URL of the forms, which is this page.
     here: String,
-    /// What the letter was about.
+    /// Topic of the e-mail that contained the link.
     topic: String,
     is_wanted: bool,
     saved: bool,
     choices: Vec<Choice>,
 }
 
-/// Asks whether somebody wants no more letters like the one that they come from.
+/// Asks the visitor to confirm unsubscribing from the e-mail's topic.
 pub(super) async fn ask(visit: Visit, Path(token): Path<String>) -> Result<Response, Problem> {
     let link = read(&visit, &token)?;
     let unwanted = choices::unwanted(&visit.app.replica, link.at, link.account).await?;
     show(&visit, &token, &link, unwanted, false)
 }
 
-/// Refuses letters like it, or takes all choices.
+/// Unsubscribes from the topic, or saves the preferences for all topics.
 pub(super) async fn choose(
     visit: Visit,
     Path(token): Path<String>,

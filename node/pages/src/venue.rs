@@ -1,4 +1,4 @@
-//! `/venues/{id}`: a venue, and what is on there.
+//! `/venues/{id}`: a venue and its upcoming events.
 
 use askama::Template;
 use axum::response::Response;
@@ -16,7 +16,7 @@ use super::figure::Figure;
 use super::following::{Followable, followed};
 use super::visit::{Frame, Here, Visit};
 
-/// How many events a page shows.
+/// Events per page.
 const EVENTS: usize = 24;
 
 #[derive(Template)]
@@ -31,13 +31,13 @@ struct VenuePage {
     next: Option<String>,
 }
 
-/// A venue and the way there.
+/// A venue with its location.
 pub(super) struct House {
     pub(super) href: String,
     pub(super) name: String,
     pub(super) place: String,
     pub(super) picture: Figure,
-    /// On OpenStreetMap, which hears of nobody before they follow it.
+    /// Link to OpenStreetMap, which receives no visitor data unless the link is followed.
     pub(super) map: String,
 }
 

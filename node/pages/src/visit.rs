@@ -1,4 +1,4 @@
-//! A visit: who looks at a page, and what every page needs to know of that.
+//! The request context of a page: the visitor, and the data that every page needs.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -29,70 +29,70 @@ use serde::de::DeserializeOwned;
 use super::preview::Preview;
 use super::{assets, sheets};
 
-/// Who looks at a page.
+/// The visitor and the context of a page request.
 pub(super) struct Visit {
     pub(super) app: App,
     pub(super) caller: PageCaller,
-    /// The browser, which stays the same when somebody signs in: what it held before is still theirs.
+    /// Identifies the browser. It survives signing in, so holds placed as a guest stay accessible.
     visitor: Option<Visitor>,
-    /// What proves a guest's right to the booking at this address.
+    /// A guest's access token for the booking or conversation at this path.
     order_token: Option<Secret>,
-    /// The booking to which a checkout led in this browser.
+    /// The order that this browser placed at this checkout.
     pub(super) paid: Option<OrderId>,
-    /// The performance that the checkout at this address was for.
+    /// The performance of the checkout at this path.
     pub(super) held: Option<PerformanceId>,
-    /// The token of the ticket at this address, or of its offer.
+    /// The token for the ticket at this path, or for its pending transfer.
     ticket_token: Option<Secret>,
     texts: Texts,
-    /// Where to come back to, for who goes on elsewhere.
+    /// The page to return to after a detour such as signing in.
     back: String,
-    /// The token of this page's forms.
+    /// The CSRF token for this page's forms.
     csrf: String,
     path: String,
     front: String,
     has: IfNoneMatch,
-    /// The draft that the link of this visit shows.
+    /// Set if this request previews a draft.
     pub(super) preview: Option<Preview>,
 }
 
-/// What is around every page.
+/// Data for the layout shared by all pages.
 #[derive(Clone)]
 pub(super) struct Frame {
-    /// What the addresses of assets begin with.
+    /// URL prefix of the assets.
     pub(super) assets: &'static str,
-    /// The page's address without its query, as search engines should know it.
+    /// The canonical URL of the page, without its query.
     pub(super) address: String,
-    /// Whether search engines are to leave it alone.
+    /// Whether search engines must not index the page.
     pub(super) unlisted: bool,
-    /// The token of the page's forms.
+    /// The CSRF token for the page's forms.
     pub(super) csrf: String,
     pub(super) signed_in: bool,
-    /// Whether there is a page with what they were told.
+    /// Whether the visitor has a notifications page.
     pub(super) is_told: bool,
-    /// Tells an organizer from others at the same machine.
+    /// Account id of an organizer, to tell apart organizers who share a browser.
     pub(super) person: Option<String>,
-    /// Whether there are other nodes, where the page can go on if this one dies.
+    /// Whether there are other nodes to fail over to.
     pub(super) other_nodes: bool,
-    /// Whether the page links to what is for operators.
+    /// Whether to link to the operator pages.
     pub(super) operator: bool,
-    /// Whether it links to the organizer's pages.
+    /// Whether to link to the organizer pages.
     pub(super) organizer: bool,
-    /// Whom people buy from; empty if the operator has not said.
+    /// Name of the seller. Empty if it is not configured.
     pub(super) seller: String,
-    /// For how long this node has known nothing newer, if that is worth saying.
+    /// Age of this node's data, if it is stale enough to warn about.
     pub(super) stale: Option<String>,
-    /// What the banner of a draft's preview says.
+    /// Text of the draft preview banner.
     pub(super) preview: Option<String>,
-    /// Whether it links to the conversations of others with support.
+    /// Whether to link to the support queue.
     pub(super) support: bool,
-    /// Which link of the main navigation is the current one.
+    /// The current item of the main navigation.
     pub(super) here: &'static str,
-    /// Where to come back to, for who goes on elsewhere: path and query of this page.
+    /// Path and query of this page, for returning after a detour such as signing in.
     pub(super) back: String,
     texts: Texts,
 }
 
-/// What templates say, in the visitor's language.
+/// Translation helpers for templates.
 impl Frame {
     pub(super) fn texts(&self) -> Texts {
         self.texts
@@ -129,39 +129,39 @@ impl Frame {
         self.texts.with2(key, first, value, second, other)
     }
 
-    /// Tenths of a star, 0 to 50, in words.
+    /// Formats a rating given in tenths of a star, 0 to 50.
     pub(super) fn stars(&self, tenths: impl Countable) -> String {
         let mean = tenths.number() as f64 / 10.0;
         self.with("stars-of-five", "stars", self.texts.decimal(mean, 1))
     }
 
-    /// A text with a link in it.
+    /// Returns a message split around its link.
     pub(super) fn cut(&self, key: &str) -> Cut {
         self.texts.cut(key)
     }
 
-    /// The same with an argument.
+    /// Like `cut`, with one argument.
     pub(super) fn cut_with(&self, key: &str, name: &str, value: impl Display) -> Cut {
         self.texts.cut_with(key, name, value)
     }
 
-    /// The style of all pages.
+    /// Returns the style sheet that all pages include.
     pub(super) fn shared_sheet(&self) -> &'static str {
         sheets::shared()
     }
 
-    /// The style of an area.
+    /// Returns a feature's style sheet.
     pub(super) fn sheet(&self, name: &str) -> &'static str {
         sheets::sheet(name)
     }
 
-    /// The addresses of a module and of all that it imports.
+    /// Returns the URLs of a module and all its static imports.
     pub(super) fn modules(&self, entry: &str) -> Vec<String> {
         assets::modules(entry).into_iter().map(|name| format!("{}/{name}", self.assets)).collect()
     }
 }
 
-/// Where in the main navigation a page is.
+/// The item of the main navigation that a page belongs to.
 #[derive(Clone, Copy)]
 pub(super) enum Here {
     Events,
@@ -176,18 +176,18 @@ pub(super) enum Here {
 }
 
 impl Visit {
-    /// The texts of the visitor's language.
+    /// Returns the translations for the visitor's language.
     pub(super) fn texts(&self) -> Texts {
         self.texts
     }
 
-    /// Who is signed in, if they organize.
+    /// Returns the signed-in account if it has the organizer role.
     fn organizer(&self) -> Option<AccountId> {
         let signed = self.caller.signed()?;
         signed.roles.may_act_as(Role::Organizer).then_some(signed.account)
     }
 
-    /// What is around a page.
+    /// Builds the layout data for a page.
     pub(super) fn frame(&self, here: Here) -> Frame {
         Frame {
             assets: assets::base(),
@@ -224,17 +224,17 @@ impl Visit {
         }
     }
 
-    /// Shows a page; or says that the browser has it, if it is not somebody's own.
+    /// Renders a page. For pages that are not personal, responds with 304 if the browser's copy is current.
     ///
     /// # Errors
-    /// `internal` when the template fails, which none does.
+    /// `internal` if the template fails to render, which should never happen.
     pub(super) fn show(&self, page: &impl Template) -> Result<Response, Problem> {
         let html = rendered(page)?;
         if is_below(&self.path, &routes::PAGES_PERSONAL) {
             return Ok(self.in_language(Html(html)));
         }
-        // The form token is masked anew in every page. One that was written before does the same, as long as what it proves
-        // is the same.
+        // The CSRF token is masked differently on every render, so hash its underlying proof instead. A
+        // cached page's token stays valid while that proof is the same.
         let proof = csrf::proof(&self.app, &self.caller);
         let tag = ETag::of(&[&proof, html.replace(&self.csrf, "").as_bytes()]);
         let mut response = self.in_language(self.has.answer(&tag, || Html(html)));
@@ -242,10 +242,10 @@ impl Visit {
         Ok(response)
     }
 
-    /// Shows a page that is somebody's own with a long list in place of [`ROWS`], which is written while it is sent.
+    /// Renders a personal page and streams a long list in place of [`ROWS`].
     ///
     /// # Errors
-    /// As [`show`](Self::show).
+    /// See [`show`](Self::show).
     pub(super) fn show_long<R: Send + 'static>(
         &self,
         page: &impl Template,
@@ -256,17 +256,17 @@ impl Visit {
         Ok(self.in_language(Html(long::body(ends, batches, write))))
     }
 
-    /// Shows a page again whose form was refused.
+    /// Renders a page with an error status, after its form was rejected.
     ///
     /// # Errors
-    /// As [`show`](Self::show).
+    /// See [`show`](Self::show).
     pub(super) fn show_refused(&self, status: StatusCode, page: &impl Template) -> Result<Response, Problem> {
-        // Browsers ask for a password themselves when they see 401 without a challenge that they know.
+        // Avoid 401, which can make browsers show their own password prompt.
         let status = if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
         Ok(self.in_language((status, Html(rendered(page)?))))
     }
 
-    /// Says in which language a page is, and on what that depends.
+    /// Adds the `Content-Language` and `Vary` headers.
     fn in_language(&self, page: impl IntoResponse) -> Response {
         let language = [
             (header::CONTENT_LANGUAGE, HeaderValue::from_static(self.texts.language().tag())),
@@ -275,24 +275,24 @@ impl Visit {
         (language, page).into_response()
     }
 
-    /// The account of who is signed in.
+    /// Loads the signed-in account.
     ///
     /// # Errors
-    /// When its home does not answer, or it was deleted a moment ago.
+    /// Fails if its home node does not respond, or if it has just been deleted.
     pub(super) async fn account(&self) -> Result<Option<Account>, Problem> {
         let Some(signed) = self.caller.signed() else { return Ok(None) };
         let replica = &self.app.replica;
-        // A page of a venue is shown by the venue's group, which need not have the account.
+        // A venue's pages are served by the venue's group, which may not store the account.
         let account = replica.context().account(replica.id(), signed.account).await?;
         Ok(Some(account.ok_or(marquee_state::accounts::Refusal::UnknownAccount)?))
     }
 
-    /// For whom seats are held.
+    /// Returns the owner for a new hold.
     pub(super) fn holder(&self, secret: Secret) -> Holder {
         self.caller.caller().holder(secret)
     }
 
-    /// Whether a hold was made with this account, or in this browser.
+    /// Returns whether a hold belongs to this account or browser.
     pub(super) fn is_holder(&self, holder: Holder) -> bool {
         match holder {
             Holder::Account(account) => self.caller.caller().account_id() == Some(account),
@@ -300,43 +300,45 @@ impl Visit {
         }
     }
 
-    /// Who asks for an order or a ticket.
+    /// Returns the caller's credentials for accessing an order or ticket.
     pub(super) fn asker(&self) -> Asker {
         let account = self.caller.signed().map(|signed| (signed.account, signed.roles));
         Asker { account, token: self.order_token, ticket_token: self.ticket_token }
     }
 
-    /// The address of a page of ours, for who is elsewhere.
+    /// Returns the absolute URL of a path.
     pub(super) fn absolute(&self, path: &str) -> String {
         format!("{}{path}", self.front)
     }
 
-    /// The cookie with which this browser may see a guest's booking; sent back at the booking's address only.
+    /// Builds the cookie that grants access to a guest's booking. It is scoped to the booking's path.
     pub(super) fn order_cookie(&self, order: OrderId, secret: Secret) -> Option<HeaderValue> {
         self.cookie(ORDER_COOKIE, &tokens::text(secret), &format!("/bookings/{order}"))
     }
 
-    /// The same for a guest's conversation with support: at its address, the cookie stands for that.
+    /// Builds the cookie that grants access to a guest's support conversation. It is scoped to the
+    /// conversation's path.
     pub(super) fn conversation_cookie(&self, id: ConversationId, secret: Secret) -> Option<HeaderValue> {
         self.cookie(ORDER_COOKIE, &tokens::text(secret), &format!("/conversations/{id}"))
     }
 
-    /// Whether the page is below an address.
+    /// Returns whether the page's path is `root` or below it.
     pub(super) fn is_below(&self, root: &str) -> bool {
         is_below(&self.path, &[root])
     }
 
-    /// The cookie by which whoever comes back to a checkout that is over gets to the booking.
+    /// Builds the cookie that redirects a completed checkout to its booking.
     pub(super) fn paid_cookie(&self, hold: HoldId, order: OrderId) -> Option<HeaderValue> {
         self.cookie(PAID_COOKIE, &order.to_string(), &format!("/checkout/{hold}"))
     }
 
-    /// The same for a ticket that a guest has or is offered.
+    /// Builds the cookie that grants a guest access to a ticket or its pending transfer.
     pub(super) fn ticket_cookie(&self, ticket: TicketId, secret: Secret) -> Option<HeaderValue> {
         self.cookie(TICKET_COOKIE, &tokens::text(secret), &format!("/tickets/{ticket}"))
     }
 
-    /// The cookie by which a checkout whose hold has lapsed, and is forgotten by the ledger, offers the same performance again.
+    /// Builds the cookie that lets a checkout link to its performance after the ledger has dropped the
+    /// expired hold.
     pub(super) fn held_cookie(&self, hold: HoldId, performance: PerformanceId) -> Option<HeaderValue> {
         self.cookie_for(HELD_SECONDS, HELD_COOKIE, &performance.to_string(), &format!("/checkout/{hold}"))
     }
@@ -354,7 +356,7 @@ impl Visit {
     }
 }
 
-/// `12 seconds`, `3 minutes`, `2 hours`, `5 days`.
+/// Formats a duration, such as `12 seconds`, `3 minutes`, `2 hours` or `5 days`.
 pub(super) fn age_words(texts: Texts, age: Duration) -> String {
     match age.as_secs() {
         seconds @ 0..120 => texts.count("seconds", seconds),
@@ -364,7 +366,8 @@ pub(super) fn age_words(texts: Texts, age: Duration) -> String {
     }
 }
 
-/// Path and query of the page that a request shows. The answer to a form has none; there it is the page with the form.
+/// Returns the path and query of the requested page. For a form submission, returns those of the referring
+/// page.
 fn back_to(method: &Method, uri: &Uri, headers: &HeaderMap) -> String {
     if method == Method::GET {
         return uri.path_and_query().map_or_else(String::new, ToString::to_string);
@@ -374,22 +377,22 @@ fn back_to(method: &Method, uri: &Uri, headers: &HeaderMap) -> String {
     referer.and_then(|page| page.path_and_query().map(ToString::to_string)).unwrap_or_default()
 }
 
-/// Where a template has the rows of a long list. No text of anybody's has it: templates escape what begins a comment.
+/// Placeholder for the rows of a streamed list. User input cannot contain it, because templates escape `<`.
 pub(super) const ROWS: &str = "<!--rows-->";
 
-/// A template as text.
+/// Renders a template to a string.
 pub(super) fn rendered(page: &impl Template) -> Result<String, Problem> {
     page.render().map_err(|error| Problem::internal(&error))
 }
 
-/// Whether a path is one of these, or below one.
+/// Returns whether `path` is one of `roots` or below one.
 fn is_below(path: &str, roots: &[&str]) -> bool {
     roots
         .iter()
         .any(|root| path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
 }
 
-/// The cookies of a guest's booking and ticket, and how long they are remembered.
+/// Names and lifetimes of the path-scoped cookies for bookings, tickets and checkouts.
 const ORDER_COOKIE: &str = "marquee_order";
 const PAID_COOKIE: &str = "marquee_paid";
 const TICKET_COOKIE: &str = "marquee_ticket";
@@ -397,23 +400,23 @@ const ORDER_SECONDS: u64 = 365 * 24 * 60 * 60;
 const HELD_COOKIE: &str = "marquee_held";
 const HELD_SECONDS: u64 = 24 * 60 * 60;
 
-/// What another home has for a page that can go without it, if it comes in time.
+/// Awaits optional data from another node. Returns `None` on failure or timeout.
 pub(super) async fn if_prompt<T, E>(read: impl Future<Output = Result<T, E>>) -> Option<T> {
     const PATIENCE: Duration = Duration::from_millis(1_500);
     tokio::time::timeout(PATIENCE, read).await.ok()?.ok()
 }
 
-/// Text that nobody guesses and no two pages share.
+/// Returns a unique, unguessable string.
 pub(super) fn random_text() -> String {
     BASE64URL_NOPAD.encode(&marquee_state::keys::random::<16>())
 }
 
-/// Goes on to another page after a form.
+/// Redirects after a form submission.
 pub(super) fn go_to(address: &str) -> Response {
     Redirect::to(address).into_response()
 }
 
-/// An address of ours to go on to; anything else is not gone to.
+/// Returns `address` if it is a local path, and `/` otherwise. This prevents open redirects.
 pub(super) fn local(address: &str) -> &str {
     let is_ours = address.starts_with('/')
         && !address.starts_with("//")
@@ -426,7 +429,7 @@ impl FromRequestParts<App> for Visit {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let caller = PageCaller::from_request_parts(parts, app).await?;
-        // A browser that comes for the first time has no cookie in this request, only in the answer.
+        // On a first visit the cookie is only in the response, not in the request.
         let visitor = cookies::visitor(&parts.headers).or(match caller.caller() {
             Caller::Guest(visitor) => *visitor,
             Caller::Account(_) => None,
@@ -459,37 +462,37 @@ impl FromRequestParts<App> for Visit {
     }
 }
 
-/// A form of ours that was sent: checked to be ours, and read.
+/// A submitted form that has passed the CSRF check and been parsed.
 pub(super) struct Posted<T> {
     pub(super) form: T,
     sent: Option<Sent>,
 }
 
-/// A form with nothing but its token.
+/// A form with no fields besides its CSRF token.
 #[derive(Deserialize)]
 pub(super) struct NoFields {}
 
-/// The form's `request`, hashed with who sent it, and what was asked.
+/// Hashes of the form's `request` value with its sender, and of its content.
 struct Sent {
     id: [u8; 32],
     body: [u8; 32],
 }
 
 impl<T> Posted<T> {
-    /// The key of the command that this form becomes, so that it is carried out once however often it is sent.
+    /// Returns the idempotency key for the form's command.
     pub(super) fn key(&self) -> Option<Key> {
         self.sent.as_ref().map(|sent| Key { id: half(&sent.id), body: half(&sent.body) })
     }
 
-    /// The same for a form whose `request` stays the same for a while: whoever goes back, where the page is loaded anew, and sends what they
-    /// sent before has sent it once.
+    /// Returns an idempotency key that also covers the content, for forms whose `request` value is stable for
+    /// a while. Resubmitting the same content from a reloaded page then has no further effect.
     pub(super) fn key_of_content(&self) -> Option<Key> {
         let sent = self.sent.as_ref()?;
         let id = blake3::Hasher::new_keyed(&sent.id).update(b"key").update(&sent.body).finalize();
         Some(Key { id: half(id.as_bytes()), body: half(&sent.body) })
     }
 
-    /// A secret for what the form makes; the same when it is sent again.
+    /// Derives a secret for the object that the form creates. A resubmission yields the same secret.
     pub(super) fn secret(&self) -> [u8; 32] {
         match &self.sent {
             Some(sent) => *blake3::keyed_hash(&sent.id, &sent.body).as_bytes(),
@@ -497,13 +500,13 @@ impl<T> Posted<T> {
         }
     }
 
-    /// The same as a token.
+    /// Returns that secret as a token.
     pub(super) fn token(&self) -> Secret {
         Secret(half(&self.secret()))
     }
 }
 
-/// Fields that forms of all kinds have.
+/// Fields that every form has.
 #[derive(Default)]
 struct Common {
     csrf: String,
@@ -519,7 +522,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Posted<T> {
         let path = parts.uri.path().to_owned();
         let RawBody(bytes) = RawBody::from_request(Request::from_parts(parts, body), app).await?;
         let mut common = Common::default();
-        // The form token is masked anew in every page: who comes back to a page and sends the same, sends the same.
+        // Leave the CSRF token out of the content hash, because it is masked differently on every render.
         let mut content = form_urlencoded::Serializer::new(String::new());
         for (name, value) in form_urlencoded::parse(&bytes) {
             match &*name {
@@ -540,7 +543,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Posted<T> {
     }
 }
 
-/// A hash that only this node can make, of parts with their lengths.
+/// Hashes length-prefixed parts, keyed with the request secret.
 fn hash(app: &App, parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(&app.request_secret);
     for part in parts {

@@ -1,7 +1,7 @@
-//! The buttons that put a ticket into a phone's wallet.
+//! The buttons that add a ticket to Apple Wallet or Google Wallet.
 //!
-//! They are links, since the pages' policy lets no form lead to Google; following one again changes nothing. They stand below
-//! the booking's or the ticket's address, where a guest's cookie is sent.
+//! They are idempotent links, because the content security policy forbids forms that redirect to Google.
+//! Their paths are below the booking's or ticket's path, so that a guest's cookie is sent.
 
 use std::borrow::Cow;
 
@@ -14,12 +14,12 @@ use marquee_ledger::TicketId;
 use super::visit::{Visit, go_to};
 
 pub(super) struct Button {
-    /// The wallet's name in addresses.
+    /// The wallet's name in URLs.
     pub(super) key: &'static str,
     pub(super) words: Cow<'static, str>,
 }
 
-/// One for each wallet that is offered.
+/// Returns a button for each available wallet.
 pub(super) fn buttons(visit: &Visit) -> Vec<Button> {
     let texts = visit.texts();
     let elsewhere = &visit.app.settings.cluster.wallets.elsewhere;

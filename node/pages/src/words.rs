@@ -1,8 +1,8 @@
-//! Instants and keys in English, for feeds and structured data; and clocks.
+//! English formatting of times and keys for feeds and structured data, and countdown formatting.
 
 pub(super) use marquee_texts::{When, sentence as title};
 
-/// `4:05`: minutes and seconds.
+/// Formats a countdown as minutes and seconds, such as `4:05`.
 pub(super) fn clock(ms: u64) -> String {
     let seconds = ms.div_ceil(1_000);
     format!("{}:{:02}", seconds / 60, seconds % 60)

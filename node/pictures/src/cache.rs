@@ -1,4 +1,4 @@
-//! Files that can be had again, within a bound: those that were used longest ago go first.
+//! A size-limited disk cache with least-recently-used eviction.
 
 use std::io;
 use std::time::SystemTime;
@@ -7,31 +7,31 @@ use parking_lot::Mutex;
 
 use crate::Folder;
 
-/// What a file takes of a disk is a multiple of this.
+/// Disk usage of a file is rounded up to a multiple of this.
 const BLOCK_BYTES: u64 = 4_096;
 
-/// A bounded folder. Its failures are logged, and are misses to its callers.
+/// A folder with a size limit. I/O errors are logged and treated as cache misses.
 pub struct DiskCache {
     folder: Folder,
     bytes_max: u64,
-    /// At least what the files take; none until the folder was listed.
+    /// Upper bound of the disk usage. `None` until the folder has been listed.
     bytes: Mutex<Option<u64>>,
 }
 
 impl DiskCache {
-    /// Goes on with what the folder has.
+    /// Opens a cache, keeping the folder's existing files.
     #[must_use]
     pub const fn new(folder: Folder, bytes_max: u64) -> Self {
         Self { folder, bytes_max, bytes: Mutex::new(None) }
     }
 
-    /// A file's content, which counts as a use of it.
+    /// Reads a file and marks it as recently used.
     pub fn read(&self, name: &str) -> Option<Vec<u8>> {
         let read = self.folder.touch(name, SystemTime::now()).and_then(|()| self.folder.read(name));
         read.inspect_err(|error| tracing::warn!(%error, "the cache of pictures cannot be read")).ok()?
     }
 
-    /// Does not wait for the disk: a file that a crash tears fails its checksum.
+    /// Writes a file without syncing it. A file torn by a crash fails its checksum.
     pub fn write(&self, name: &str, content: &[u8]) {
         let placed = self.folder.place(name, content, |file| file.set_modified(SystemTime::now()));
         if let Err(error) = placed.and_then(|()| self.count(content.len() as u64 + BLOCK_BYTES)) {
@@ -39,7 +39,8 @@ impl DiskCache {
         }
     }
 
-    /// Over the bound, a quarter is freed at once, so that the folder is seldom listed.
+    /// Accounts for added bytes. Over the limit, evicts down to three quarters of it, so that the folder is
+    /// rarely listed.
     fn count(&self, added: u64) -> io::Result<()> {
         let mut bytes = self.bytes.lock();
         *bytes = bytes.map(|bytes| bytes + added).filter(|bytes| *bytes <= self.bytes_max);

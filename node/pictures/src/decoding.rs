@@ -1,4 +1,4 @@
-//! From a stranger's bytes to upright pixels. All decoders that see an upload are written in Rust.
+//! Decodes untrusted uploads into upright pixels. All decoders that see an upload are written in Rust.
 
 use std::io::Cursor;
 
@@ -10,12 +10,12 @@ use crate::{MEGAPIXELS_MAX, Unfit};
 
 const PIXELS_MAX: u64 = MEGAPIXELS_MAX * 1_000_000;
 const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
-/// The longest side that JPEG and GIF can have. Buffers for rows stay small by it.
+/// Maximum width and height, which is the limit of JPEG and GIF. It keeps row buffers small.
 const SIDE_MAX: u32 = 65_535;
-/// Within so many bytes a drawing has its root element.
+/// Number of leading bytes searched for an SVG root element.
 const PROLOGUE_BYTES: usize = 4_096;
 
-/// Decodes a picture, fitted into a width and a height.
+/// Decodes an image and scales it down to fit the given size.
 pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Result<Pixels, Unfit> {
     let mut limits = Limits::default();
     limits.max_alloc = Some(DECODED_BYTES_MAX);
@@ -31,7 +31,7 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
         return Err(Unfit::Damaged);
     }
 
-    // Metadata that cannot be read is no reason to refuse the pixels.
+    // Unreadable metadata is no reason to reject the image.
     let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
     let profile = decoder.icc_profile().ok().flatten();
     let is_on_its_side = matches!(
@@ -41,7 +41,7 @@ pub(crate) fn decode(upload: &[u8], (width_max, height_max): (u32, u32)) -> Resu
             | Orientation::Rotate90FlipH
             | Orientation::Rotate270FlipH
     );
-    // Scaled first, so that only the small picture is copied to be turned.
+    // Scale before rotating, so that only the small image is copied.
     let bounds = if is_on_its_side { (height_max, width_max) } else { (width_max, height_max) };
     let mut pixels = Pixels::new(DynamicImage::from_decoder(decoder)?).fit(bounds).turned(orientation);
     if let Some(profile) = profile {
@@ -68,8 +68,9 @@ fn format_of(upload: &[u8]) -> Result<ImageFormat, Unfit> {
     Err(if prologue.contains("<svg") && !prologue.contains("<html") { Unfit::Svg } else { Unfit::Unknown })
 }
 
-/// Whether a JPEG lacks its end marker: the decoder would paint the rest grey. The segments before the first scan are stepped over,
-/// since a thumbnail in them has an end of its own (ITU-T T.81, B.1.1).
+/// Returns whether a JPEG lacks its end marker, in which case the decoder would fill the rest with gray.
+/// Skips the segments before the first scan, because an embedded thumbnail has its own end marker (ITU-T
+/// T.81, B.1.1).
 fn is_cut_short(jpeg: &[u8]) -> bool {
     const START_OF_SCAN: u8 = 0xda;
     let mut rest = jpeg.get(2..).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! A folder of files that are read whole and right, or not at all.
+//! A folder of integrity-checked files: a read returns the complete, correct content or nothing.
 //!
 //! ```text
 //! plain       content | BLAKE3 of name and content (32)
@@ -15,43 +15,43 @@ use parking_lot::Mutex;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SecureRandom, SystemRandom};
 
-/// Files by name. Names are made by the node, never by its clients.
+/// Files stored by name. Names must come from the node, never from clients.
 pub struct Folder {
     path: PathBuf,
     key: Option<LessSafeKey>,
-    /// Held while a name is given or taken away, so that a file that was just written again is not removed as an old one.
+    /// Held during renames and removals, so that a file that was just rewritten is not removed as stale.
     naming: Mutex<()>,
 }
 
-/// A file of a folder, or what a crash left of one.
+/// A file in a folder, or a partial one left by a crash.
 #[derive(Debug, Clone)]
 pub struct Listed {
-    /// Without the folder's path.
+    /// File name, without the folder's path.
     pub name: String,
-    /// Its length on the disk.
+    /// Size on disk.
     pub bytes: u64,
-    /// When it was last written or touched.
+    /// Time of the last write or touch.
     pub touched: SystemTime,
 }
 
 impl Folder {
-    /// The folder is made with its first file. With a key, files are encrypted.
+    /// Opens a folder, which is created on the first write. With a key, files are encrypted.
     #[must_use]
     pub fn new(path: PathBuf, key: Option<&[u8; 32]>) -> Self {
-        // Only a key of another length is refused.
+        // This fails only for a key of the wrong length.
         let key = key.map(|key| UnboundKey::new(&AES_256_GCM, key).expect("the key has 256 bits"));
         Self { path, key: key.map(LessSafeKey::new), naming: Mutex::default() }
     }
 
-    /// Writes a file that survives a loss of power.
+    /// Writes a file durably.
     pub fn write(&self, name: &str, content: &[u8]) -> io::Result<()> {
         self.place(name, content, File::sync_all)?;
-        // The folder itself may be as young as the file.
+        // Also sync the parent, because the folder itself may be new.
         let mut folders = self.path.ancestors().take(2).filter(|folder| !folder.as_os_str().is_empty());
         folders.try_for_each(|folder| File::open(folder)?.sync_all())
     }
 
-    /// A file's content; none if it is missing. One that has rotted is removed, and is missing from then on.
+    /// Reads a file, or returns `None` if it is missing. A corrupt file is removed and reported as missing.
     pub fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         let (path, asked) = (self.path.join(name), SystemTime::now());
         let Some(stored) = unless_missing(fs::read(&path))? else { return Ok(None) };
@@ -63,7 +63,7 @@ impl Folder {
         Ok(content)
     }
 
-    /// All files, in no order.
+    /// Lists all files in arbitrary order.
     pub fn list(&self) -> io::Result<Vec<Listed>> {
         let mut all = Vec::new();
         for entry in unless_missing(fs::read_dir(&self.path))?.into_iter().flatten() {
@@ -77,12 +77,12 @@ impl Folder {
         Ok(all)
     }
 
-    /// Notes that a file, if it is there, was in use at an instant.
+    /// Sets a file's last-used time, if it exists.
     pub fn touch(&self, name: &str, at: SystemTime) -> io::Result<()> {
         unless_missing(File::open(self.path.join(name)))?.map_or(Ok(()), |file| file.set_modified(at))
     }
 
-    /// Removes a file unless it was written or touched after an instant.
+    /// Removes a file unless it was written or touched after `since`.
     pub fn remove_untouched(&self, name: &str, since: SystemTime) -> io::Result<()> {
         let (path, _naming) = (self.path.join(name), self.naming.lock());
         match unless_missing(fs::metadata(&path))? {
@@ -91,7 +91,7 @@ impl Folder {
         }
     }
 
-    /// Writes beside the name, has `finish` look after the file, and gives it the name.
+    /// Writes a temporary file, calls `finish` on it, and renames it to `name`.
     pub(crate) fn place(
         &self,
         name: &str,
@@ -106,7 +106,7 @@ impl Folder {
             let _naming = self.naming.lock();
             fs::rename(&draft, self.path.join(name))
         });
-        // A full disk must not stay full of drafts.
+        // Remove the temporary file, so that failed writes do not keep the disk full.
         placed.inspect_err(|_error| _ = fs::remove_file(&draft))
     }
 

@@ -1,11 +1,12 @@
-//! Pictures that people bring: read, made safe, scaled, and kept as files.
+//! Decoding, sanitizing, scaling and storage of uploaded images.
 //!
-//! An upload is never kept or served. [`prepare`] decodes it and encodes its pixels as the *master*: an upright WebP in sRGB, without
-//! metadata, no larger than pages show it. [`render`] makes a *rendition* of a master, in one width and encoding. Masters are kept
-//! in a [`Folder`]; what can be made or fetched again, in a [`DiskCache`].
+//! An upload is never stored or served as is. [`prepare`] decodes it and re-encodes the pixels as the
+//! *master*: an upright sRGB WebP without metadata, no larger than pages display it. [`render`] makes a
+//! *rendition* of a master in one width and encoding. Masters are stored in a [`Folder`], and files that can
+//! be regenerated or refetched in a [`DiskCache`].
 //!
-//! **Architecture invariant**: everything here blocks, and nothing here knows of nodes or of the catalog. Callers bound how much of
-//! it runs at once.
+//! **Architecture invariant**: all functions here block, and the crate does not depend on nodes or the
+//! catalog. Callers must limit concurrency.
 
 mod cache;
 mod decoding;
@@ -16,65 +17,66 @@ pub use cache::DiskCache;
 pub use folder::{Folder, Listed};
 use pixels::Pixels;
 
-/// The longest upload. A photo of 50 megapixels has 10 to 25 MB.
+/// Maximum upload size. A 50-megapixel photo takes 10 to 25 MB.
 pub const UPLOAD_BYTES_MAX: usize = 64 << 20;
-/// The most pixels of an upload, in millions.
+/// Maximum upload resolution, in megapixels.
 pub const MEGAPIXELS_MAX: u64 = 128;
-/// Width and height that a master fits into.
+/// Maximum width and height of a master.
 pub const MASTER_SIZE_MAX: (u32, u32) = (1_920, 3_840);
-/// No master is longer, not even one of translucent noise.
+/// Upper bound on a master's file size, even for translucent noise.
 pub const MASTER_BYTES_MAX: usize = 16 << 20;
 
 const PREVIEW_SIZE_MAX: (u32, u32) = (16, 16);
-/// Qualities, of 100. The master's is high because every rendition is encoded from it once more.
+/// Encoder quality, out of 100. The master's is high because every rendition is re-encoded from it.
 const MASTER_QUALITY: u8 = 92;
 const WEBP_QUALITY: u8 = 78;
 const JPEG_QUALITY: u8 = 80;
 const PREVIEW_QUALITY: u8 = 40;
 
-/// What is kept of an upload.
+/// The stored form of an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Master {
-    /// A WebP; the same for the same upload.
+    /// The WebP file. The same upload always yields the same bytes.
     pub file: Vec<u8>,
-    /// In pixels, upright.
+    /// Width in pixels, after rotation.
     pub width: u32,
-    /// In pixels, upright.
+    /// Height in pixels, after rotation.
     pub height: u32,
-    /// A WebP of at most 16 by 16 pixels.
+    /// A placeholder WebP of at most 16 by 16 pixels.
     pub preview: Vec<u8>,
 }
 
 /// The format of a rendition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encoding {
-    /// For browsers; keeps transparency.
+    /// For browsers. Preserves transparency.
     WebP,
-    /// For mail programs and link previews; what is transparent becomes white.
+    /// For mail clients and link previews. Transparent pixels become white.
     Jpeg,
 }
 
-/// Why a file is not taken as a picture. The same file is always refused.
+/// The reason an upload is rejected. Retrying with the same file gives the same result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
-    /// It could run scripts under the node's origin.
+    /// SVG, which could run scripts under the node's origin.
     #[error("SVG drawings are not taken: export it as PNG")]
     Svg,
-    /// Their decoders are video codecs.
+    /// HEIC or AVIF, whose decoders are video codecs.
     #[error("HEIC and AVIF are not read: export it as JPEG")]
     Heif,
-    /// A web page, a PDF, a TIFF, or nothing.
+    /// Any other format, such as HTML, PDF or TIFF, or an empty file.
     #[error("this is no JPEG, PNG, WebP or GIF: export it as one of them")]
     Unknown,
-    /// Its header says so; nothing was decoded.
+    /// The header declares too many pixels. Nothing was decoded.
     #[error("it is too large, at most {MEGAPIXELS_MAX} megapixels of 8-bit colour are read: scale it down")]
     TooManyPixels,
-    /// It only begins like a picture.
+    /// The format is recognized, but the data is corrupt or truncated.
     #[error("the picture is damaged or cut short: export it again")]
     Damaged,
 }
 
-/// Makes the master of a JPEG, PNG, WebP or GIF, whatever its file is called; of an animation, of its first frame.
+/// Creates the master of a JPEG, PNG, WebP or GIF, detecting the format from the content. For an animation,
+/// uses the first frame.
 pub fn prepare(upload: &[u8]) -> Result<Master, Unfit> {
     let pixels = decoding::decode(upload, MASTER_SIZE_MAX)?;
     let (width, height) = pixels.size();
@@ -82,7 +84,7 @@ pub fn prepare(upload: &[u8]) -> Result<Master, Unfit> {
     Ok(Master { file, width, height, preview: pixels.fit(PREVIEW_SIZE_MAX).webp(PREVIEW_QUALITY)? })
 }
 
-/// A master in a width, uncropped and never enlarged.
+/// Renders a master at the given width, without cropping or enlarging it.
 pub fn render(master: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, Unfit> {
     let pixels = Pixels::of_master(master).ok_or(Unfit::Damaged)?.fit((width, u32::MAX));
     match encoding {
@@ -92,7 +94,7 @@ pub fn render(master: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, 
 }
 
 impl Encoding {
-    /// How the names of its files end, without the dot.
+    /// Returns the file extension, without the dot.
     #[must_use]
     pub const fn extension(self) -> &'static str {
         match self {

@@ -1,4 +1,4 @@
-//! Pixels of eight bits a channel: scaled, turned and encoded.
+//! Scaling, rotation and encoding of images with eight bits per channel.
 
 use image::codecs::jpeg::JpegEncoder;
 use image::imageops::{self, FilterType};
@@ -21,7 +21,8 @@ impl Pixels {
         }
     }
 
-    /// None if it is no master. Its size is checked first: a confined box office may have made it.
+    /// Decodes a master, or returns `None` if it is invalid. The size is checked first, because it may come
+    /// from an untrusted (confined) box office.
     pub(crate) fn of_master(master: &[u8]) -> Option<Self> {
         let header = webp::BitstreamFeatures::new(master)?;
         let (width, height) = (header.width(), header.height());
@@ -42,7 +43,7 @@ impl Pixels {
         }
     }
 
-    /// Scaled down until it fits.
+    /// Scales the image down to fit the given size.
     pub(crate) fn fit(self, (width_max, height_max): (u32, u32)) -> Self {
         let (width, height) = self.size();
         let scale = (f64::from(width_max) / f64::from(width)).min(f64::from(height_max) / f64::from(height));
@@ -53,7 +54,7 @@ impl Pixels {
         match self {
             Self::Opaque(image) => Self::Opaque(scaled(image, width, height)),
             Self::Translucent(mut image) => {
-                // Premultiplied, or the colour of invisible pixels would seep into the edges.
+                // Premultiply alpha, or the color of transparent pixels would bleed into the edges.
                 map_colours(&mut image, |colour, alpha| (colour * alpha + 127) / 255);
                 let mut image = scaled(image, width, height);
                 map_colours(&mut image, |colour, alpha| colour * 255 / alpha.max(1));
@@ -71,8 +72,8 @@ impl Pixels {
         Self::new(image)
     }
 
-    /// Phones write Display P3, which looks pale once its ICC profile is dropped. A profile that is not RGB, or cannot be read,
-    /// changes nothing.
+    /// Converts to sRGB. Phones use Display P3, which looks washed out if its ICC profile is just dropped.
+    /// Unreadable and non-RGB profiles are ignored.
     pub(crate) fn convert_to_srgb(&mut self, profile: &[u8]) {
         let (samples, layout): (&mut [u8], _) = match self {
             Self::Opaque(image) => (&mut **image, Layout::Rgb),
@@ -122,7 +123,8 @@ impl Pixels {
     }
 }
 
-/// The sharp filter takes 16 bytes a pixel, so a large picture is first averaged down to twice the size that is wanted.
+/// Resizes an image. The sharp filter needs 16 bytes per pixel, so a large image is first averaged down to
+/// twice the target size.
 fn scaled<P: Pixel<Subpixel = u8> + 'static>(
     mut image: ImageBuffer<P, Vec<u8>>,
     width: u32,
@@ -134,7 +136,7 @@ fn scaled<P: Pixel<Subpixel = u8> + 'static>(
     imageops::resize(&image, width, height, FilterType::CatmullRom)
 }
 
-/// Replaces red, green and blue by what `map` makes of each and its pixel's alpha.
+/// Replaces each color channel with `map(channel, alpha)`.
 fn map_colours(image: &mut RgbaImage, map: impl Fn(u32, u32) -> u32) {
     for pixel in image.pixels_mut() {
         let [colours @ .., alpha] = &mut pixel.0;

@@ -1,4 +1,4 @@
-//! Uploads of every kind, and the folders that keep what is made of them.
+//! Tests of image decoding, rendering, storage and caching.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 
@@ -12,7 +12,7 @@ use marquee_pictures::{DiskCache, Encoding, Folder, Unfit, prepare, render};
 const RED: [u8; 3] = [200, 60, 60];
 const BLUE: [u8; 3] = [40, 40, 200];
 
-/// Red on the left, blue on the right.
+/// Returns an image that is red on the left and blue on the right.
 fn flag(width: u32, height: u32) -> RgbImage {
     RgbImage::from_fn(width, height, |x, _y| Rgb(if x < width / 2 { RED } else { BLUE }))
 }

@@ -1,42 +1,43 @@
-//! A column of a page: blocks below each other.
+//! Vertical layout of blocks in a column.
 
 use super::PrintError;
 use super::pen::{INK, Pen, Role, SOFT, Style};
 use super::typeface::Weight;
 
-/// What stands in a column.
+/// An element of a column.
 pub(super) enum Block<'t> {
-    /// A text of at most so many lines.
+    /// Text, wrapped to at most `lines_max` lines.
     Text { role: Role, style: Style, text: &'t str, lines_max: usize },
-    /// Words and their values, side by side where there is room.
+    /// Labeled values, side by side where they fit.
     Facts { facts: &'t [(String, String)], size: f32 },
-    /// Words on the left and a value on the right: on their last line where there is room, else below it.
+    /// A label on the left and a value on the right. The value shares the label's last line if it fits, and
+    /// goes below it otherwise.
     Pair { style: Style, words: &'t str, value: &'t str },
-    /// A QR code, as wide as the column unless a side is given, in its middle.
+    /// A centered QR code with the given side length.
     Code { text: &'t str, side: f32, alt: &'t str },
-    /// Nothing.
+    /// Vertical space.
     Gap(f32),
-    /// A line.
+    /// A horizontal rule.
     Rule,
 }
 
-/// Blocks below each other, all of the same width.
+/// A stack of blocks of equal width.
 pub(super) struct Column<'t> {
     pub(super) width: f32,
     pub(super) blocks: Vec<Block<'t>>,
 }
 
-/// Where one text of a slip is cut, so that it cannot use up the roll.
+/// Maximum lines for one text on a slip, so that it cannot use up the paper roll.
 pub(super) const LINES_MAX: usize = 60;
-/// The words above a column's facts.
+/// Style of the labels above values.
 const WORD: Style = Style::new(Weight::Regular, 8.0, SOFT);
-/// Between facts that stand side by side.
+/// Horizontal gap between labeled values.
 const FACT_GAP: f32 = 18.0;
-/// Between a word and its value, and between lines of facts.
+/// Vertical gap between a label and its value, and the unit of the gap between rows.
 const FACT_LINE_GAP: f32 = 2.0;
 const RULE_HEIGHT: f32 = 13.0;
 
-/// A fact that knows where it stands in its column.
+/// A labeled value with its position in the column.
 struct PlacedFact {
     x: f32,
     y: f32,
@@ -62,7 +63,7 @@ impl<'t> Column<'t> {
         self
     }
 
-    /// How high it is.
+    /// Returns the total height.
     pub(super) fn height(&self) -> f32 {
         self.blocks.iter().map(|block| self.block_height(block)).sum()
     }
@@ -84,10 +85,10 @@ impl<'t> Column<'t> {
         }
     }
 
-    /// Draws it with its upper left corner there.
+    /// Draws the column with its top left corner at the given point.
     ///
     /// # Errors
-    /// When a code is too long.
+    /// Fails if a code is too long.
     pub(super) fn draw(&self, pen: &mut Pen<'_, '_>, (x, mut y): (f32, f32)) -> Result<(), PrintError> {
         for block in &self.blocks {
             match block {
@@ -124,7 +125,7 @@ impl<'t> Column<'t> {
         Ok(())
     }
 
-    /// The lines of a pair's words and of its value, and how many lines stand above the value's first.
+    /// Wraps a pair's label and value. Also returns the number of lines above the value's first line.
     pub(super) fn paired(
         &self,
         style: &Style,
@@ -141,7 +142,7 @@ impl<'t> Column<'t> {
         (words, values, skipped)
     }
 
-    /// Where facts stand, and how high all of them are.
+    /// Lays out labeled values and returns their positions and total height.
     fn placed(&self, facts: &[(String, String)], size: f32) -> (Vec<PlacedFact>, f32) {
         let value = Style::new(Weight::Bold, size, INK);
         let mut placed = Vec::with_capacity(facts.len());

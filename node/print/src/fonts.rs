@@ -1,4 +1,4 @@
-//! The fonts: Inter in two weights, and one for each script that it lacks.
+//! The embedded fonts: Inter in two weights, and a fallback for each writing system it lacks.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -8,7 +8,7 @@ use ttf_parser::Face;
 
 use super::typeface::Weight;
 
-/// All fonts, in the order in which a letter is looked for.
+/// All fonts, in fallback order.
 pub(super) const FONTS: &[&[u8]] = &[
     include_bytes!("../fonts/Inter-Regular.otf"),
     include_bytes!("../fonts/Inter-Bold.otf"),
@@ -42,10 +42,10 @@ pub(super) const FONTS: &[&[u8]] = &[
     include_bytes!("../fonts/MarqueeHangul.ttf"),
     include_bytes!("../fonts/DroidSansFallback.ttf"),
 ];
-/// How many of them are weights of the same letters.
+/// Number of leading entries that are weights of the primary font.
 const WEIGHTS: usize = 2;
 
-/// A font that is read.
+/// A parsed font.
 pub(super) struct Typeface {
     bytes: &'static [u8],
     face: Face<'static>,
@@ -55,7 +55,7 @@ pub(super) struct Typeface {
 static TYPEFACES: LazyLock<Vec<Typeface>> =
     LazyLock::new(|| FONTS.iter().map(|bytes| Typeface::load(bytes)).collect());
 
-// The files are part of the binary, and a test loads them.
+// The fonts are embedded in the binary, and a test loads them all.
 #[expect(clippy::expect_used, reason = "see above")]
 impl Typeface {
     fn load(bytes: &'static [u8]) -> Self {
@@ -63,7 +63,7 @@ impl Typeface {
         Self { bytes, face, font: OnceLock::new() }
     }
 
-    /// The font of a weight, for letters that all scripts share.
+    /// Returns the primary font in a weight.
     pub(super) fn of(weight: Weight) -> &'static Self {
         match weight {
             Weight::Regular => &TYPEFACES[0],
@@ -71,7 +71,7 @@ impl Typeface {
         }
     }
 
-    /// The font that has a letter.
+    /// Returns the first font that has a glyph for a character.
     pub(super) fn with(weight: Weight, letter: char) -> Option<&'static Self> {
         let own = Self::of(weight);
         let others = TYPEFACES.iter().skip(WEIGHTS);
@@ -82,19 +82,19 @@ impl Typeface {
         self.face.glyph_index(letter).is_some()
     }
 
-    /// How wide a letter is that stands alone, in parts of its size.
+    /// Returns the advance width of an unshaped character, in ems.
     pub(super) fn advance(&self, letter: char) -> f32 {
         let advance = self.face.glyph_index(letter).and_then(|glyph| self.face.glyph_hor_advance(glyph));
         f32::from(advance.unwrap_or_default()) / f32::from(self.face.units_per_em())
     }
 
-    /// How wide a text is in which the letters have joined, in parts of its size.
+    /// Returns the width of a shaped text, in ems.
     pub(super) fn joined_width(&self, text: &str, is_rtl: bool) -> f32 {
         let sum: i32 = self.shaped(text, is_rtl).glyph_positions().iter().map(|glyph| glyph.x_advance).sum();
         sum as f32 / f32::from(self.face.units_per_em())
     }
 
-    /// The glyphs of a text from left to right, in the units of [`Self::face`].
+    /// Shapes a text. Glyphs are ordered left to right and measured in the units of [`Self::face`].
     pub(super) fn shaped(&self, text: &str, is_rtl: bool) -> GlyphBuffer {
         let face = rustybuzz::Face::from_slice(self.bytes, 0).expect("the font is whole");
         let mut buffer = UnicodeBuffer::new();
@@ -108,7 +108,7 @@ impl Typeface {
         &self.face
     }
 
-    /// The font as documents take it.
+    /// Returns the font for embedding in a PDF.
     pub(super) fn font(&self) -> Font {
         self.font.get_or_init(|| Font::new(self.bytes.into(), 0).expect("the font is whole")).clone()
     }

@@ -1,16 +1,17 @@
-//! What is printed, and the pictures that others show of us: tickets as PDF, and the cards of links that are shared.
+//! Rendering of tickets and receipts (PDF and ESC/POS), link preview images and generated artwork.
 //!
-//! Everything here is given texts and gives bytes: no clock, no catalog, no language. Who may have a ticket is decided
-//! where it is asked for; how it looks, here.
+//! Every function takes finished text and returns bytes; the crate has no clock, catalog or translations.
+//! Callers decide who may get a ticket.
 //!
-//! Texts come from people, in all scripts that are in common use. A letter that no font has is written without its accents, as
-//! an empty box, or left out if it is a pictograph: a ticket is printed whatever stands on it, and the code and the numbers
-//! are always legible.
+//! Text is user input in any common writing system. A character that no font has is printed without its
+//! accents or as an empty box, and pictographs are dropped. A ticket therefore always prints, and its code
+//! and numbers are always legible.
 //!
-//! Reading order: `fonts` has the letters; [`typeface`] measures and breaks lines; `run` parts a line by script and direction;
-//! `pen` writes them on a page and into its structure, for those who have it read to them; `column` stacks them; [`ticket`]
-//! says what stands on which paper, and [`slip`] what a till adds; [`escpos`] says both to a receipt printer; [`picture`] paints
-//! the cards of links, [`art`] the posters of what has no picture.
+//! Modules, in reading order: `fonts` has the fonts; [`typeface`] measures text and breaks lines; `run`
+//! splits a line by font and direction; `pen` draws on a page and tags the content for screen readers;
+//! `column` stacks blocks; [`ticket`] lays out tickets for each paper format, and [`slip`] till receipts;
+//! [`escpos`] encodes both for receipt printers; [`picture`] renders link previews, and [`art`] generates
+//! posters.
 
 pub mod art;
 mod column;
@@ -23,19 +24,19 @@ pub mod slip;
 pub mod ticket;
 pub mod typeface;
 
-/// A document or a picture that cannot be made.
+/// An error while rendering a document or image.
 #[derive(Debug, thiserror::Error)]
 pub enum PrintError {
-    /// A text is too long for a code.
+    /// The text is too long for a QR code.
     #[error("the code does not fit into a QR code: {0}")]
     Code(#[from] qrcode::types::QrError),
-    /// The writer of PDF refuses.
+    /// The PDF could not be written.
     #[error("the PDF cannot be written: {0}")]
     Pdf(String),
-    /// A receipt printer cannot be given this.
+    /// The content cannot be encoded for a receipt printer.
     #[error("the receipt printer cannot print this: {0}")]
     Escpos(String),
-    /// The painter refuses.
+    /// The image could not be rendered.
     #[error("the picture cannot be painted: {0}")]
     Picture(String),
 }

@@ -1,4 +1,4 @@
-//! Writes on a page, and into the document's structure.
+//! Draws on a PDF page and tags the content in the document's structure tree.
 
 use std::num::NonZeroU16;
 
@@ -13,22 +13,22 @@ use super::PrintError;
 use super::run::runs;
 use super::typeface::Weight;
 
-/// A colour: red, green, blue.
+/// An RGB color.
 pub(super) type Color = (u8, u8, u8);
-/// What is read.
+/// Primary text color.
 pub(super) const INK: Color = (0x1d, 0x19, 0x1b);
-/// What explains.
+/// Secondary text color.
 pub(super) const SOFT: Color = (0x63, 0x5b, 0x5f);
-/// Lines.
+/// Color of rules and frames.
 pub(super) const LINE: Color = (0xc9, 0xc1, 0xc5);
-/// The brand's.
+/// Brand color.
 pub(super) const ACCENT: Color = (0x9c, 0x1c, 0x3c);
 
-/// How a text looks.
+/// A text style.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Style {
     pub(super) weight: Weight,
-    /// In points.
+    /// Font size in points.
     pub(super) size: f32,
     pub(super) color: Color,
 }
@@ -38,29 +38,29 @@ impl Style {
         Self { weight, size, color }
     }
 
-    /// From one line to the next.
+    /// Returns the line height.
     pub(super) fn leading(&self) -> f32 {
         self.size * 1.3
     }
 }
 
-/// What a text is to who has the document read to them.
+/// The role of a text for screen readers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
-    /// What a part is about.
+    /// A section heading.
     Heading,
-    /// The rest.
+    /// Body text.
     Paragraph,
 }
 
-/// Writes on one page; what it wrote is told to a part of the document's structure.
+/// Draws on one page and adds the content to `part` of the structure tree.
 pub(super) struct Pen<'p, 's> {
     pub(super) surface: &'p mut Surface<'s>,
     pub(super) part: &'p mut TagGroup,
 }
 
 impl Pen<'_, '_> {
-    /// Writes lines below each other; `y` is the first one's upper edge. Gives the lower edge of the last.
+    /// Draws lines of text, starting with the top edge at `at`. Returns the bottom edge of the last line.
     pub(super) fn lines(&mut self, role: Role, style: &Style, at: (f32, f32), lines: &[String]) -> f32 {
         let mut group = match role {
             Role::Heading => TagGroup::new(Tag::Hn(NonZeroU16::MIN, None)),
@@ -81,13 +81,14 @@ impl Pen<'_, '_> {
         y
     }
 
-    /// Writes a line that begins there.
+    /// Draws one line of text from a point on its baseline.
     fn line(&mut self, style: &Style, (mut x, y): (f32, f32), line: &str) {
-        // Lines of one paragraph are parted by spaces, for those who search and copy.
+        // End each line with a space, so that searching and copying work across line breaks.
         let line = format!("{line} ");
         let mut runs = runs(style.weight, &line);
         if runs.len() > 1 && runs.first().is_some_and(|run| run.text == " ") {
-            // It ends a line that is read from the right, which nevertheless begins at the edge.
+            // In a right-to-left line that space comes first. Move it, so that the text still starts at the
+            // edge.
             runs.rotate_left(1);
         }
         let count = runs.len();
@@ -101,7 +102,7 @@ impl Pen<'_, '_> {
         }
     }
 
-    /// A line that means nothing.
+    /// Draws a decorative line.
     pub(super) fn rule(&mut self, from: (f32, f32), to: (f32, f32), is_dashed: bool) {
         let mut path = PathBuilder::new();
         path.move_to(from.0, from.1);
@@ -110,11 +111,11 @@ impl Pen<'_, '_> {
         self.stroke(path, dash);
     }
 
-    /// A frame with round corners, which means nothing.
+    /// Draws a decorative frame with rounded corners.
     pub(super) fn frame(&mut self, at: (f32, f32), size: (f32, f32), radius: f32) {
         let ((x, y), (width, height)) = (at, size);
         let (right, bottom) = (x + width, y + height);
-        // How far a curve's handle stands from its corner, for a quarter of a circle.
+        // Distance from the corner to the Bézier control point, for a quarter circle.
         let handle = radius * 0.448;
         let mut path = PathBuilder::new();
         path.move_to(x + radius, y);
@@ -141,10 +142,10 @@ impl Pen<'_, '_> {
         self.surface.end_tagged();
     }
 
-    /// A QR code whose modules fill a square; the quiet zone around it is the caller's.
+    /// Draws a QR code that fills a square. The caller must leave the quiet zone around it.
     ///
     /// # Errors
-    /// When the text is too long.
+    /// Fails if the text is too long.
     pub(super) fn code(
         &mut self,
         at: (f32, f32),
@@ -163,7 +164,7 @@ impl Pen<'_, '_> {
                 while column < width && code[(column, row)] == qrcode::Color::Dark {
                     column += 1;
                 }
-                // Modules side by side are one rectangle, so that no hair line shows between them.
+                // Merge adjacent modules into one rectangle, so that no hairline shows between them.
                 let (x, y) = (at.0 + start as f32 * module, at.1 + row as f32 * module);
                 let run = (column - start) as f32 * module;
                 if let Some(rect) = Rect::from_xywh(x, y, run, module).filter(|_rect| column > start) {

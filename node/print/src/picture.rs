@@ -1,4 +1,4 @@
-//! Pictures that stand beside a link when it is shared.
+//! Link preview images.
 
 use std::fmt::Write;
 use std::sync::{Arc, LazyLock};
@@ -10,25 +10,25 @@ use super::PrintError;
 use super::fonts::FONTS;
 use super::typeface::Weight;
 
-/// How wide a picture is, in pixels.
+/// Image width in pixels.
 pub const WIDTH: u32 = 1_200;
-/// How high it is.
+/// Image height in pixels.
 pub const HEIGHT: u32 = 630;
 
 const MARGIN: f32 = 80.0;
 const TITLE_LINES: usize = 3;
-/// The title is as large as fits.
+/// Title font sizes. The largest that fits is used.
 const TITLE_SIZES: [f32; 3] = [92.0, 76.0, 62.0];
 const NOTE_SIZE: f32 = 36.0;
 
-/// What stands on a picture.
+/// The text of a preview image.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Card {
-    /// A word above the title. May be empty.
+    /// A short label above the title. May be empty.
     pub kicker: String,
-    /// The title.
+    /// The headline, wrapped to at most three lines.
     pub title: String,
-    /// Lines below it, of which at most two are shown.
+    /// Lines below the title. At most two are shown.
     pub notes: Vec<String>,
 }
 
@@ -40,10 +40,10 @@ static DATABASE: LazyLock<Arc<fontdb::Database>> = LazyLock::new(|| {
     Arc::new(fonts)
 });
 
-/// Paints a card as PNG. Takes some tens of milliseconds.
+/// Renders a card as PNG. Takes tens of milliseconds.
 ///
 /// # Errors
-/// When the painter refuses, which it does for no text.
+/// Fails if the renderer does, which no text can cause.
 pub fn png(card: &Card) -> Result<Vec<u8>, PrintError> {
     let options = usvg::Options {
         font_family: "Inter".to_owned(),
@@ -53,10 +53,10 @@ pub fn png(card: &Card) -> Result<Vec<u8>, PrintError> {
     painted(&svg(card), &options, (WIDTH, HEIGHT))
 }
 
-/// The brand's ticket on a square of `side` pixels, as PNG.
+/// Renders the ticket logo as a square PNG of `side` pixels.
 ///
 /// # Errors
-/// When `side` is zero.
+/// Fails if `side` is zero.
 pub fn icon(side: u32) -> Result<Vec<u8>, PrintError> {
     let svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{side}\" height=\"{side}\" viewBox=\"80 84 48 48\">\
@@ -93,7 +93,7 @@ fn svg(card: &Card) -> String {
          <circle cx=\"1200\" cy=\"630\" r=\"220\" fill=\"#ffffff\" fill-opacity=\"0.05\"/>{TICKET}"
     );
     let mut line = |weight: u32, size: f32, (x, y): (f32, f32), opacity: f32, text: &str| {
-        // Writing to a string does not fail.
+        // Writing to a `String` cannot fail.
         _ = write!(
             svg,
             "<text x=\"{x}\" y=\"{y}\" font-family=\"Inter\" font-weight=\"{weight}\" font-size=\"{size}\" \
@@ -124,7 +124,7 @@ fn svg(card: &Card) -> String {
     svg
 }
 
-/// The brand's ticket, beside its name.
+/// The ticket logo, shown next to the brand name.
 const TICKET: &str = "<g transform=\"translate(72,76) scale(2)\"><path d=\"M8 12.500V10a1 1 0 0 1 1-1h14a1 1 0 0 1 1 \
 1v2.500a3.500 3.500 0 0 0 0 7V22a1 1 0 0 1-1 1H9a1 1 0 0 1-1-1v-2.500a3.500 3.500 0 0 0 0-7z\" fill=\"#fff\"/>\
 <path d=\"M16 11.500v9\" stroke=\"#9c1c3c\" stroke-width=\"1.600\" stroke-dasharray=\"1.800 1.800\"/></g>";

@@ -1,4 +1,4 @@
-//! Runs: parts of a line that one font writes in one direction.
+//! Splits a line into runs, each with one font and one direction.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use unicode_bidi::BidiInfo;
 use super::fonts::Typeface;
 use super::typeface::Weight;
 
-/// A part of a line.
+/// A part of a line with one font and one direction.
 pub(super) struct Run<'t> {
     pub(super) typeface: &'static Typeface,
     pub(super) text: &'t str,
@@ -15,17 +15,17 @@ pub(super) struct Run<'t> {
 }
 
 impl Run<'_> {
-    /// How wide it is at a size, in the unit of the size.
+    /// Returns the width at a font size, in the same unit as `size`.
     pub(super) fn width(&self, size: f32) -> f32 {
         self.typeface.joined_width(self.text, self.is_rtl) * size
     }
 }
 
-/// The runs of a line from left to right.
+/// Returns the runs of a line in visual order, left to right.
 pub(super) fn runs(weight: Weight, line: &str) -> Vec<Run<'_>> {
     let order = BidiInfo::new(line, None);
     let mut runs = Vec::new();
-    // A line is one paragraph.
+    // A line is a single bidi paragraph.
     for paragraph in order.paragraphs.iter().take(1) {
         let (levels, parts) = order.visual_runs(paragraph, paragraph.range.clone());
         for part in parts {
@@ -40,8 +40,8 @@ pub(super) fn runs(weight: Weight, line: &str) -> Vec<Run<'_>> {
     runs
 }
 
-/// Parts a text where the font changes, in the order in which it is read. Signs that several fonts have stay with the
-/// letters before them.
+/// Splits a text where the font changes, in logical order. Characters that several fonts have stay with the
+/// preceding run.
 fn by_font(
     weight: Weight,
     line: &str,
@@ -52,7 +52,7 @@ fn by_font(
         let first = rest.chars().find(|letter| *letter != ' ').or_else(|| rest.chars().next())?;
         let typeface = font_of(weight, first);
         let end = rest.char_indices().find(|(_at, letter)| !typeface.has(*letter) && *letter != ' ');
-        // A letter that no font has is written by the weight's own, as whatever it writes for it.
+        // A character that no font has uses the primary font's fallback glyph.
         let first = rest.chars().next().map_or(0, char::len_utf8);
         let (text, behind) = rest.split_at(end.map_or(rest.len(), |(at, _letter)| at.max(first)));
         rest = behind;
@@ -78,7 +78,7 @@ mod tests {
                 vec![("Live: ", false), ("東京ドーム", false), (", 2 Nights", false)],
             ),
             ("שירה כהן", vec![("שירה כהן", true)]),
-            // The name is read from the right, the number within it from the left.
+            // The name runs right to left, and the number within it left to right.
             ("ليلى 12 حداد", vec![(" حداد", true), ("12", false), ("ليلى ", true)]),
             ("Name: ليلى", vec![("Name: ", false), ("ليلى", true)]),
             ("", vec![]),

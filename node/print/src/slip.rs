@@ -1,4 +1,4 @@
-//! What a till prints beside tickets: a receipt, or the closing of its cash.
+//! Till printouts other than tickets: receipts and cash closing reports.
 
 use super::PrintError;
 use super::column::{Block, Column, LINES_MAX};
@@ -6,29 +6,29 @@ use super::pen::{INK, Role, Style};
 use super::ticket::{self, ROLL_COLUMN, Sheet, mm};
 use super::typeface::Weight;
 
-/// A receipt or a cash closing.
+/// A receipt or a cash closing report.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Slip {
-    /// The document's title. It is not printed: a [`Line::Heading`] is.
+    /// The title in the PDF metadata. Use a [`Line::Heading`] for a printed title.
     pub title: String,
     /// The language of the texts, as a BCP 47 tag.
     pub language: String,
-    /// From top to bottom.
+    /// The content, from top to bottom.
     pub lines: Vec<Line>,
 }
 
-/// A line of a slip. A text that is too wide goes on below, for up to sixty lines; an empty one takes no room.
+/// An element of a slip. Long text wraps to at most sixty lines, and empty text takes no space.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Line {
-    /// Large and bold.
+    /// Large bold text.
     Heading(String),
     /// A paragraph.
     Text(String),
-    /// Words on the left, a value on the right.
+    /// A label on the left and a value on the right.
     Pair(String, String),
-    /// A pair that stands out.
+    /// An emphasized label and value.
     Total(String, String),
-    /// A stroke across the paper.
+    /// A horizontal rule.
     Rule,
     /// A QR code.
     Code(String),
@@ -38,15 +38,16 @@ const HEADING: Style = Style::new(Weight::Bold, 13.0, INK);
 const TEXT: Style = Style::new(Weight::Regular, 9.0, INK);
 const TOTAL: Style = Style::new(Weight::Bold, 11.0, INK);
 const CODE: f32 = mm(42.0);
-/// Four modules of the coarsest code.
+/// Four modules of the QR code with the largest modules.
 const QUIET_ZONE: f32 = CODE * 4.0 / 21.0;
-/// A longer slip goes on on another page: viewers and drivers bound the length of one.
+/// Maximum page length. Longer slips continue on another page, because PDF viewers and printer drivers limit
+/// the page size.
 const PIECE_MAX: f32 = mm(2_000.0);
 
-/// A PDF for a roll of 80 mm: a page for each ticket, then the slip.
+/// Renders a PDF for an 80 mm roll: one page per ticket, then the slip.
 ///
 /// # Errors
-/// When there is nothing to print, a code is too long, or the PDF cannot be written.
+/// Fails if there is nothing to print, a code is too long, or the PDF cannot be written.
 pub fn pdf(tickets: Option<&Sheet>, slip: Option<&Slip>) -> Result<Vec<u8>, PrintError> {
     let tickets = tickets.filter(|sheet| !sheet.tickets.is_empty());
     let (title, language) = match (slip, tickets) {
@@ -78,7 +79,7 @@ fn columns(slip: &Slip) -> Vec<Column<'_>> {
     columns
 }
 
-/// A line's block, and the room above and below it.
+/// Returns a line's block and its margin above and below.
 fn block(line: &Line) -> (Block<'_>, f32) {
     match line {
         Line::Heading(text) => {

@@ -1,4 +1,4 @@
-//! Tickets on paper.
+//! PDF tickets.
 
 use std::str::FromStr;
 
@@ -13,63 +13,63 @@ use super::column::{Block, Column};
 use super::pen::{ACCENT, INK, Pen, Role, SOFT, Style};
 use super::typeface::Weight;
 
-/// Everything that is printed of a booking.
+/// The printable content of a booking.
 #[derive(Debug, Clone, Default)]
 pub struct Sheet {
-    /// The document's title.
+    /// The title in the PDF metadata.
     pub title: String,
     /// The language of the texts, as a BCP 47 tag.
     pub language: String,
-    /// What is shown.
+    /// The event's title.
     pub event: String,
-    /// When, by the clocks of the venue, with the short name of their zone.
+    /// The start in the venue's time zone, with the zone's abbreviation.
     pub when: String,
-    /// The zone's whole name, and when the doors open.
+    /// A note on the time zone and the door opening time.
     pub when_more: String,
-    /// The venue, and in which of its halls.
+    /// The hall and venue.
     pub place: String,
-    /// Where the venue is.
+    /// The venue's street address.
     pub address: String,
-    /// The heading of what is good to know.
+    /// Heading of the terms.
     pub terms_heading: String,
-    /// What is good to know: a paragraph each.
+    /// The terms, one paragraph each.
     pub terms: Vec<String>,
-    /// What stands beside a mark where the paper is folded.
+    /// Label of the fold mark.
     pub fold: String,
-    /// The tickets.
+    /// The tickets to print.
     pub tickets: Vec<Ticket>,
 }
 
-/// A ticket of a booking.
+/// The printable content of one ticket.
 #[derive(Debug, Clone, Default)]
 pub struct Ticket {
-    /// Which of how many it is.
+    /// The position in the booking, such as "Ticket 1 of 2".
     pub counted: String,
-    /// Section, row, seat: each with its word.
+    /// Section, row and seat, as label and value.
     pub place: Vec<(String, String)>,
-    /// Kind, price, holder and order: each with its word.
+    /// Type, price, holder and booking number, as label and value.
     pub facts: Vec<(String, String)>,
-    /// What a door reads.
+    /// Content of the QR code scanned at the door.
     pub code: String,
-    /// What the code is to who cannot see it.
+    /// Alt text of the QR code.
     pub code_alt: String,
-    /// The ticket's id, for who types.
+    /// The ticket id, for manual entry.
     pub id: String,
 }
 
-/// A paper.
+/// A paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Paper {
-    /// Two tickets on a page of A4.
+    /// Two tickets per A4 page.
     #[default]
     A4,
-    /// A ticket on a page of A4, to be folded twice, with what is good to know.
+    /// One ticket per A4 page with its terms, to be folded twice.
     Home,
-    /// A ticket on a piece of a roll of 80 mm.
+    /// One ticket per section of an 80 mm roll.
     Receipt,
 }
 
-/// A word that is no paper.
+/// The error for an unknown paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("write one of: a4 home receipt")]
 pub struct UnknownPaper;
@@ -91,7 +91,7 @@ pub(super) const BRAND: &str = "Marquee";
 const A4: (f32, f32) = (mm(210.0), mm(297.0));
 const MARGIN: f32 = mm(12.0);
 const PADDING: f32 = mm(7.0);
-/// The part of a ticket with its code. At 150 dots an inch, a module of the largest code is four dots wide.
+/// Width of the stub with the code. At 150 dpi, a module of the densest code is four dots wide.
 const STUB: f32 = mm(56.0);
 const CODE: f32 = mm(46.0);
 const ROLL: f32 = mm(80.0);
@@ -102,15 +102,15 @@ const SMALL: Style = Style::new(Weight::Regular, 6.8, SOFT);
 const NOTE: Style = Style::new(Weight::Regular, 9.0, SOFT);
 const LOGO: Style = Style::new(Weight::Bold, 11.0, ACCENT);
 
-/// Millimetres in points.
+/// Converts millimeters to points.
 pub(super) const fn mm(length: f32) -> f32 {
     length * 72.0 / 25.4
 }
 
-/// The tickets of a booking as a PDF for a paper.
+/// Renders a booking's tickets as a PDF in a paper format.
 ///
 /// # Errors
-/// When a code is too long, or the PDF cannot be written.
+/// Fails if a code is too long or the PDF cannot be written.
 pub fn pdf(sheet: &Sheet, paper: Paper) -> Result<Vec<u8>, PrintError> {
     document(&sheet.title, &sheet.language, |document, tags| match paper {
         Paper::A4 => sheet
@@ -127,7 +127,7 @@ pub fn pdf(sheet: &Sheet, paper: Paper) -> Result<Vec<u8>, PrintError> {
     })
 }
 
-/// A tagged PDF of the pages that `fill` adds.
+/// Builds a tagged PDF from the pages that `fill` adds.
 pub(super) fn document(
     title: &str,
     language: &str,
@@ -147,7 +147,7 @@ pub(super) fn document(
     document.finish().map_err(|error| PrintError::Pdf(format!("{error:?}")))
 }
 
-/// A piece of the roll, as long as its column.
+/// Adds a roll-width page that is as long as its column.
 pub(super) fn piece(
     document: &mut Document,
     tags: &mut TagTree,
@@ -175,7 +175,7 @@ fn page(
     drawn
 }
 
-/// Two tickets, with a line between them to cut along.
+/// Draws up to two tickets with a cut line between them.
 fn two_tickets(pen: &mut Pen<'_, '_>, sheet: &Sheet, pair: &[Ticket]) -> Result<(), PrintError> {
     let half = A4.1 / 2.0;
     for (nth, ticket) in pair.iter().enumerate() {
@@ -188,7 +188,7 @@ fn two_tickets(pen: &mut Pen<'_, '_>, sheet: &Sheet, pair: &[Ticket]) -> Result<
     Ok(())
 }
 
-/// A ticket on the upper half; what is good to know on the lower one; and marks where the paper is folded.
+/// Draws a ticket on the upper half, the terms on the lower half, and the fold marks.
 fn to_be_folded(pen: &mut Pen<'_, '_>, sheet: &Sheet, ticket: &Ticket) -> Result<(), PrintError> {
     let (middle, half) = (A4.0 / 2.0, A4.1 / 2.0);
     card(pen, sheet, ticket, (MARGIN, MARGIN), (A4.0 - 2.0 * MARGIN, half - 2.0 * MARGIN))?;
@@ -207,7 +207,7 @@ fn to_be_folded(pen: &mut Pen<'_, '_>, sheet: &Sheet, ticket: &Ticket) -> Result
     terms.draw(pen, (MARGIN + PADDING, half + MARGIN))
 }
 
-/// A ticket: what it is for on the left, its code on the right, behind a line to tear along.
+/// Draws a ticket: details on the left, and the code on a tear-off stub on the right.
 fn card(
     pen: &mut Pen<'_, '_>,
     sheet: &Sheet,
@@ -230,7 +230,7 @@ fn card(
     stub.push(Block::Code { text: &ticket.code, side: CODE, alt: &ticket.code_alt });
     stub.push(Block::Gap(8.0)).text(Weight::Bold, 10.0, &ticket.counted, 1);
     stub.styled(SMALL, &ticket.id, 2);
-    // The code stands in the middle of its part, with a quiet zone of four modules and more.
+    // Center the code on the stub, which leaves a quiet zone of at least four modules.
     let top = y + (height - stub.height()) / 2.0;
     stub.draw(pen, (tear + (STUB - CODE) / 2.0, top))
 }

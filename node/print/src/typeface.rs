@@ -1,25 +1,25 @@
-//! The typeface: how wide a text is, where its lines break, and what it can write.
+//! Text measurement, line breaking and character substitution.
 
 use unicode_normalization::UnicodeNormalization;
 
 use super::fonts::Typeface;
 use super::run::runs;
 
-/// Stands for a letter that no font has.
+/// Replacement for a character that no font has.
 const MISSING: char = '□';
 const ELLIPSIS: &str = "…";
 
-/// How heavy a text is. Scripts that have one font only look the same in both.
+/// A font weight. Writing systems with only one font look the same in both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weight {
-    /// For what is read.
+    /// For body text.
     Regular,
-    /// For what is found.
+    /// For headings and key values.
     Bold,
 }
 
 impl Weight {
-    /// How wide a text is at a size, in the unit of the size.
+    /// Returns the width of a text at a font size, in the same unit as `size`.
     #[must_use]
     pub fn width(self, size: f32, text: &str) -> f32 {
         let own = Typeface::of(self);
@@ -29,7 +29,7 @@ impl Weight {
         runs(self, text).iter().map(|run| run.width(size)).sum()
     }
 
-    /// The lines of a text that is at most so wide; the last of at most `lines_max` is cut if more would follow.
+    /// Wraps a text to `width`. If it needs more than `lines_max` lines, the last one ends with an ellipsis.
     #[must_use]
     pub fn lines(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
         let text = legible(text);
@@ -49,7 +49,7 @@ impl Weight {
                 return lines;
             }
             if line.is_empty() {
-                // A word that is longer than a line is broken where the line ends.
+                // Break a word that is longer than a line at the line's end.
                 let fits = self.longest(size, &word, width).max(first_letter(&word));
                 lines.push(word[..fits].to_owned());
                 next = Some(word[fits..].to_owned()).filter(|rest| !rest.is_empty()).or_else(|| words.next());
@@ -70,7 +70,7 @@ impl Weight {
         format!("{}{ELLIPSIS}", kept.trim_end())
     }
 
-    /// How many bytes of a text are at most so wide.
+    /// Returns the byte length of the longest prefix that fits into `width`.
     fn longest(self, size: f32, text: &str, width: f32) -> usize {
         let mut wide = 0.0;
         let too_wide = text.char_indices().find(|(_at, letter)| {
@@ -78,7 +78,7 @@ impl Weight {
             wide > width
         });
         let mut end = too_wide.map_or(text.len(), |(at, _letter)| at);
-        // Letters that join may take more than they do alone.
+        // Shaped text can be wider than the sum of its characters.
         while let Some(letter) =
             text[..end].chars().next_back().filter(|_| self.width(size, &text[..end]) > width)
         {
@@ -92,7 +92,7 @@ fn first_letter(word: &str) -> usize {
     word.chars().next().map_or(0, char::len_utf8)
 }
 
-/// A text in letters that can be written.
+/// Normalizes a text to characters that the fonts can render.
 #[must_use]
 pub fn legible(text: &str) -> String {
     let has = |letter: char| Typeface::with(Weight::Regular, letter).is_some();
@@ -101,16 +101,16 @@ pub fn legible(text: &str) -> String {
         if letter.is_whitespace() {
             legible.push(' ');
         } else if is_joiner(letter) {
-            // Some scripts are misspelt without them. Between pictographs they mean nothing here.
+            // Some writing systems need joiners for correct spelling. Drop those between pictographs.
             if legible.chars().next_back().is_some_and(|before| !Typeface::of(Weight::Regular).has(before)) {
                 legible.push(letter);
             }
         } else if is_ornament(letter) || letter.is_control() {
-            // Left out.
+            // Dropped.
         } else if has(letter) {
             legible.push(letter);
         } else {
-            // Compatibility forms are written by what they stand for, accents that are lacking are left out.
+            // Decompose compatibility characters, and drop accents that no font has.
             let plain: String = Some(letter).into_iter().nfkd().filter(|part| has(*part)).collect();
             if plain.is_empty() { legible.push(MISSING) } else { legible.push_str(&plain) }
         }
@@ -122,7 +122,7 @@ fn is_joiner(letter: char) -> bool {
     matches!(letter, '\u{200c}' | '\u{200d}')
 }
 
-/// Pictographs, and signs that only change how others look.
+/// Returns whether a character is a pictograph or an invisible formatting character.
 fn is_ornament(letter: char) -> bool {
     matches!(
         letter,

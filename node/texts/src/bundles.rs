@@ -1,4 +1,4 @@
-//! The Fluent bundles: one a language, made of all of its files.
+//! The Fluent bundles: one per language, built from all of its files.
 
 use std::sync::LazyLock;
 
@@ -9,7 +9,7 @@ use rust_embed::Embed;
 use super::language::Language;
 use super::numbers::grouped;
 
-/// The files of all languages: `en/checkout.ftl`.
+/// The message files of all languages, such as `en/buying.ftl`.
 #[derive(Embed)]
 #[folder = "languages/"]
 struct Files;
@@ -23,7 +23,7 @@ pub(super) fn bundle(language: Language) -> &'static Bundle {
     &BUNDLES[language.index()]
 }
 
-/// A text of a language, if it has it.
+/// Formats a message, or returns `None` if the language lacks it.
 pub(super) fn write(language: Language, key: &str, arguments: &Arguments<'_>) -> Option<String> {
     let bundle = bundle(language);
     let pattern = bundle.get_message(key)?.value()?;
@@ -35,7 +35,7 @@ pub(super) fn write(language: Language, key: &str, arguments: &Arguments<'_>) ->
     Some(text.into_owned())
 }
 
-/// The files of a language, by name.
+/// Returns the name and content of each file of a language, sorted by name.
 #[must_use]
 pub fn files(language: Language) -> Vec<(String, String)> {
     let folder = format!("{}/", language.tag());
@@ -48,7 +48,7 @@ pub fn files(language: Language) -> Vec<(String, String)> {
 
 fn load(language: Language) -> Bundle {
     let mut bundle = Bundle::new_concurrent(vec![language.identifier()]);
-    // Isolation marks are for texts that mix directions; pages say `dir` where they do.
+    // Unicode isolation marks are not needed, because pages set `dir` on mixed-direction text.
     bundle.set_use_isolating(false);
     bundle.set_formatter(Some(match language {
         Language::English => |value, _memoizer| number(value, Language::English),
@@ -56,7 +56,7 @@ fn load(language: Language) -> Bundle {
         Language::Spanish => |value, _memoizer| number(value, Language::Spanish),
     }));
     for (name, text) in files(language) {
-        // A file with a mistake gives what could be read of it.
+        // On a syntax error, keep the messages that could be parsed.
         let resource = FluentResource::try_new(text).unwrap_or_else(|(resource, errors)| {
             tracing::error!(name, ?errors, "a file of texts has mistakes");
             resource
@@ -68,7 +68,7 @@ fn load(language: Language) -> Bundle {
     bundle
 }
 
-/// Counts are written with their groups of digits.
+/// Formats integers with digit grouping.
 fn number(value: &FluentValue<'_>, language: Language) -> Option<String> {
     let FluentValue::Number(number) = value else { return None };
     (number.value.fract() == 0.0).then(|| grouped(language, number.value as i64))

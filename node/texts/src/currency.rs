@@ -1,6 +1,6 @@
-//! How many digits of an amount stand behind the point.
+//! The number of decimal places of a currency.
 
-/// The exponent of a currency's minor unit, by ISO 4217; two for a code that the standard does not have.
+/// Returns the ISO 4217 exponent of a currency's minor unit, or 2 for an unknown code.
 #[must_use]
 pub fn exponent(currency: &str) -> u32 {
     let known = iso_currency::Currency::from_code(currency);

@@ -1,6 +1,7 @@
-//! The texts of the editor of halls, in parts: a page fetches what its first view says, and the rest with what says it.
+//! Translation modules for the hall editor. A page loads only the messages of its initial view; the rest load
+//! with the scripts that use them.
 //!
-//! Which part a text belongs to is read in the scripts themselves, so that nobody has to keep lists of it.
+//! Messages are assigned to modules by scanning the scripts, so there are no lists to maintain.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +13,11 @@ use super::language::Language;
 use super::said::Said;
 use super::scripts::parts;
 
-/// The end of the name of the file with these texts.
+/// File name suffix of the editor's message files.
 const OF_EDITOR: &str = "editor.ftl";
 
-/// The modules with a language's texts, each with what its name begins with: of the pages `hall-` and `kills-` what their
-/// first views say, of `tools-` what all other scripts of the editor say.
+/// Generates a language's editor modules as pairs of name prefix and source. `hall-` and `kills-` cover the
+/// initial views of those pages, and `tools-` covers all other editor scripts.
 pub fn editor_scripts(
     language: Language,
     hall: &Said,
@@ -37,7 +38,7 @@ pub fn editor_scripts(
 
 fn messages(language: Language) -> BTreeMap<String, Value> {
     let mut texts = BTreeMap::new();
-    // What a language lacks is said in English.
+    // Missing translations fall back to English.
     for (name, text) in files(Language::English).into_iter().chain(files(language)) {
         if !name.ends_with(OF_EDITOR) {
             continue;

@@ -1,4 +1,4 @@
-//! Instants as people read them: in the time zone of the place, whose name stands beside them.
+//! Localized dates and times, shown in the venue's time zone with the zone's name.
 
 use std::sync::LazyLock;
 
@@ -13,29 +13,29 @@ use jiff::{Timestamp, ZonedDateTime};
 use super::Texts;
 use super::language::Language;
 
-/// An instant, as pages show it.
+/// An instant in the formats that pages use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct When {
-    /// For machines.
+    /// ISO 8601, with the UTC offset.
     pub iso: String,
-    /// `Sat, Dec 5, 7:30 PM EST`; with the year unless it is this one.
+    /// For example `Sat, Dec 5, 7:30 PM EST`. Includes the year unless it is the current one.
     pub text: String,
-    /// `7:30 PM`
+    /// For example `7:30 PM`.
     pub time: String,
-    /// `EST`
+    /// For example `EST`.
     pub zone: String,
-    /// `Saturday, December 5`; with the year unless it is this one.
+    /// For example `Saturday, December 5`. Includes the year unless it is the current one.
     pub date: String,
-    /// `Dec`
+    /// For example `Dec`.
     pub month: String,
-    /// `5`
+    /// For example `5`.
     pub day: String,
-    /// `Sat`
+    /// For example `Sat`.
     pub weekday: String,
 }
 
 impl When {
-    /// In English, for programs and for pages that speak nothing else.
+    /// Formats an instant in English, for feeds and other untranslated output.
     pub fn new(at_ms: u64, zone: &TimeZone, now_ms: u64) -> Self {
         Texts::of(Language::English).when(at_ms, zone, now_ms)
     }
@@ -43,7 +43,7 @@ impl When {
 
 type Formatter<F> = FixedCalendarDateTimeFormatter<Gregorian, F>;
 
-/// How a language writes instants.
+/// The date and time formatters of a language.
 struct Formats {
     text: Formatter<fieldsets::MDET>,
     text_with_year: Formatter<fieldsets::YMDET>,
@@ -77,7 +77,7 @@ impl Formats {
 }
 
 impl Texts {
-    /// An instant in a zone, seen at another.
+    /// Formats an instant in a time zone. `now_ms` determines whether the year is shown.
     pub fn when(self, at_ms: u64, zone: &TimeZone, now_ms: u64) -> When {
         let (at, now) = (zoned(at_ms, zone), zoned(now_ms, zone));
         let is_this_year = at.year() == now.year();
@@ -104,7 +104,8 @@ impl Texts {
         }
     }
 
-    /// A zone by the short name that people of this language know, such as `EST` or `MEZ`; others as local time.
+    /// Returns the zone's abbreviation in this language, such as `EST` or `MEZ`, or "local time" if there is
+    /// none.
     fn zone(self, at: &ZonedDateTime) -> String {
         let formats = &FORMATS[self.language().index()];
         let known = at.time_zone().iana_name().map(|name| IanaParser::new().parse(name));
@@ -118,12 +119,12 @@ impl Texts {
         if is_name(&name) {
             return name;
         }
-        // Those who read English know the abbreviations of the time zone database.
+        // English readers know the abbreviations of the time zone database.
         let abbreviation = at.strftime("%Z").to_string();
         if self.language() == Language::English && is_name(&abbreviation) {
             return abbreviation;
         }
-        // The city that a zone is named after is seldom the venue's.
+        // Do not use the zone's city, which is rarely the venue's.
         self.t("time-at-venue").into_owned()
     }
 }
@@ -133,13 +134,13 @@ fn zoned(at_ms: u64, zone: &TimeZone) -> ZonedDateTime {
     ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), zone.clone())
 }
 
-/// The same instant in the types of the formats.
+/// Converts a date and time to the formatters' types.
 fn shown(at: &ZonedDateTime) -> DateTime<Gregorian> {
     let (month, day) = (at.month().unsigned_abs(), at.day().unsigned_abs());
     let date = Date::try_new_gregorian(at.year().into(), month, day);
     let time =
         Time::try_new(at.hour().unsigned_abs(), at.minute().unsigned_abs(), at.second().unsigned_abs(), 0);
-    // Both calendars are the same, and hours have no more minutes here than there.
+    // This cannot fail, because both libraries use the same calendar and time ranges.
     DateTime { date: date.expect("a date is a date"), time: time.expect("a time is a time") }
 }
 
@@ -147,7 +148,7 @@ fn offset(at: &ZonedDateTime) -> Option<UtcOffset> {
     UtcOffset::try_from_seconds(at.offset().seconds()).ok()
 }
 
-/// The locale data has narrow no-break spaces, which not every font has and no search finds.
+/// Replaces the locale data's no-break spaces, which some fonts lack and text searches do not match.
 fn readable(text: &str) -> String {
     text.replace(['\u{202f}', '\u{a0}'], " ")
 }
@@ -156,7 +157,7 @@ fn readable(text: &str) -> String {
 mod tests {
     use super::*;
 
-    /// December 5, 2025, half past seven in the evening in New York.
+    /// December 5, 2025, 7:30 PM in New York.
     const AT: u64 = 1_764_981_000_000;
     const NOW: u64 = 1_764_000_000_000;
 

@@ -1,13 +1,13 @@
-//! The languages of the pages, and which one a visit gets.
+//! The supported languages, and language negotiation.
 
 use http::{HeaderMap, header};
 use icu_locale_core::{Locale, locale};
 use unic_langid::LanguageIdentifier;
 
-/// A language that pages are written in.
+/// A supported page language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
-    /// English as in the United States.
+    /// American English.
     English,
     /// German, with "Sie".
     German,
@@ -16,10 +16,10 @@ pub enum Language {
 }
 
 impl Language {
-    /// All of them.
+    /// All supported languages.
     pub const ALL: [Self; 3] = [Self::English, Self::German, Self::Spanish];
 
-    /// Its BCP 47 tag: what `lang` says.
+    /// Returns the BCP 47 tag, as used in the `lang` attribute.
     pub const fn tag(self) -> &'static str {
         match self {
             Self::English => "en",
@@ -28,7 +28,7 @@ impl Language {
         }
     }
 
-    /// Its name in itself.
+    /// Returns the language's name in that language.
     pub const fn native_name(self) -> &'static str {
         match self {
             Self::English => "English",
@@ -37,27 +37,27 @@ impl Language {
         }
     }
 
-    /// Which way it is written: what `dir` says.
+    /// Returns the writing direction, as used in the `dir` attribute.
     pub const fn direction(self) -> &'static str {
         match self {
             Self::English | Self::German | Self::Spanish => "ltr",
         }
     }
 
-    /// The language with a tag.
+    /// Looks up a language by its tag.
     #[must_use]
     pub fn by_tag(tag: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|language| language.tag() == tag)
     }
 
-    /// What a browser chose before, else the first of its languages that we have, else English.
+    /// Returns the `chosen` language, else the first supported one in `Accept-Language`, else English.
     pub fn of_visit(headers: &HeaderMap, chosen: Option<&str>) -> Self {
         let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|accepted| accepted.to_str().ok());
         chosen.and_then(Self::by_tag).unwrap_or_else(|| accepted.map_or(Self::English, Self::accepted))
     }
 
     fn accepted(header: &str) -> Self {
-        // A header is a few dozen bytes; who sends more gets what the first ones say.
+        // A typical header has a few dozen bytes, so parse only the start of a longer one.
         let wanted = accept_language::parse(header.get(..256).unwrap_or(header));
         let ours = |tag: &String| Self::by_tag(tag.split('-').next().unwrap_or_default());
         wanted.iter().find_map(ours).unwrap_or(Self::English)
@@ -85,7 +85,8 @@ impl Language {
     }
 }
 
-/// The region of a browser's first language. Later ones do not count: browsers add `en-US` everywhere.
+/// Returns the region of the browser's first language. Later languages are ignored, because browsers add
+/// `en-US` everywhere.
 pub(super) fn country(headers: &HeaderMap) -> Option<[u8; 2]> {
     let header = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
     let tags = accept_language::parse(header.get(..256).unwrap_or(header));

@@ -1,17 +1,18 @@
-//! What people read, in their language.
+//! Translations and locale-aware formatting.
 //!
-//! Texts are Fluent messages in `languages/<language>/*.ftl`, one file an area of the site; all files of a language make one
-//! bundle, which is built once. Pages say `frame.t("key")`, code says `visit.texts().t("key")`, scripts import
-//! `assets/texts.js`. What a language lacks is read in English, and what English lacks is shown as its key: a test
-//! of the node (`texts_complete`) sees to it that neither happens.
+//! Texts are Fluent messages in `languages/<language>/*.ftl`, with one file per area of the site. All files
+//! of a language form one bundle, which is built once. Templates call `frame.t("key")`, Rust code calls
+//! `visit.texts().t("key")`, and scripts import `assets/texts.js`. A missing translation falls back to
+//! English, and a missing English message is shown as its key. The `texts_complete` tests in the pages crate
+//! ensure that neither happens.
 //!
-//! Numbers, money, instants and lists are written by the rules of the Unicode locale data (CLDR), the same that browsers
-//! use: what a script writes beside what the node wrote looks the same.
+//! Numbers, money, times and lists are formatted with the Unicode locale data (CLDR). Browsers use the same
+//! data, so server-rendered and script-rendered values look alike.
 //!
-//! A language is added by its folder, which has to say all that `en` says, and by a variant of [`Language`].
+//! To add a language, add a folder with every message of `en`, and a variant of [`Language`].
 //!
-//! **Architecture invariant**: the API, logs and the formats for other programs (calendars, feeds, structured data) speak
-//! English or the event's own language; only pages and what is printed from them are translated.
+//! **Architecture invariant**: only pages, e-mails and printouts are translated. The API, logs and
+//! machine-readable formats (calendars, feeds, structured data) use English or the event's own language.
 
 mod bundles;
 pub mod currency;
@@ -33,60 +34,60 @@ pub use language::Language;
 pub use said::Said;
 pub use scripts::page_scripts;
 
-/// The texts of one language, and the country of who reads them if that is known.
+/// Translates and formats for one language and, if known, the reader's country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Texts(Language, Option<[u8; 2]>);
 
-/// A text with a part that is marked by `[` and `]`, to be made a link.
+/// A message split around the span marked with `[` and `]`, which becomes a link.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cut {
-    /// What stands before it.
+    /// The text before the marked span.
     pub before: String,
-    /// What is marked.
+    /// The marked span, without its brackets.
     pub marked: String,
-    /// What stands after it.
+    /// The text after the marked span.
     pub after: String,
 }
 
 impl Texts {
-    /// The texts of this language.
+    /// Returns the translations for a language.
     #[must_use]
     pub const fn of(language: Language) -> Self {
         Self(language, None)
     }
 
-    /// The same for who sent a request: distances are in the unit of their country.
+    /// Sets the reader's country from a request's headers. It determines the unit of distances.
     #[must_use]
     pub fn for_reader(self, headers: &http::HeaderMap) -> Self {
         Self(self.0, language::country(headers))
     }
 
-    /// The reader's country by `Accept-Language`, as two capitals.
+    /// Returns the reader's country from `Accept-Language`, as an uppercase two-letter code.
     #[must_use]
     pub fn country(&self) -> Option<&str> {
         std::str::from_utf8(self.1.as_ref()?).ok()
     }
 
-    /// Their language.
+    /// Returns the language.
     #[must_use]
     pub const fn language(self) -> Language {
         self.0
     }
 
-    /// A text without arguments.
+    /// Formats a message without arguments.
     pub fn t(self, key: &str) -> Cow<'static, str> {
         let nothing = Arguments::new();
         Cow::Owned(self.write(key, &nothing))
     }
 
-    /// A text that counts: its argument is `$count`.
+    /// Formats a plural message with the argument `$count`.
     pub fn count(self, key: &str, count: impl Countable) -> String {
         let mut arguments = Arguments::new();
         arguments.set("count", count.number());
         self.write(key, &arguments)
     }
 
-    /// A text that counts, with another argument.
+    /// Formats a plural message with `$count` and one more argument.
     pub fn count_with(self, key: &str, count: impl Countable, name: &str, value: impl Display) -> String {
         let mut arguments = Arguments::new();
         arguments.set("count", count.number());
@@ -94,14 +95,14 @@ impl Texts {
         self.write(key, &arguments)
     }
 
-    /// A text with an argument.
+    /// Formats a message with one argument.
     pub fn with(self, key: &str, name: &str, value: impl Display) -> String {
         let mut arguments = Arguments::new();
         arguments.set(name.to_owned(), value.to_string());
         self.write(key, &arguments)
     }
 
-    /// A text with two arguments.
+    /// Formats a message with two arguments.
     pub fn with2(
         self,
         key: &str,
@@ -116,7 +117,7 @@ impl Texts {
         self.write(key, &arguments)
     }
 
-    /// A text with three arguments.
+    /// Formats a message with three arguments.
     pub fn with3<A: Display, B: Display, C: Display>(
         self,
         key: &str,
@@ -132,7 +133,7 @@ impl Texts {
         self.write(key, &arguments)
     }
 
-    /// A text with any number of arguments.
+    /// Formats a message with any number of arguments.
     pub fn with_all(self, key: &str, named: &[(&'static str, String)]) -> String {
         let mut arguments = Arguments::new();
         for (name, value) in named {
@@ -141,25 +142,26 @@ impl Texts {
         self.write(key, &arguments)
     }
 
-    /// A text that has a link in it, cut at `[` and `]`.
+    /// Formats a message and splits it at `[` and `]`.
     pub fn cut(self, key: &str) -> Cut {
         Cut::of(&self.t(key))
     }
 
-    /// The same with an argument.
+    /// Like [`cut`](Self::cut), with one argument.
     pub fn cut_with(self, key: &str, name: &str, value: impl Display) -> Cut {
-        // What is put in may have such marks of its own.
+        // Remove brackets from the argument, so that they are not taken for the marks.
         let value = value.to_string().replace(['[', ']'], "");
         Cut::of(&self.with(key, name, value))
     }
 
-    /// A text whose key is made of a word of the domain, such as `kind-concert`. A word that nobody foresaw is shown as it is.
+    /// Formats the message for a prefix and a value, such as `kind-concert`. A value without a message is
+    /// shown in sentence case.
     pub fn word(self, prefix: &str, word: &str) -> String {
         let key = format!("{prefix}-{}", word.to_ascii_lowercase().replace(['_', ' '], "-"));
         self.known(&key).unwrap_or_else(|| sentence(word))
     }
 
-    /// A text, if there is one with this key.
+    /// Formats a message, or returns `None` if the key does not exist.
     pub fn known(self, key: &str) -> Option<String> {
         let has = |language| bundle(language).has_message(key);
         (has(self.0) || has(Language::English)).then(|| self.write(key, &Arguments::new()))
@@ -180,16 +182,16 @@ impl Cut {
     }
 }
 
-/// `senior_citizen` → `Senior citizen`.
+/// Converts a key to sentence case: `senior_citizen` → `Senior citizen`.
 pub fn sentence(key: &str) -> String {
     let words = key.replace(['_', '-'], " ");
     let mut letters = words.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
-/// What a text can count.
+/// An integer that can be the `$count` of a plural message.
 pub trait Countable {
-    /// How many it is; none for a number below zero.
+    /// Returns the count, or 0 for a negative number.
     fn number(&self) -> u64;
 }
 

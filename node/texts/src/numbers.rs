@@ -1,4 +1,4 @@
-//! Numbers, amounts, lists and distances, as a language writes them.
+//! Locale-aware formatting of numbers, money, lists and distances.
 
 use std::sync::LazyLock;
 
@@ -31,7 +31,7 @@ static LISTS: LazyLock<[ListFormatter; 3]> = LazyLock::new(|| {
     })
 });
 
-/// `1,200`, `1.200`
+/// Formats an integer with digit grouping, such as `1,200` or `1.200`.
 pub(super) fn grouped(language: Language, number: i64) -> String {
     write(language, &Decimal::from(number))
 }
@@ -41,12 +41,12 @@ fn write(language: Language, number: &Decimal) -> String {
 }
 
 impl Texts {
-    /// `1,200`
+    /// Formats an integer with digit grouping, such as `1,200`.
     pub fn number(self, number: u64) -> String {
         grouped(self.language(), i64::try_from(number).unwrap_or(i64::MAX))
     }
 
-    /// `4.3`, with so many digits after the point.
+    /// Formats a number with `digits` decimal places, such as `4.3`.
     pub fn decimal(self, number: f64, digits: u8) -> String {
         let shifted = (number * 10_f64.powi(digits.into())).round() as i64;
         let mut decimal = Decimal::from(shifted);
@@ -54,7 +54,7 @@ impl Texts {
         write(self.language(), &decimal)
     }
 
-    /// `$1,234.50`, `1.234,50 €`: as browsers write it in this language.
+    /// Formats an amount in minor units as browsers do, such as `$1,234.50` or `1.234,50 €`.
     pub fn money(self, amount: i64, currency: Currency) -> String {
         let code = currency.code();
         let digits = exponent(code);
@@ -64,7 +64,7 @@ impl Texts {
         let sign = if amount < 0 { "-" } else { "" };
         let symbol = symbol(self.language(), code);
         match self.language() {
-            // A code keeps away from the number, a symbol stands beside it.
+            // A currency code is followed by a space; a symbol is not.
             Language::English if symbol.ends_with(|letter: char| letter.is_alphabetic()) => {
                 format!("{sign}{symbol}{NO_BREAK}{number}")
             }
@@ -73,7 +73,8 @@ impl Texts {
         }
     }
 
-    /// `$20.00 – $45.00`, or one price if all are the same; empty for none.
+    /// Formats a price range such as `$20.00 – $45.00`. Returns one price if all are equal, and an empty
+    /// string if there are none.
     pub fn range(self, amounts: impl Iterator<Item = i64> + Clone, currency: Currency) -> String {
         match (amounts.clone().min(), amounts.max()) {
             (Some(least), Some(most)) if least == most => self.money(least, currency),
@@ -84,12 +85,12 @@ impl Texts {
         }
     }
 
-    /// `a, b, and c`
+    /// Formats a list, such as `a, b, and c`.
     pub fn list<S: AsRef<str>>(self, items: &[S]) -> String {
         LISTS[self.language().index()].format(items.iter().map(AsRef::as_ref)).to_string()
     }
 
-    /// `87.5%`
+    /// Formats basis points as a percentage, such as `87.5%`.
     pub fn share(self, basis_points: u16) -> String {
         let mut number = Decimal::from(basis_points);
         number.multiply_pow10(-2);
@@ -101,7 +102,7 @@ impl Texts {
         }
     }
 
-    /// `10 minutes`, `90 seconds`.
+    /// Formats a duration, such as `10 minutes` or `90 seconds`.
     pub fn duration(self, ms: u64) -> String {
         match ms / 1_000 {
             seconds if seconds % 60 == 0 => self.count("minutes", seconds / 60),
@@ -109,13 +110,14 @@ impl Texts {
         }
     }
 
-    /// Whether distances are in miles: by the reader's country; where that is not known, in English by the place's.
+    /// Returns whether to show distances in miles. The reader's country decides. If it is unknown, English
+    /// pages use the location's `country`.
     #[must_use]
     pub fn counts_miles(self, country: &str) -> bool {
         self.country().map_or(self.language() == Language::English && uses_miles(country), uses_miles)
     }
 
-    /// How far away something is, in the [reader's unit](Self::counts_miles); `country` is the place's.
+    /// Formats a distance in the [reader's unit](Self::counts_miles). `country` is that of the location.
     pub fn distance(self, km: f64, country: &str) -> String {
         if self.counts_miles(country) {
             let miles = km / KM_PER_MILE;
@@ -131,12 +133,12 @@ impl Texts {
 
 const KM_PER_MILE: f64 = 1.609_344;
 
-/// The countries whose road signs count miles.
+/// Returns whether a country's road signs use miles.
 fn uses_miles(country: &str) -> bool {
     matches!(country, "US" | "GB")
 }
 
-/// How the Unicode locale data writes a currency in a language; others are written by their code.
+/// Returns a currency's symbol in a language according to CLDR, or its code if it has none.
 fn symbol(language: Language, code: &str) -> &str {
     let symbols: &[(&str, &str)] = match language {
         Language::English => &[

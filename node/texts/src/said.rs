@@ -1,11 +1,13 @@
-//! Which texts scripts say, read in the scripts themselves: so each page fetches those that it needs, and nobody keeps lists.
+//! Finds the messages that scripts use by scanning their source, so that each page loads only what it needs
+//! and there are no lists to maintain.
 
 use std::collections::BTreeSet;
 
-/// What begins the making of a key of a word: `texts.word("editor-the", kind)`. A template such as `what-${kind}` is the other way.
+/// Start of a call that builds a key at run time: `texts.word("editor-the", kind)`. Template literals such as
+/// `what-${kind}` are detected too.
 const WORD: &str = ".word(\"";
 
-/// The texts that scripts say, by their keys.
+/// The message keys and key prefixes that scripts use.
 #[derive(Default)]
 pub struct Said {
     keys: BTreeSet<String>,
@@ -13,9 +15,9 @@ pub struct Said {
 }
 
 impl Said {
-    /// Takes in a script.
+    /// Scans a script for keys.
     pub fn read(&mut self, script: &str) {
-        // A key stands between quotes, alone.
+        // A key is a complete double-quoted string.
         let quoted = script.split('"').filter(|text| !text.is_empty() && text.chars().all(is_of_key));
         self.keys.extend(quoted.map(str::to_owned));
         let words = script.split(WORD).skip(1).filter_map(|rest| rest.split('"').next());

@@ -1,8 +1,8 @@
-//! The texts of scripts: what `scripts.ftl` says, as a module that browsers keep for ever.
+//! Generates JavaScript modules, which browsers cache indefinitely, from the `scripts.ftl` files.
 //!
-//! Browsers have plural rules and formats of their own, so the messages come as lists of parts that a few lines of
-//! `assets/texts.js` put together: a text, `["name"]` for an argument, or `["count", {"one": [...], "other": [...]}]`
-//! for a text that counts. Only what these can say may stand in the file.
+//! Browsers have their own plural rules and formatters, so each message is sent as a list of parts that
+//! `assets/texts.js` assembles: a string, `["name"]` for an argument, or
+//! `["count", {"one": [...], "other": [...]}]` for a plural. These files may use no other Fluent features.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use super::bundles::files;
 use super::language::Language;
 use super::said::Said;
 
-/// The end of the names of files whose texts go to browsers.
+/// File name suffix of the message files that are sent to browsers.
 const FOR_SCRIPTS: &str = "scripts.ftl";
 
-/// Beginnings of keys that other files share with scripts.
+/// Prefixes of keys in other files that scripts also use.
 const SHARED: [&str; 14] = [
     "concession-",
     "problem-seats-taken",
@@ -34,8 +34,8 @@ const SHARED: [&str; 14] = [
     "problem-csrf-token-wrong",
 ];
 
-/// The modules with a language's texts, each with what its name begins with: what scripts of any page may say, and of
-/// `seats-` what those of the seat map say beside it.
+/// Generates a language's modules as pairs of name prefix and source: one with the messages for all pages,
+/// and `seats-` with the additional ones for the seat map.
 pub fn page_scripts(language: Language, everywhere: &Said, seats: &Said) -> [(&'static str, String); 2] {
     let mut texts = messages(Language::English);
     texts.append(&mut messages(language));
@@ -49,7 +49,7 @@ pub fn page_scripts(language: Language, everywhere: &Said, seats: &Said) -> [(&'
     ]
 }
 
-/// The messages of a language for scripts, by key.
+/// Returns a language's messages for scripts, by key.
 fn messages(language: Language) -> BTreeMap<String, Value> {
     let mut messages = BTreeMap::new();
     for (name, text) in files(language) {
@@ -72,7 +72,7 @@ fn is_shared(file: &str, key: &str) -> bool {
 
 pub(super) fn parts(pattern: &Pattern<String>) -> Value {
     let parts: Vec<_> = pattern.elements.iter().map(part).collect();
-    // Most texts are only that.
+    // Most messages are plain strings.
     match parts.as_slice() {
         [Value::String(text)] => json!(text),
         _several => json!(parts),
@@ -102,7 +102,7 @@ fn said(inline: &InlineExpression<String>) -> Value {
     }
 }
 
-/// The argument's name; a test refuses files with anything else in its place.
+/// Returns the argument's name. A test rejects files with any other kind of expression here.
 fn argument(inline: &InlineExpression<String>) -> &str {
     match inline {
         InlineExpression::VariableReference { id } => &id.name,

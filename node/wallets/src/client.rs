@@ -1,4 +1,4 @@
-//! Calls to a provider: kept connections, a deadline, a bounded answer.
+//! HTTP client for wallet providers, with connection reuse, a timeout and a response size limit.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -17,14 +17,14 @@ use crate::WalletError;
 
 const DEADLINE: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 256 << 10;
-/// How much of a refusal goes into the log.
+/// Maximum length of an error response in the log.
 const TOLD_CHARS_MAX: usize = 300;
 
 pub(crate) struct Client(legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>);
 
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
-    /// Null if it is no JSON.
+    /// `Null` if the body is not JSON.
     pub(crate) body: Value,
 }
 
@@ -34,17 +34,18 @@ pub(crate) fn tls() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, rustls
 }
 
 impl Client {
-    /// Speaks HTTP/2 alone, which the push service demands and Google offers: all calls share one connection.
+    /// Creates an HTTP/2-only client, so all calls share one connection. Apple's push service requires
+    /// HTTP/2, and Google supports it.
     pub(crate) fn new(tls: ClientConfig) -> Self {
         let connector =
             HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http2().build();
         let mut builder = legacy::Client::builder(TokioExecutor::new());
-        // Without pings, a connection that died in silence would be used again and again.
+        // Without pings, a silently dropped connection would be reused indefinitely.
         builder.http2_only(true).timer(TokioTimer::new()).http2_keep_alive_interval(DEADLINE / 2);
         Self(builder.pool_timer(TokioTimer::new()).build(connector))
     }
 
-    /// Any status is an answer.
+    /// Sends a request. Any HTTP status counts as a response, not an error.
     pub(crate) async fn send(&self, request: request::Builder, body: String) -> Result<Answer, WalletError> {
         let request = request.body(Full::from(body)).map_err(|error| unreached(&error))?;
         let exchange = async {
@@ -61,7 +62,7 @@ impl Client {
 }
 
 impl Answer {
-    /// The body of a success.
+    /// Returns the body if the status is a success.
     pub(crate) fn accepted(self) -> Result<Value, WalletError> {
         if self.status.is_success() {
             return Ok(self.body);

@@ -1,7 +1,7 @@
-//! Google Wallet: a class for each performance and an object for each pass, kept at Google.
+//! Google Wallet: one class per performance and one object per pass, both stored at Google.
 //!
-//! Both are written before a link is given out. A link that carried them itself would be too long for some browsers, and
-//! would bring an old date back when it is opened late.
+//! Both are written before a save link is issued. A link that embedded them would be too long for some
+//! browsers, and would restore an outdated start time if opened later.
 
 use data_encoding::BASE64URL_NOPAD;
 use http::{Method, Request, StatusCode, header};
@@ -26,7 +26,7 @@ const ASSERTION_SECONDS: i64 = 600;
 const CLASSES: &str = "eventTicketClass";
 const OBJECTS: &str = "eventTicketObject";
 
-/// Writes the passes of one issuer.
+/// Creates and updates the passes of one issuer.
 pub struct Google {
     issuer: String,
     url: String,
@@ -34,7 +34,7 @@ pub struct Google {
     token_url: String,
     key: Key,
     client: Client,
-    /// The access token, and until which second since 1970 it is used.
+    /// The cached access token and when to stop using it, in Unix seconds.
     access: Mutex<Option<(String, i64)>>,
 }
 
@@ -47,7 +47,7 @@ struct ServiceAccount {
 
 impl Google {
     pub(crate) fn new(settings: &GoogleWallet) -> Result<Self, SetupError> {
-        // The parser's own words could quote the key.
+        // Discard the parser's error, which could quote the key.
         let account: ServiceAccount = serde_json::from_str(settings.service_account.read()?.expose())
             .map_err(|_quoting| Unfit("google.service_account must be the JSON key of a service account"))?;
         Ok(Self {
@@ -61,10 +61,10 @@ impl Google {
         })
     }
 
-    /// Makes or patches a performance's class. Phones announce it if the start is another one.
+    /// Creates or updates a performance's class. If the start changed, phones show a notification.
     ///
     /// # Errors
-    /// When Google refuses or does not answer.
+    /// Fails if Google rejects the request or does not respond.
     pub async fn write_class(&self, occasion: &Occasion, now: Timestamp) -> Result<(), WalletError> {
         let (class, path) = (self.class(occasion), format!("{CLASSES}/{}", self.id(&occasion.id)));
         let known = self.call(Method::GET, &path, None, now).await?;
@@ -76,7 +76,7 @@ impl Google {
             let mut announced = class.clone();
             announced["notifyPreference"] = "NOTIFY_ON_UPDATE".into();
             let answer = self.call(Method::PATCH, &path, Some(&announced), now).await?;
-            // Three announcements a day are allowed. Beyond them the date must change all the same.
+            // Google allows three notifications a day. Beyond that, update the start without one.
             if !answer.status.is_client_error() {
                 return answer.accepted().map(drop);
             }
@@ -84,10 +84,10 @@ impl Google {
         self.call(Method::PATCH, &path, Some(&class), now).await?.accepted().map(drop)
     }
 
-    /// Makes a pass's object, or replaces it whole, so that a void one loses its code. Its class must be there.
+    /// Creates or fully replaces a pass's object, so that a voided pass loses its code. Its class must exist.
     ///
     /// # Errors
-    /// When Google refuses or does not answer.
+    /// Fails if Google rejects the request or does not respond.
     pub async fn write_object(&self, pass: &Pass, now: Timestamp) -> Result<(), WalletError> {
         let (object, path) = (self.object(pass), format!("{OBJECTS}/{}", self.id(&pass.id)));
         let answer = self.call(Method::PUT, &path, Some(&object), now).await?;
@@ -97,10 +97,10 @@ impl Google {
         answer.accepted().map(drop)
     }
 
-    /// The address at which a pass that was written is saved to a wallet.
+    /// Returns the URL that saves a previously written pass to a wallet.
     ///
     /// # Errors
-    /// When it cannot be signed.
+    /// Fails if the link cannot be signed.
     pub fn link(&self, pass: &Pass, now: Timestamp) -> Result<String, WalletError> {
         let object = json!({"id": self.id(&pass.id), "classId": self.id(&pass.occasion.id)});
         let claims = json!({
@@ -115,12 +115,12 @@ impl Google {
     }
 
     fn class(&self, occasion: &Occasion) -> Value {
-        // Names are not translated, but must claim a language.
+        // Names are not translated, but the API requires a language.
         let name = |text| localized("en", text);
         json!({
             "id": self.id(&occasion.id),
             "issuerName": occasion.seller,
-            // Also for a class that is approved: only Google may write that.
+            // Send this even for an approved class, because only Google may set that status.
             "reviewStatus": "UNDER_REVIEW",
             "eventName": name(&occasion.title),
             "venue": {"name": name(&occasion.venue), "address": name(&occasion.address)},
@@ -145,7 +145,7 @@ impl Google {
             "validTimeInterval": {"end": {"date": local(&pass.occasion.expires_at)}},
         });
         if let Some(code) = &pass.code {
-            // Without a text of its own, the whole code would be written below the picture.
+            // Without an alternate text, the whole code would be printed below the QR code.
             object["barcode"] = json!({"type": "QR_CODE", "value": code, "alternateText": pass.status.value});
         }
         object
@@ -153,7 +153,7 @@ impl Google {
 
     async fn insert(&self, kind: &str, resource: &Value, now: Timestamp) -> Result<(), WalletError> {
         let answer = self.call(Method::POST, kind, Some(resource), now).await?;
-        // Another request made it in the same moment.
+        // A conflict means that a concurrent request created it.
         if answer.status == StatusCode::CONFLICT { Ok(()) } else { answer.accepted().map(drop) }
     }
 
@@ -177,7 +177,7 @@ impl Google {
         Ok(answer)
     }
 
-    /// By RFC 7523. A token is used for half of its life.
+    /// Returns an access token (RFC 7523). A token is cached for half its lifetime.
     async fn access_token(&self, second: i64) -> Result<String, WalletError> {
         let kept = self.access.lock().clone();
         if let Some((token, _until)) = kept.filter(|(_token, until)| second < *until) {

@@ -1,4 +1,4 @@
-//! The RSA keys that both providers hand out.
+//! RSA signing keys, as issued by both providers.
 
 use ring::rand::SystemRandom;
 use ring::signature::{RSA_PKCS1_SHA256, RsaKeyPair};
@@ -13,7 +13,7 @@ pub(crate) struct Key {
 }
 
 impl Key {
-    /// From PKCS #8 or PKCS #1; none for another kind of key, or one with a password.
+    /// Parses a PKCS #8 or PKCS #1 key. Returns `None` if it is not RSA or is password-protected.
     pub(crate) fn read(pem: &str) -> Option<Self> {
         let der = PrivateKeyDer::from_pem_slice(pem.as_bytes()).ok()?;
         let bytes = der.secret_der();
@@ -21,7 +21,7 @@ impl Key {
         Some(Self { pair, der })
     }
 
-    /// As a certificate has it.
+    /// Returns the public key as encoded in a certificate.
     pub(crate) fn public(&self) -> &[u8] {
         self.pair.public().as_ref()
     }

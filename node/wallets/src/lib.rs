@@ -1,11 +1,11 @@
-//! Tickets as passes in the wallets of phones.
+//! Tickets as Apple Wallet and Google Wallet passes.
 //!
-//! A [`Pass`] is what a ticket shows at one moment, in words. For [`Apple`] it becomes a signed file, which a phone fetches
-//! again after a push. For [`Google`] it becomes an object on Google's servers, in the class of its performance, and a signed
-//! link that names it.
+//! A [`Pass`] is a snapshot of a ticket's display text. For [`Apple`] it becomes a signed file, which the
+//! phone fetches again after a push notification. For [`Google`] it becomes an object on Google's servers, in
+//! the class of its performance, and a signed link to that object.
 //!
-//! **Architecture invariant**: nothing here knows orders, languages or the clock, and nothing is stored. Who may have a pass,
-//! and whether it has a code, is decided where it is made.
+//! **Architecture invariant**: this crate has no orders, translations, clock or storage. The caller decides
+//! who may get a pass and whether it has a code.
 
 mod apple;
 mod client;
@@ -20,7 +20,7 @@ pub use google::Google;
 use http::StatusCode;
 pub use pass::{Field, Occasion, Pass};
 
-/// The wallets that are set up.
+/// The configured wallet providers.
 pub struct Providers {
     /// Apple Wallet.
     pub apple: Option<Apple>,
@@ -31,10 +31,10 @@ pub struct Providers {
 }
 
 impl Providers {
-    /// Reads keys and certificates. Nobody is called.
+    /// Loads keys and certificates, without any network requests.
     ///
     /// # Errors
-    /// For the first setting that cannot be used.
+    /// Fails on the first invalid setting.
     pub fn new(settings: &marquee_config::Wallets) -> Result<Self, SetupError> {
         Ok(Self {
             apple: settings.apple.as_ref().map(Apple::new).transpose()?,
@@ -44,42 +44,42 @@ impl Providers {
     }
 }
 
-/// Why a wallet is not set up.
+/// An error in a wallet's configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
-    /// A file or variable is not there.
+    /// A file or environment variable cannot be read.
     #[error(transparent)]
     Unreadable(#[from] marquee_config::SecretError),
-    /// It holds something else than it should; the text names the setting.
+    /// A setting has invalid content. The message names the setting.
     #[error("{0}")]
     Unfit(&'static str),
-    /// TLS does not take a certificate.
+    /// A certificate was rejected by the TLS library.
     #[error("a certificate cannot be used for TLS")]
     Tls(#[from] rustls::Error),
-    /// The icon cannot be painted.
+    /// The pass icon cannot be rendered.
     #[error(transparent)]
     Icon(#[from] marquee_print::PrintError),
 }
 
-/// Why a pass was not made or delivered. Every call may be repeated.
+/// An error while creating or delivering a pass. Every call is safe to retry.
 #[derive(Debug, thiserror::Error)]
 pub enum WalletError {
-    /// The machine gave no randomness to sign with.
+    /// Signing failed because the system provided no random bytes.
     #[error("the pass cannot be signed")]
     Signing,
     /// The archive cannot be written.
     #[error("the pass cannot be packed: {0}")]
     Packing(#[from] std::io::Error),
-    /// The provider is not reached, or lets nobody in.
+    /// The provider is unreachable, or authentication failed.
     #[error("{0}")]
     Unreached(String),
-    /// The provider's status, and the beginning of its words.
+    /// The provider returned an error: its status and the start of its body.
     #[error("the provider answered {0}: {1}")]
     Refused(StatusCode, String),
 }
 
 impl WalletError {
-    /// Whether other passes would fare no better just now.
+    /// Returns whether the error currently affects all passes, not just this one.
     #[must_use]
     pub fn is_outage(&self) -> bool {
         match self {

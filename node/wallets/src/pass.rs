@@ -1,44 +1,44 @@
-//! What a pass shows, whichever wallet has it.
+//! The provider-independent content of a pass.
 
 use jiff::ZonedDateTime;
 use ring::digest::{SHA256, digest};
 use serde::Serialize;
 
-/// A ticket at one moment. It names no person.
+/// A snapshot of a ticket. It contains no personal names.
 #[derive(Clone, Serialize)]
 pub struct Pass {
-    /// Stays the same through all updates: letters, digits, `_` and `-`.
+    /// Stable id across updates, made of ASCII alphanumerics, `_` and `-`.
     pub id: String,
-    /// Of the texts, as a BCP 47 tag.
+    /// Language of the texts, as a BCP 47 tag.
     pub language: String,
     /// The performance.
     pub occasion: Occasion,
-    /// What a door reads. A pass without one is void.
+    /// Content of the QR code scanned at the door. A pass without one is void.
     pub code: Option<String>,
-    /// That it is valid, or why not.
+    /// States that the ticket is valid, or why it is not.
     pub status: Field,
-    /// The section, or the area without numbered seats.
+    /// The section, or the general admission area.
     pub section: Option<Field>,
-    /// None in an area.
+    /// The row. `None` for general admission.
     pub row: Option<Field>,
-    /// None in an area.
+    /// The seat. `None` for general admission.
     pub seat: Option<Field>,
-    /// What stands on the back.
+    /// Fields on the back of the pass.
     pub notes: Vec<Field>,
-    /// The word above the start.
+    /// Label of the start time.
     pub start_label: String,
-    /// The word above the venue.
+    /// Label of the venue.
     pub venue_label: String,
-    /// What a phone announces when the start changes, with `%@` in the place of the time.
+    /// Notification shown when the start changes, with `%@` as the placeholder for the time.
     pub moved: String,
 }
 
-/// What the passes of a performance share, in every language.
+/// Performance data shared by all of its passes, in every language.
 #[derive(Clone, Serialize)]
 pub struct Occasion {
     /// The performance's id.
     pub id: String,
-    /// Who sells.
+    /// Name of the seller.
     pub seller: String,
     /// The event's title.
     pub title: String,
@@ -46,15 +46,15 @@ pub struct Occasion {
     pub venue: String,
     /// The venue's postal address.
     pub address: String,
-    /// In the venue's zone.
+    /// Start time, in the venue's time zone.
     pub starts_at: ZonedDateTime,
-    /// In the venue's zone.
+    /// Door opening time, in the venue's time zone.
     pub doors_at: Option<ZonedDateTime>,
-    /// When wallets put the passes away.
+    /// Time at which wallets archive the passes.
     pub expires_at: ZonedDateTime,
 }
 
-/// A value with its word.
+/// A labeled value.
 #[derive(Clone, Serialize)]
 pub struct Field {
     /// Such as "Row".
@@ -64,16 +64,16 @@ pub struct Field {
 }
 
 impl Pass {
-    /// Changes with anything that the pass shows, and does not give the code away.
+    /// Returns a hash that changes with any content of the pass, without revealing the code.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
-        // Texts and times: there is nothing that could fail.
+        // Serializing strings and times cannot fail.
         let hash = digest(&SHA256, &serde_json::to_vec(self).unwrap_or_default());
         hash.as_ref().first_chunk().copied().map_or(0, u64::from_be_bytes)
     }
 }
 
-/// The venue's time with its offset, as both wallets read it.
+/// Formats a local time with its UTC offset, as both wallets expect.
 pub(crate) fn local(at: &ZonedDateTime) -> String {
     at.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string()
 }

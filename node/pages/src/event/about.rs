@@ -1,4 +1,4 @@
-//! What is told of an event in words.
+//! The description and details of an event.
 
 use std::borrow::Cow;
 
@@ -6,13 +6,13 @@ use marquee_state::catalog::entity::{Event, EventFacts};
 use marquee_texts::{Texts, sentence};
 use pulldown_cmark::{Event as Mark, Parser, Tag};
 
-/// A name and a value.
+/// A labeled value.
 pub(crate) struct Fact {
     pub(crate) name: Cow<'static, str>,
     pub(crate) value: String,
 }
 
-/// A piece of a description.
+/// A span of a description.
 #[derive(Default)]
 pub(super) struct Passage {
     pub(super) text: String,
@@ -20,7 +20,8 @@ pub(super) struct Passage {
     pub(super) href: Option<String>,
 }
 
-/// A description with its `**strong words**` and links. All else stays as it was typed: `M*A*S*H` is a title.
+/// Parses `**bold text**` and links in a description. Other Markdown stays literal, because `M*A*S*H` is a
+/// title.
 pub(super) fn passages(description: &str) -> Vec<Passage> {
     let (mut passages, mut done) = (Vec::new(), 0);
     for (mark, range) in Parser::new(description).into_offset_iter() {
@@ -44,7 +45,7 @@ pub(super) fn passages(description: &str) -> Vec<Passage> {
     passages
 }
 
-/// Web addresses in it become links.
+/// Appends plain text, turning URLs into links.
 fn push_plain(passages: &mut Vec<Passage>, text: &str) {
     let mut plain = Passage::default();
     for word in text.split_inclusive(char::is_whitespace) {
@@ -64,9 +65,9 @@ fn is_web(address: &str) -> bool {
     address.starts_with("https://") || address.starts_with("http://")
 }
 
-/// What the event is, in as many words as search engines show.
+/// Returns a summary short enough for a search engine snippet.
 pub(crate) fn summary(texts: Texts, event: &Event) -> String {
-    /// Of what is longer, search engines show a part.
+    /// Search engines truncate snippets longer than this many characters.
     const LETTERS: usize = 155;
     let facts = &event.facts;
     let plain: String = passages(&facts.description).into_iter().map(|passage| passage.text).collect();
@@ -80,7 +81,7 @@ pub(crate) fn summary(texts: Texts, event: &Event) -> String {
     format!("{}…", words.trim_end_matches([',', ';', '.', ' ']))
 }
 
-/// Age, length and the first genres.
+/// Returns the age rating, the running time and up to three genres.
 pub(super) fn brief(texts: Texts, facts: &EventFacts) -> Vec<String> {
     let genres = facts.genres.iter().take(3).map(|genre| sentence(genre));
     [facts.age_rating.clone(), length(texts, facts)]
@@ -115,7 +116,7 @@ fn length(texts: Texts, facts: &EventFacts) -> String {
     })
 }
 
-/// The name of a language; what is not known is shown by its tag.
+/// Returns the translated name of a language, or its tag if it is unknown.
 fn language(texts: Texts, tag: &str) -> String {
     let key = format!("language-{}", tag.split('-').next().unwrap_or_default());
     texts.known(&key).unwrap_or_else(|| tag.to_owned())

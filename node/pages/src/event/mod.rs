@@ -1,4 +1,4 @@
-//! `/events/{id}`: an event with its pictures, showtimes, people, houses and reviews.
+//! `/events/{id}`: an event with its images, showtimes, performers, venues and reviews.
 
 pub(super) mod about;
 mod showtimes;
@@ -28,11 +28,11 @@ use super::reviewing::{self, Reviewing};
 use super::venue::House;
 use super::visit::{Frame, Here, Visit};
 
-/// How many reviews the page shows.
+/// Maximum number of reviews shown.
 const REVIEWS: usize = 10;
-/// How many dates it describes to search engines.
+/// Maximum number of performances in the structured data for search engines.
 const STRUCTURED_DATES: usize = 60;
-/// To how many houses it shows the way.
+/// Maximum number of venues shown with directions.
 const HOUSES: usize = 3;
 
 #[derive(Template)]
@@ -45,57 +45,57 @@ pub(super) struct EventPage {
     poster: Figure,
     backdrop: Figure,
     gallery: Vec<Figure>,
-    /// Age, length and genres, below the title.
+    /// Age rating, running time and genres, shown below the title.
     brief: Vec<String>,
     trailer: String,
     cast: Vec<Person>,
     description: Vec<Passage>,
-    /// A sentence or two for who finds the page elsewhere.
+    /// Short description for search results and link previews.
     summary: String,
     facts: Vec<Fact>,
     showtimes: Showtimes,
-    /// Keeps links to other dates within a draft's preview; empty elsewhere.
+    /// Key that keeps links to other performances inside a draft's preview. Empty otherwise.
     preview_key: String,
     houses: Vec<House>,
     address: String,
-    /// What stands beside the page's link where it is shared, if a picture was brought.
+    /// Image for link previews, if one was uploaded.
     shared_picture: Option<String>,
     structured: String,
     rating: Option<Rating>,
     reviews: Vec<ReviewView>,
     reviewing: Reviewing,
     follow: Option<Followable>,
-    /// The page on which people ask to hear when there are tickets.
+    /// The page where visitors can ask to be notified when tickets are available.
     remind: Option<String>,
     listing: Option<Listing>,
 }
 
-/// Which of an event's dates a page shows.
+/// Selects which performances of an event the page shows.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Excerpt {
     pub(super) after: Option<(u64, PerformanceId)>,
     pub(super) venue: Option<VenueId>,
-    /// The one whose day is open.
+    /// The performance whose day is initially selected.
     pub(super) date: Option<PerformanceId>,
 }
 
 #[derive(Deserialize)]
 pub(super) struct At {
-    /// A venue's id.
+    /// A venue id.
     #[serde(default)]
     at: String,
-    /// A performance's id.
+    /// A performance id.
     #[serde(default)]
     date: String,
 }
 
-/// What reviews say of an event.
+/// The aggregate rating of an event.
 struct Rating {
-    /// `4.3`
+    /// For example `4.3`.
     mean: String,
-    /// `from 1 review`, `from 1,204 reviews`
+    /// For example `from 1 review` or `from 1,204 reviews`.
     count: String,
-    /// The stars in tenths of their width: 0 to 50.
+    /// Mean rating in tenths of a star: 0 to 50.
     tenths: u64,
 }
 
@@ -107,7 +107,7 @@ struct ReviewView {
     answer: Option<String>,
 }
 
-/// Shows an event and its dates.
+/// Shows an event and its performances.
 pub(super) async fn event(
     visit: Visit,
     front: Storefront,
@@ -120,7 +120,7 @@ pub(super) async fn event(
     visit.show(&event_page(&visit, &front, id, excerpt, Reviewing::of(own)).await?)
 }
 
-/// The page, with a form that says how it was.
+/// Builds the event page with the given state of the review form.
 pub(super) async fn event_page(
     visit: &Visit,
     front: &Storefront,
@@ -193,7 +193,8 @@ fn rating(catalog: &CatalogIndex, texts: Texts, event: EventId) -> Option<Rating
     })
 }
 
-/// The latest reviews, where this node has them: the words of a review are where the events are.
+/// Returns the latest reviews if this node has a replica of them. Review texts are stored in the same group
+/// as the events.
 fn reviews(visit: &Visit, event: EventId, now_ms: u64) -> Result<Vec<ReviewView>, Problem> {
     let Some(replica) = visit.app.replica.replica_for(Partition::Venue(0)) else { return Ok(Vec::new()) };
     let texts = visit.texts();

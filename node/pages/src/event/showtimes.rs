@@ -1,6 +1,7 @@
-//! An event's dates: by day, within a day by venue, each a button that says how full it is.
+//! An event's performances, grouped by day and then by venue. Each is a button that shows its availability.
 //!
-//! Days are those of each venue's calendar. A run at few venues has a tab for each day; a tour or a handful of dates is a list.
+//! Days are in each venue's time zone. A run at a few venues gets a tab per day; a tour or a handful of
+//! performances is shown as a list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,20 +20,20 @@ use marquee_texts::{Texts, When};
 use super::Excerpt;
 use crate::card::{from_price, place_of};
 
-/// The most days of a page; `event.css` has a rule for each tab.
+/// Maximum days per page. `event.css` has a rule for each tab.
 const DAYS_MAX: usize = 14;
-/// The most dates of a page.
+/// Maximum performances per page.
 const DATES_MAX: usize = 200;
-/// Among how many of the next dates the venues to choose from are looked for, and how many are offered.
+/// Limits for the venue filter: upcoming performances scanned, and venues offered.
 const LOOKED_AT_MAX: usize = 2_000;
 const VENUES_MAX: usize = 200;
-/// With more dates than this for each venue, days are tabs.
+/// Days become tabs above this number of performances per venue.
 const LISTED_EACH_MAX: usize = 4;
 
 /// The performances of one page.
 pub(super) struct Dates {
     pub(super) shown: Vec<Arc<Performance>>,
-    /// Where the event is to be shown, by the first date there.
+    /// Venues with upcoming performances, ordered by their first one.
     pub(super) venues: Vec<VenueId>,
     pub(super) only: Option<VenueId>,
     has_more: bool,
@@ -42,11 +43,11 @@ pub(super) struct Dates {
 pub(super) struct Showtimes {
     pub(super) days: Vec<Day>,
     pub(super) has_tabs: bool,
-    /// Which tab is chosen at first.
+    /// Index of the initially selected tab.
     pub(super) open_day: usize,
-    /// Empty where there is no choice.
+    /// Options of the venue filter. Empty if there is only one venue.
     pub(super) venues: Vec<VenueChoice>,
-    /// The query of the page with later dates.
+    /// Query string of the next page.
     pub(super) next: Option<String>,
 }
 
@@ -69,20 +70,20 @@ pub(super) struct VenueDay {
 }
 
 pub(super) struct Showing {
-    /// None if nothing is to be had there, now or later.
+    /// `None` if the performance is cancelled or its sales have ended.
     pub(super) href: Option<String>,
     pub(super) when: When,
-    /// Empty where the venue has one only.
+    /// Empty if the venue has only one hall.
     pub(super) hall: String,
     pub(super) from: Option<String>,
     /// `open`, `few`, `full`, `soon` or `over`.
     pub(super) state: &'static str,
-    /// The state in words, unless it is open.
+    /// Label of the state. Empty for `open`.
     pub(super) note: String,
-    /// Tenths of its places that are taken, where that is known.
+    /// Occupancy in tenths, if known.
     pub(super) taken: Option<u64>,
     pub(super) formats: Vec<String>,
-    /// What it has for those who need it.
+    /// Accessibility features.
     pub(super) aids: Vec<String>,
 }
 
@@ -112,7 +113,7 @@ impl Dates {
         };
         let mut shown: Vec<_> =
             std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(DATES_MAX).cloned().collect();
-        // A day that does not fit whole begins the next page, unless it is the only one.
+        // Move a partial day to the next page, unless it is the only day.
         if let Some(cut) = ahead.peek().map(|next| day_of(catalog, next))
             && let Some(begin @ 1..) = shown.iter().position(|shown| day_of(catalog, shown) == cut)
         {
@@ -123,7 +124,7 @@ impl Dates {
 }
 
 impl Showtimes {
-    /// `free` has an entry for each of the dates.
+    /// `free` must have one entry per performance in `dates`.
     pub(super) fn new(
         catalog: &CatalogIndex,
         texts: Texts,
@@ -139,7 +140,7 @@ impl Showtimes {
             let day = days.entry(day_of(catalog, performance));
             let stages =
                 &mut day.or_insert_with(|| Day { when: showing.when.clone(), stages: Vec::new() }).stages;
-            // When the clocks go back, an hour comes twice, under two names of the zone.
+            // When daylight saving time ends, an hour occurs twice, with two zone abbreviations.
             match stages.iter_mut().find(|stage| stage.venue == venue && stage.zone == showing.when.zone) {
                 Some(stage) => stage.showings.push(showing),
                 None => stages.push(VenueDay {
@@ -174,7 +175,8 @@ impl Showtimes {
         }
     }
 
-    /// The page of the first date that is not on sale yet; else, if nothing can be bought, of the first that is sold out.
+    /// Returns the page of the first performance that is not yet on sale. Failing that, and if nothing is
+    /// available, returns the first sold-out one.
     pub(super) fn awaited(&self) -> Option<String> {
         let first = |states: &[&str]| {
             let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
@@ -201,7 +203,7 @@ impl Showing {
                 "soon",
                 texts.with("on-sale-from", "when", texts.when(schedule.on_sale_from_ms, &zone, now_ms).text),
             ),
-            // Its page takes the names of those who wait for returns.
+            // It stays linked, because its page has the waitlist form.
             Some(Free { free: 0, .. }) => ("full", texts.t("sold-out").into()),
             Some(free) if has_few(free) => ("few", texts.count("places-left", free.free)),
             Some(_) | None => ("open", String::new()),

@@ -1,5 +1,5 @@
-//! `/organizer/performances/{id}/announcements`: what who has tickets is written. Before it goes, it is shown as they will read it, and
-//! to how many it goes.
+//! `/organizer/performances/{id}/announcements`: e-mails to ticket holders. A preview and the number of
+//! recipients are shown before sending.
 
 use askama::Template;
 use axum::response::Response;
@@ -25,7 +25,7 @@ struct AnnouncingPage {
     trail: Vec<Crumb>,
     lead: String,
     here: String,
-    /// Where the same is written for a set time.
+    /// Link to the page for scheduled messages.
     timed_href: String,
     problem: Option<ProblemView>,
     is_sent: bool,
@@ -35,24 +35,24 @@ struct AnnouncingPage {
     written: Vec<Written>,
 }
 
-/// The letter as people will read it.
+/// The e-mail as recipients will see it.
 struct Preview {
     subject: String,
     lines: Vec<String>,
     recipients: usize,
-    /// So that it is sent once, however often the button is pressed.
+    /// Idempotency key, so that repeated clicks send only once.
     request: String,
 }
 
-/// What was written before.
+/// A previous announcement.
 struct Written {
     text: String,
     at: When,
-    /// To how many people it went; none while it is on its way.
+    /// Number of recipients. `None` while it is being sent.
     recipients: Option<u32>,
 }
 
-/// What an organizer wants to say.
+/// The announcement form.
 #[derive(Default, Deserialize)]
 pub(super) struct AnnouncingForm {
     #[serde(default)]
@@ -67,13 +67,13 @@ pub(super) struct AnnouncingForm {
     step: String,
 }
 
-/// Whether something was sent just before.
+/// Query flag that is set by the redirect after sending.
 #[derive(Debug, Deserialize)]
 pub(super) struct Done {
     done: Option<String>,
 }
 
-/// Shows the form, and what was written before.
+/// Shows the form and the previous announcements.
 pub(super) async fn ask(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -83,13 +83,13 @@ pub(super) async fn ask(
     announcements::sends(&desk.visit.app)?;
     let showing = desk.showing(id)?;
     let by = desk.visit.caller.caller().account()?;
-    // Who is signed in by an account that is gone names an address.
+    // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
     let reply_to = desk.visit.app.accounts().read(by, by.account).map(|account| account.email.to_string());
     let form = AnnouncingForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncingForm::default() };
     desk.visit.show(&AnnouncingPage { is_sent: done.is_some(), ..page(&desk, &showing, form)? })
 }
 
-/// Shows how it will look, and sends it when that was seen.
+/// Shows the preview, or sends the announcement once it is confirmed.
 pub(super) async fn write(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -119,7 +119,7 @@ pub(super) async fn write(
     }
 }
 
-/// What will be written and to how many people; none if it was sent.
+/// Returns the text and the number of recipients for the preview, or `None` after sending.
 async fn announced(
     desk: &Desk,
     performance: PerformanceId,

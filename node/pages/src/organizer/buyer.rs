@@ -1,6 +1,6 @@
-//! `/organizer/orders/{id}/buyer`: another name or address for an order. Who gets the tickets is shown before the button.
+//! `/organizer/orders/{id}/buyer`: changes the buyer's name or e-mail address, after a review step.
 //!
-//! All steps are posted: names and addresses of people stand in no address of a page.
+//! Every step is a `POST`, to keep personal data out of URLs.
 
 use askama::Template;
 use axum::http::StatusCode;
@@ -38,15 +38,15 @@ struct BuyerPage {
     request: String,
 }
 
-/// Who gets the tickets, and who had them.
+/// The current and the new buyer.
 struct Review {
     before: String,
     after: String,
-    /// The entry of the log that the order had, to see that it is still so when the button is pressed.
+    /// Log index of the order's last change, used to detect changes made after the review.
     seen: u64,
 }
 
-/// Asks who has the order from then on.
+/// Shows the form for changing the buyer.
 pub(super) async fn ask(visit: Visit, Id(id): Id<OrderId>) -> Result<Response, Problem> {
     let desk = Desk::of_orders(visit)?;
     let (proved, showing) = desk.order(id)?;
@@ -55,7 +55,7 @@ pub(super) async fn ask(visit: Visit, Id(id): Id<OrderId>) -> Result<Response, P
     desk.visit.show(&page(&desk, &proved, &showing, &filled, None))
 }
 
-/// Shows who gets the tickets; from there, has it so.
+/// Shows the review step, or applies the change once it is confirmed.
 pub(super) async fn exchange(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -74,7 +74,7 @@ pub(super) async fn exchange(
     let Some((buyer, reason)) = filled.settle(read, first_part)? else {
         return desk.refuse(&filled, &page(&desk, &proved, &showing, &filled, None));
     };
-    // What was shown is what is done: otherwise it is shown again.
+    // If the order changed after the review, show the review again.
     let seen = filled.fields.get("seen");
     if seen.parse() != Ok(proved.order.changed_at_index) {
         let page = page(&desk, &proved, &showing, &filled, Some(&buyer));
@@ -125,13 +125,13 @@ fn page(
     }
 }
 
-/// `Ada Lovelace, ada@example.com`
+/// Formats a buyer, for example `Ada Lovelace, ada@example.com`.
 fn called(buyer: &Buyer) -> String {
     if buyer.name.is_empty() { buyer.email.clone() } else { format!("{}, {}", buyer.name, buyer.email) }
 }
 
 impl BuyerPage {
-    /// What is wrong at a field.
+    /// Returns the validation error of a field.
     fn fault(&self, name: &str) -> Option<&str> {
         self.faults.iter().find(|(known, _)| *known == name).map(|(_, fault)| fault.as_str())
     }

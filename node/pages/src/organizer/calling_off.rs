@@ -1,4 +1,5 @@
-//! `/organizer/performances/{id}/cancellation`: who is affected when a performance is called off, and only then the button.
+//! `/organizer/performances/{id}/cancellation`: shows the impact of cancelling a performance, then confirms
+//! it.
 
 use askama::Template;
 use axum::response::Response;
@@ -35,7 +36,7 @@ struct CallingOffPage {
     form: FormView,
 }
 
-/// Shows who is affected.
+/// Shows the affected orders, tickets and amounts.
 pub(super) async fn preview(visit: Visit, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let showing = desk.showing(id)?;
@@ -50,13 +51,13 @@ fn version_of(showing: &Showing) -> Fields {
     Fields::of([("version", showing.performance.stamp.version.to_string())])
 }
 
-/// Whether a performance takes place. If it does not, its own page says so, and why: whoever comes back to a form about it is led
-/// there.
+/// Returns whether a performance is still scheduled. Forms for a cancelled one redirect to its page, which
+/// shows the reason.
 pub(super) fn takes_place(showing: &Showing) -> bool {
     showing.performance.status == PerformanceStatus::Scheduled
 }
 
-/// Calls the performance off.
+/// Cancels the performance.
 pub(super) async fn call_off(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -66,7 +67,7 @@ pub(super) async fn call_off(
     let mut filled = Filled::sent(&posted);
     let (version, reason) = (filled.version(), filled.fields.get("reason"));
     let action = Action::CancelPerformance { performance: id, version, reason };
-    // Sent twice, the first is answered again: it is not asked whether it takes place still.
+    // Do not check the status first, so that a repeated submission gets the original response.
     let showing = desk.showing(id)?;
     match desk.write(&posted, &mut filled, Some(action), first_part).await? {
         Some(_written) => Ok(go_to(&format!("/organizer/performances/{id}?done=cancelled"))),

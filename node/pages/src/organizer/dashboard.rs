@@ -1,4 +1,5 @@
-//! `/organizer`: own events with their next dates, and what they brought; for who has none yet, the first steps.
+//! `/organizer`: the organizer's events with their next performances and revenue, or a getting-started
+//! checklist.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,10 +18,10 @@ use super::super::visit::{Frame, Here, Visit};
 use super::rights::Desk;
 use super::shown::{Bar, amounts};
 
-/// How many events a page shows, and how many dates of each.
+/// Events per page, and performances per event.
 const EVENTS: usize = 12;
 const DATES: usize = 3;
-/// How long a page waits for what an event brought.
+/// Timeout for computing an event's revenue.
 const COUNT_WAIT: Duration = Duration::from_millis(200);
 
 #[derive(Template)]
@@ -28,21 +29,21 @@ const COUNT_WAIT: Duration = Duration::from_millis(200);
 struct DashboardPage {
     frame: Frame,
     sees_all: bool,
-    /// Whether programs may hear of sales.
+    /// Whether webhooks are enabled.
     has_webhooks: bool,
     steps: Option<Steps>,
     cards: Vec<Card>,
     next: Option<String>,
 }
 
-/// What is there already of what one needs before the first ticket is sold.
+/// Progress on the checklist that leads to the first sale.
 struct Steps {
     has_venue: bool,
     has_hall: bool,
     has_event: bool,
-    /// Where a hall is made, once there is a venue.
+    /// Link that creates a hall, once there is a venue.
     hall_href: Option<String>,
-    /// Where a performance is made, once there is an event.
+    /// Link that creates a performance, once there is an event.
     date_href: Option<String>,
 }
 
@@ -54,7 +55,7 @@ struct Card {
     is_promoted: bool,
     dates: Vec<DateLine>,
     dates_count: String,
-    /// None while it is counted.
+    /// `None` while it is still being computed.
     revenue: Option<String>,
     tickets: Option<String>,
 }
@@ -66,7 +67,7 @@ struct DateLine {
     bar: Bar,
 }
 
-/// An event with what is needed to order and show it.
+/// An event with its next performances and their total number.
 struct Own {
     event: Arc<Event>,
     next: Vec<Arc<Performance>>,
@@ -112,7 +113,8 @@ pub(super) async fn dashboard(visit: Visit, page: Page) -> Result<Response, Prob
     })
 }
 
-/// The events of who looks, by their next date; those that are over come last, the youngest first.
+/// Returns a page of the organizer's events, and whether more follow. Events are ordered by next performance;
+/// past ones come last, newest first.
 fn own_events(desk: &Desk, skip: usize) -> (Vec<Own>, bool) {
     let now_ms = desk.say.now_ms();
     let catalog = desk.visit.app.replica.catalog_copy().read();
@@ -151,7 +153,7 @@ fn date_line(desk: &Desk, performance: &Performance, bar: Bar) -> DateLine {
     }
 }
 
-/// The steps, until something is on sale.
+/// Returns the checklist, or `None` once something is on sale.
 fn steps(desk: &Desk, is_on_sale: bool) -> Option<Steps> {
     if is_on_sale || desk.sees_all() {
         return None;

@@ -1,4 +1,4 @@
-//! The dates of an event, as rows: a page of them, or all of them, which are written while they are sent.
+//! Table rows for an event's performances: one page of them, or all of them streamed.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use super::super::visit::{Frame, Visit, rendered};
 use super::say::Say;
 use super::shown::{Bar, Mark, status_of};
 
-/// How many dates a page shows, and how many are written at a time where all are shown.
+/// Performances per page, and per batch when streaming.
 pub(super) const DATES: usize = 50;
 
-/// Which dates, by where they stand.
+/// Status filter for performances.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shown {
     Coming,
@@ -32,7 +32,7 @@ pub(super) enum Shown {
     All,
 }
 
-/// Rows by themselves, as they stand in a page.
+/// A batch of rows without the surrounding page.
 #[derive(Template)]
 #[template(path = "organizer/dates.html")]
 struct Rows<'v> {
@@ -69,7 +69,7 @@ impl Shown {
         Self::ALL.into_iter().find(|shown| shown.word() == word).unwrap_or(Self::Coming)
     }
 
-    /// What people read.
+    /// Returns the translated label.
     pub(super) fn name(self, say: &Say) -> String {
         match self {
             Self::Coming => say.t("org-show-coming"),
@@ -93,7 +93,7 @@ impl Shown {
         }
     }
 
-    /// From when on there can be such dates, unless one is said.
+    /// Returns the default start of the time range for this filter.
     pub(super) const fn begins_ms(self, now_ms: u64) -> u64 {
         match self {
             Self::Coming | Self::OnSale => now_ms,
@@ -102,7 +102,7 @@ impl Shown {
     }
 }
 
-/// Which dates of an event are wanted.
+/// Selects performances of an event.
 pub(super) struct Wanted {
     pub(super) event: EventId,
     pub(super) shown: Shown,
@@ -111,7 +111,7 @@ pub(super) struct Wanted {
     pub(super) now_ms: u64,
 }
 
-/// The beginning of a day, by the clock of the event's first venue.
+/// Parses a day and returns its start in the time zone of the event's first venue.
 pub(super) fn from_of(catalog: &CatalogIndex, event: EventId, text: &str) -> Result<Option<u64>, ()> {
     if text.trim().is_empty() {
         return Ok(None);
@@ -123,7 +123,7 @@ pub(super) fn from_of(catalog: &CatalogIndex, event: EventId, text: &str) -> Res
     Ok(Some(u64::try_from(at.as_millisecond()).unwrap_or(0)))
 }
 
-/// So many dates by their start, and whether there are more.
+/// Returns up to `most` performances in start order, and whether more follow.
 pub(super) fn walk(catalog: &CatalogIndex, wanted: &Wanted, most: usize) -> (Vec<Arc<Performance>>, bool) {
     let Wanted { event, shown, from_ms, after, now_ms } = *wanted;
     let begin = after.map_or(from_ms, |(start, _)| start.max(from_ms));
@@ -143,7 +143,7 @@ pub(super) fn walk(catalog: &CatalogIndex, wanted: &Wanted, most: usize) -> (Vec
     (found, walked.is_break())
 }
 
-/// Rows with what is sold of each.
+/// Builds the rows, including seat counts.
 pub(super) fn rows(app: &App, say: &Say, performances: &[Arc<Performance>]) -> Result<Vec<Row>, Problem> {
     let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
     let counts = app.selling.place_counts(&ids)?;
@@ -152,7 +152,7 @@ pub(super) fn rows(app: &App, say: &Say, performances: &[Arc<Performance>]) -> R
     Ok(rows.map(|(performance, counts)| Row::new(&catalog, say, performance, counts)).collect())
 }
 
-/// A page with all of these dates.
+/// Streams a page with all the given performances.
 pub(super) fn show_all(
     visit: &Visit,
     page: &impl Template,

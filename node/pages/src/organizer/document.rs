@@ -1,5 +1,5 @@
-//! A form as the document that programs would write instead: its fields are the document's members, so that both are read
-//! and checked by the same rules.
+//! Converts between HTML forms and the API's JSON documents, so that both share the same parsing and
+//! validation. Each form field is a member of the document.
 
 use marquee_formats::forms::shape;
 use serde::Serialize;
@@ -8,21 +8,21 @@ use serde_json::{Map, Value};
 
 use super::form::{Faulty, Fields, Group, first_part};
 
-/// How the text of a field stands in a document.
+/// How a field's text maps to a JSON value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Holds {
-    /// As it is.
+    /// A string.
     #[default]
     Text,
-    /// As a whole number.
+    /// An integer.
     Number,
-    /// As a list, of what is parted by commas or stands on lines of its own.
+    /// An array, split at commas and line breaks.
     List,
-    /// As a list of its lines.
+    /// An array, split at line breaks.
     Lines,
 }
 
-/// Reads what was typed into the fields of a form. What was left empty is left out, unless the form requires it.
+/// Parses submitted fields into a document. Empty optional fields are omitted.
 pub(super) fn read<T: DeserializeOwned>(groups: &[Group], fields: &Fields, faulty: &mut Faulty) -> Option<T> {
     let mut document = Map::new();
     for field in groups.iter().flat_map(|group| &group.fields) {
@@ -46,9 +46,9 @@ pub(super) fn read<T: DeserializeOwned>(groups: &[Group], fields: &Fields, fault
     form.map_err(|fault| faulty.add(first_part(fault.pointer.trim_start_matches('/')), fault.detail)).ok()
 }
 
-/// The fields of a form as they are typed, from a document.
+/// Converts a document to form field values.
 pub(super) fn written(groups: &[Group], document: &impl Serialize) -> Fields {
-    // A document of texts and numbers is always JSON; one that is not would show an empty form.
+    // Serializing strings and numbers cannot fail. If it did, the form would be empty.
     let document = serde_json::to_value(document).unwrap_or_default();
     let typed = |value: &Value| match value {
         Value::String(text) => text.clone(),

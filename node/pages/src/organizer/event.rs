@@ -1,5 +1,5 @@
-//! `/organizer/events/{id}`: an event with its dates. However many there are, a page costs what it shows; all of them on one
-//! page begin to arrive at once.
+//! `/organizer/events/{id}`: an event with its performances. The cost of a page depends only on the rows it
+//! shows, and the full list is streamed.
 
 use std::time::Duration;
 
@@ -20,10 +20,10 @@ use super::programme::EventPanel;
 use super::rights::Desk;
 use super::shown::{Crumb, amounts};
 
-/// How long a page waits for what the event brought.
+/// Timeout for computing the event's revenue.
 const COUNT_WAIT: Duration = Duration::from_millis(150);
 
-/// Of how many coming dates it is looked whether the hall has something else, and how many are told.
+/// Number of upcoming performances checked for hall conflicts, and number of conflicts listed.
 const TWICE_LOOKED: usize = 2_000;
 const TWICE_TOLD: usize = 10;
 
@@ -37,22 +37,22 @@ struct EventPage {
     analytics_href: String,
     title: String,
     kind: String,
-    /// None while it is counted.
+    /// `None` while it is still being computed.
     takings: Option<TakingsView>,
     panel: EventPanel,
     dates_count: String,
     filter: FilterView,
     rows: Vec<Row>,
-    /// Whether all rows stand in this page, which come after it was made.
+    /// Whether this is the full list, whose rows are streamed after the page is rendered.
     is_whole: bool,
     next: Option<String>,
-    /// Where all of them stand in one page.
+    /// Link to the full list.
     whole_href: String,
-    /// How many performances were just made.
+    /// Confirmation with the number of performances just created.
     made: Option<String>,
-    /// Dates at which the hall has another show, and how many there are.
+    /// A summary with the number of hall conflicts, and the first few of them.
     twice: Option<(String, Vec<String>)>,
-    /// Whether there is a hall to sell.
+    /// Whether the organizer has a hall.
     has_hall: bool,
 }
 
@@ -69,18 +69,18 @@ struct FilterView {
     fault: Option<String>,
 }
 
-/// Which dates.
+/// Query parameters that filter the performances.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Filter {
     from: String,
     show: String,
-    /// Whether all are to stand in one page.
+    /// Whether to list all performances on one page.
     whole: bool,
     made: Option<u64>,
 }
 
-/// The coming dates at which the hall has another show though it was not said that they share it.
+/// Finds upcoming performances that overlap another one in the same hall without being marked as sharing it.
 fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
     let say = &desk.say;
     let catalog = desk.visit.app.replica.catalog_copy().read();
@@ -90,7 +90,7 @@ fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
         let is_meant = schedule.shares_hall() || shown.status == PerformanceStatus::Cancelled;
         let (from_ms, until_ms) = (schedule.starts_at_ms, schedule.hall_until_ms());
         let other = catalog.in_hall(hall, Some(shown.id), from_ms, until_ms).filter(|_other| !is_meant)?;
-        // One of the two says it for both.
+        // It is enough that one of the two is marked as sharing the hall.
         let title =
             &catalog.event_or_draft(other.event).filter(|_event| !other.schedule.shares_hall())?.facts.title;
         Some(format!("{}: {title}", say.when(from_ms, &catalog.zone(shown.venue)).text))
@@ -101,7 +101,7 @@ fn hall_twice(desk: &Desk, event: EventId) -> Option<(String, Vec<String>)> {
     (count > 0).then(|| (say.count("org-hall-twice", count as u64), dates))
 }
 
-/// Shows an event with its dates.
+/// Shows an event with its performances.
 pub(super) async fn event(
     visit: Visit,
     Id(id): Id<EventId>,

@@ -1,4 +1,4 @@
-//! `/organizer/events/new` and `/organizer/events/{id}/edit`: what is shown.
+//! `/organizer/events/new` and `/organizer/events/{id}/edit`: create, edit and delete events.
 
 use askama::Template;
 use axum::response::Response;
@@ -21,7 +21,7 @@ use super::rights::Desk;
 use super::say::Say;
 use super::shown::Crumb;
 
-/// The most dates that are removed with their event.
+/// Maximum number of performances deleted along with their event.
 const REMOVED_MAX: usize = 5_000;
 
 #[derive(Template)]
@@ -32,20 +32,20 @@ struct EventFormPage {
     heading: String,
     problem: Option<ProblemView>,
     form: FormView,
-    /// Whether it was sent as a draft, and refused: Enter must not publish it then.
+    /// Whether a rejected form was submitted as a draft. Pressing Enter must not publish it then.
     is_draft: bool,
-    /// Where the form goes that removes it, and what that removes; none for an event that is being made.
+    /// Action URL and description of the delete form. `None` for a new event.
     deletion: Option<(String, String)>,
 }
 
-/// Asks for what is told of an event.
+/// Shows the form for a new event.
 pub(super) async fn blank(visit: Visit) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let filled = Filled::with(Fields::of([("kind", "concert")]));
     desk.visit.show(&new_page(&desk, &filled))
 }
 
-/// Makes an event; a draft, if the form was sent to the address of drafts.
+/// Creates an event, or a draft if the form was posted to the drafts route.
 pub(super) async fn create(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let mut filled = Filled::sent(&posted);
@@ -73,14 +73,14 @@ fn new_page(desk: &Desk, filled: &Filled) -> EventFormPage {
     }
 }
 
-/// Shows what is told of an event, to be changed.
+/// Shows the form for editing an event.
 pub(super) async fn edit(visit: Visit, Id(id): Id<EventId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let event = desk.event(id)?;
     desk.visit.show(&edit_page(&desk, &event, &Filled::with(written(&desk.say, &event))))
 }
 
-/// Writes an event anew.
+/// Updates an event.
 pub(super) async fn save(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -100,7 +100,7 @@ pub(super) async fn save(
     }
 }
 
-/// Removes an event with all its dates, if nobody ever ordered something.
+/// Deletes an event and all its performances, provided they never had an order.
 pub(super) async fn delete(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -127,7 +127,7 @@ pub(super) async fn delete(
     }
 }
 
-/// All dates of an event, if each can be removed: known before the first is.
+/// Returns the event's performances after checking that all can be deleted, so that none is deleted in vain.
 fn removable(desk: &Desk, event: EventId) -> Result<Vec<PerformanceId>, Problem> {
     let all: Vec<PerformanceId> = {
         let catalog = desk.visit.app.replica.catalog_copy().read();
@@ -137,7 +137,7 @@ fn removable(desk: &Desk, event: EventId) -> Result<Vec<PerformanceId>, Problem>
         return Err(Problem::new(kinds::HAS_PERFORMANCES));
     }
     for performance in &all {
-        // Where this node has no replica, the performance's home refuses what it must not remove.
+        // If this node has no replica, the performance's home node enforces this instead.
         let sold = desk.visit.app.selling.sold(*performance)?;
         if sold.is_some_and(|sold| sold.has_orders) {
             return Err(Problem::new(kinds::HAS_ORDERS));
@@ -208,7 +208,7 @@ fn groups(say: &Say, is_new: bool) -> Vec<Group> {
 }
 
 fn field_of(pointer: &str) -> String {
-    // An event that is made is the first of a list.
+    // A new event is submitted as the first item of a list.
     first_part(pointer.trim_start_matches("events/0/"))
 }
 

@@ -1,11 +1,11 @@
-//! What is wrong with a form, in the visitor's language.
+//! Translates form validation errors into the visitor's language.
 //!
-//! Checks speak English, as the API does. The sentences that forms meet are known here by their shape; whatever else a check
-//! says is shown as it says it.
+//! Validators produce the API's English messages. Those that forms can trigger are matched here by pattern;
+//! any other message is shown untranslated.
 
 use marquee_texts::Texts;
 
-/// The shape of what a check says, with `*` for what it puts in; and the text that says the same, with the names of that.
+/// Each entry is a message pattern with `*` for its variable parts, the message key, and the variable names.
 const KNOWN: &[(&str, &str, &[&str])] = &[
     ("must not be empty", "org-fault-empty", &[]),
     ("must be one line", "org-fault-one-line", &[]),
@@ -94,7 +94,7 @@ const KNOWN: &[(&str, &str, &[&str])] = &[
     ("the key * is taken", "org-fault-key-taken", &["key"]),
 ];
 
-/// A sentence of a check, as a page tells it.
+/// Translates a validation message for display.
 pub(super) fn told(texts: Texts, detail: &str) -> String {
     for (shape, key, names) in KNOWN {
         let Some(found) = matched(shape, detail) else { continue };
@@ -111,7 +111,7 @@ pub(super) fn told(texts: Texts, detail: &str) -> String {
     sentence(detail)
 }
 
-/// What stands at the stars of a shape.
+/// Returns the text matched by each `*`, or `None` if the pattern does not match.
 fn matched<'d>(shape: &str, detail: &'d str) -> Option<Vec<&'d str>> {
     let mut parts = shape.split('*');
     let mut rest = detail.strip_prefix(parts.next()?)?;

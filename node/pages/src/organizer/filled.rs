@@ -1,7 +1,7 @@
-//! Forms that change something: what was sent is read, checked and written, and leads on; what is wrong with it is shown at its
-//! fields on the same page, where what was typed stays.
+//! Form submission: input is parsed, validated and written, followed by a redirect. On error the same page is
+//! shown again, with the input preserved and a message at each invalid field.
 //!
-//! Every handler of a form has this shape:
+//! Every form handler follows this pattern:
 //!
 //! ```text
 //! let mut filled = Filled::sent(&posted);
@@ -23,33 +23,34 @@ use super::super::visit::Posted;
 use super::form::{Faulty, Fields};
 use super::rights::Desk;
 
-/// A form as it stands: what was typed, what is wrong with that, and a problem that is at none of its fields.
+/// The state of a form: its values, field errors, and an error that belongs to no field.
 #[derive(Default)]
 pub(super) struct Filled {
     pub(super) fields: Fields,
     pub(super) faulty: Faulty,
     pub(super) problem: Option<Problem>,
-    /// What the fields have by now, if somebody changed that after the form was filled in.
+    /// The current stored values, if someone else changed them after the form was loaded.
     pub(super) by_now: Option<Fields>,
 }
 
 impl Filled {
-    /// A form that is shown for the first time, with what stands in it.
+    /// Creates a form with initial values.
     pub(super) fn with(fields: Fields) -> Self {
         Self { fields, ..Self::default() }
     }
 
-    /// A form that was sent.
+    /// Creates a form from a submission.
     pub(super) fn sent(posted: &Posted<Fields>) -> Self {
         Self::with(posted.form.clone())
     }
 
-    /// The version that was looked at when the form was filled in.
+    /// Returns the version of the object when the form was loaded.
     pub(super) fn version(&self) -> Option<u64> {
         self.fields.get("version").parse().ok()
     }
 
-    /// Makes a form that was refused for its version one that can be sent again: it says what else there is by now.
+    /// After a version conflict, updates the version so that the form can be resubmitted, and records the
+    /// current values for display.
     pub(super) fn catch_up(&mut self, by_now: Fields) {
         if self.problem.as_ref().is_some_and(|problem| problem.code() == kinds::PRECONDITION_FAILED.code) {
             self.fields.remove(|name| name == "version");
@@ -58,15 +59,16 @@ impl Filled {
         }
     }
 
-    /// The problem, as the page tells it.
+    /// Returns the form-level error for display.
     pub(super) fn told(&self) -> Option<ProblemView> {
         self.problem.as_ref().map(ProblemView::of_form)
     }
 
-    /// What was answered; none if it was refused, which the form then shows. `field_of` names the field of a pointer.
+    /// Returns the result of a write, or `None` after recording a rejection in the form. `field_of` maps a
+    /// JSON pointer to a field name.
     ///
     /// # Errors
-    /// What no other form would change: there is no answer.
+    /// Passes on server errors, which different input would not fix.
     pub(super) fn settle<T, E>(
         &mut self,
         answer: Result<T, E>,
@@ -87,10 +89,10 @@ impl Filled {
 }
 
 impl Desk {
-    /// Carries out what a form asks for, once however often it is sent; none if something is wrong with it.
+    /// Performs a form's action idempotently. Returns `None` if the form is invalid or rejected.
     ///
     /// # Errors
-    /// As [`Filled::settle`].
+    /// See [`Filled::settle`].
     pub(super) async fn write<F>(
         &self,
         posted: &Posted<F>,
@@ -102,10 +104,10 @@ impl Desk {
         filled.settle(self.writer.write(posted.key(), action).await, field_of)
     }
 
-    /// The same of what makes one thing; tells its id by `id_of`.
+    /// Like `write`, for an action that creates one object. `id_of` extracts its id.
     ///
     /// # Errors
-    /// As [`Filled::settle`].
+    /// See [`Filled::settle`].
     pub(super) async fn create<F, T>(
         &self,
         posted: &Posted<F>,
@@ -119,10 +121,10 @@ impl Desk {
         made.map(|made| id_of(made).ok_or_else(|| Problem::unexpected(&made))).transpose()
     }
 
-    /// Shows the page of a form again that was refused.
+    /// Shows a rejected form again, with an error status.
     ///
     /// # Errors
-    /// As every page.
+    /// Fails if the template cannot be rendered.
     pub(super) fn refuse(&self, filled: &Filled, page: &impl Template) -> Result<Response, Problem> {
         let status = filled.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
         self.visit.show_refused(status, page)

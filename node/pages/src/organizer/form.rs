@@ -1,8 +1,7 @@
-//! Forms as they are shown: what was typed stays, and what is wrong stands at its field and in a list above.
+//! Form rendering. Input is preserved, and errors appear at their fields and in a summary above the form.
 //!
-//! A form is described once, by its groups of fields; the template `organizer/parts.html` shows whatever there is. What is
-//! wrong comes from the same checks as the API's, whose pointers name places of a document: [`Faulty`] brings them to the
-//! fields.
+//! A form is declared once as groups of fields, and the template `organizer/parts.html` renders any form.
+//! Errors come from the API's validators as JSON pointers, which [`Faulty`] maps to fields.
 
 use std::collections::BTreeMap;
 
@@ -17,18 +16,18 @@ use super::document::Holds;
 use super::filled::Filled;
 use super::say::Say;
 
-/// What was typed into a form: names and values, in the order of the fields.
+/// Form values as name and value pairs, in field order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Fields(Vec<(String, String)>);
 
 impl Fields {
-    /// A form that is filled in beforehand.
+    /// Creates a set of initial values.
     pub(super) fn of<N: Into<String>, V: Into<String>>(values: impl IntoIterator<Item = (N, V)>) -> Self {
         Self(values.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
     }
 
-    /// What stands in the query of an address: the fields of a form that changes nothing.
+    /// Reads the fields of a `GET` form from the query string.
     pub(super) fn asked(uri: &Uri) -> Self {
         let query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
         Self::of(query.map(|(name, value)| (name.into_owned(), value.into_owned())))
@@ -39,45 +38,46 @@ impl Fields {
         self.0.push((name.into(), value.into()));
     }
 
-    /// Writes what a field has in another way.
+    /// Transforms the values of a field.
     pub(super) fn rewrite(&mut self, name: &str, write: impl Fn(&str) -> String) {
         for (_, value) in self.0.iter_mut().filter(|(known, _)| known == name) {
             *value = write(value);
         }
     }
 
-    /// Removes the fields with such names.
+    /// Removes the fields whose names match a predicate.
     pub(super) fn remove(&mut self, is_removed: impl Fn(&str) -> bool) {
         self.0.retain(|(name, _)| !is_removed(name));
     }
 
-    /// What a field has; empty if it is not there. Browsers send lines ended as the web has them.
+    /// Returns a field's trimmed value with CRLF normalized to LF, or an empty string if it is absent.
     pub(super) fn get(&self, name: &str) -> String {
         let found = self.0.iter().find(|(known, _)| known == name);
         found.map_or_else(String::new, |(_, value)| value.replace("\r\n", "\n").trim().to_owned())
     }
 
-    /// The same; none if it is empty.
+    /// Like `get`, but returns `None` for an empty value.
     pub(super) fn some(&self, name: &str) -> Option<String> {
         Some(self.get(name)).filter(|value| !value.is_empty())
     }
 
-    /// All of them.
+    /// Iterates over all names and values.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    /// Every value of a field that may be there several times.
+    /// Returns every value of a repeated field.
     pub(super) fn all(&self, name: &str) -> Vec<String> {
         self.0.iter().filter(|(known, _)| known == name).map(|(_, value)| value.clone()).collect()
     }
 
-    /// Whether a field is there.
+    /// Returns whether a field is present.
     pub(super) fn has(&self, name: &str) -> bool {
         self.0.iter().any(|(known, _)| known == name)
     }
 
-    /// A whole number, or none if nothing was typed.
+    /// Parses an integer field. Returns `None` if it is empty, or if it is invalid, which also records an
+    /// error.
     pub(super) fn number<T: std::str::FromStr>(&self, name: &str, faulty: &mut Faulty) -> Option<T> {
         let text = self.some(name)?;
         let number = counts::whole(&text, name);
@@ -88,7 +88,7 @@ impl Fields {
     }
 }
 
-/// What is wrong with a form, by the names of its fields.
+/// Validation errors by field name.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Faulty(Vec<(String, String)>);
 
@@ -101,13 +101,14 @@ impl Faulty {
         self.0.is_empty()
     }
 
-    /// The fields that something is wrong with.
+    /// Returns the names of the invalid fields.
     #[cfg(test)]
     pub(super) fn fields(&self) -> Vec<&str> {
         self.0.iter().map(|(field, _detail)| field.as_str()).collect()
     }
 
-    /// Takes what checks of a document found; `field` names the field of a pointer, without its slash.
+    /// Adds the errors from validating a document. `field` maps a JSON pointer, without its leading slash, to
+    /// a field name.
     pub(super) fn take(&mut self, faults: Faults, field: impl Fn(&str) -> String) {
         self.take_all(faults.finish().err().unwrap_or_default(), field);
     }
@@ -118,7 +119,7 @@ impl Faulty {
         }
     }
 
-    /// Takes the places that a problem names; the problem itself, if it names none.
+    /// Adds a problem's field errors. Returns the problem itself if it has none.
     pub(super) fn take_problem(
         &mut self,
         problem: Problem,
@@ -133,7 +134,7 @@ impl Faulty {
         None
     }
 
-    /// What is wrong at a field, in one text.
+    /// Returns a field's errors, translated and joined.
     pub(super) fn at(&self, field: &str, say: &Say) -> Option<String> {
         let told: Vec<String> =
             self.0.iter().filter(|(name, _)| name == field).map(|(_, detail)| say.fault(detail)).collect();
@@ -141,42 +142,42 @@ impl Faulty {
     }
 }
 
-/// A pointer's first part: the name of most fields.
+/// Returns the first segment of a JSON pointer, which is the field name in most cases.
 pub(super) fn first_part(pointer: &str) -> String {
     pointer.split('/').next().unwrap_or_default().to_owned()
 }
 
-/// A form to be shown.
+/// View model of a form.
 pub(super) struct FormView {
     pub(super) action: String,
     pub(super) hidden: Vec<(String, String)>,
     pub(super) groups: Vec<Group>,
-    /// What is wrong, each with the field that it is at.
+    /// The error summary, with a link to each field.
     pub(super) faults: Vec<FaultView>,
-    /// Tells one sending of the form from another.
+    /// Idempotency key of this submission.
     pub(super) request: String,
     pub(super) submit: String,
-    /// Where who changes their mind goes.
+    /// Target of the cancel link.
     pub(super) back: String,
 }
 
-/// Fields that belong together.
+/// A group of related fields.
 pub(super) struct Group {
     pub(super) legend: String,
     pub(super) hint: String,
     pub(super) fields: Vec<Field>,
-    /// Whether it is seldom needed, and shown by its legend alone while it has no value and no fault.
+    /// Whether the group is collapsed to its legend unless it has a value or an error.
     pub(super) is_folded: bool,
 }
 
-/// Something wrong, in the list above the form.
+/// An entry in the error summary.
 pub(super) struct FaultView {
     pub(super) id: String,
     pub(super) label: String,
     pub(super) detail: String,
 }
 
-/// A field.
+/// A form field.
 #[derive(Default)]
 pub(super) struct Field {
     pub(super) name: String,
@@ -184,17 +185,17 @@ pub(super) struct Field {
     pub(super) hint: String,
     pub(super) value: String,
     pub(super) fault: Option<String>,
-    /// What stands there by now, if that is something else.
+    /// The current stored value, if it differs after a version conflict.
     pub(super) by_now: Option<String>,
-    /// What is made of its text; none if that is never said back.
+    /// How the input was interpreted. `None` for fields that do not show this.
     pub(super) understood: Option<String>,
-    /// `text`, `textarea`, `select`, `checks`, `prices`, or a type of input.
+    /// `text`, `textarea`, `select`, `checks`, `prices`, or an HTML input type.
     pub(super) kind: &'static str,
     pub(super) is_required: bool,
-    /// Whether it takes the whole width.
+    /// Whether the field spans the full width.
     pub(super) is_wide: bool,
     pub(super) options: Vec<Choice>,
-    /// What may be chosen instead of typing.
+    /// Autocomplete suggestions.
     pub(super) suggestions: Vec<Choice>,
     pub(super) autocomplete: &'static str,
     pub(super) inputmode: &'static str,
@@ -203,14 +204,14 @@ pub(super) struct Field {
     pub(super) grid: Option<Grid>,
 }
 
-/// Something to choose.
+/// An option of a select, checkbox group or suggestion list.
 pub(super) struct Choice {
     pub(super) value: String,
     pub(super) label: String,
     pub(super) is_chosen: bool,
 }
 
-/// What a ticket costs, by price category and concession.
+/// The price table, by price category and concession.
 pub(super) struct Grid {
     pub(super) columns: Vec<String>,
     pub(super) rows: Vec<GridRow>,
@@ -232,22 +233,22 @@ pub(super) struct Cell {
 }
 
 impl Field {
-    /// A line of text.
+    /// Creates a single-line text field.
     pub(super) fn text(name: &str, label: String) -> Self {
         Self::of("text", name, label)
     }
 
-    /// A field of some kind.
+    /// Creates a field of the given kind.
     pub(super) fn of(kind: &'static str, name: &str, label: String) -> Self {
         Self { kind, name: name.to_owned(), label, autocomplete: "off", chars_max: 300, ..Self::default() }
     }
 
-    /// A whole number.
+    /// Creates an integer field.
     pub(super) fn number(name: &str, label: String) -> Self {
         Self { inputmode: "numeric", chars_max: 9, holds: Holds::Number, ..Self::of("text", name, label) }
     }
 
-    /// A choice of one.
+    /// Creates a drop-down field.
     pub(super) fn select(name: &str, label: String, options: Vec<Choice>) -> Self {
         Self { options, ..Self::of("select", name, label) }
     }
@@ -272,7 +273,7 @@ impl Field {
         self
     }
 
-    /// Says how its text stands in a document.
+    /// Sets how the field's text maps to a JSON value.
     pub(super) const fn holds(mut self, holds: Holds) -> Self {
         self.holds = holds;
         self
@@ -288,12 +289,12 @@ impl Field {
         self
     }
 
-    /// The id of its element.
+    /// Returns the HTML element id.
     pub(super) fn id(&self) -> String {
         id_of(&self.name)
     }
 
-    /// What describes it: its hint and what is wrong with it.
+    /// Returns the `aria-describedby` value: the ids of the hint, the stored value and the error.
     pub(super) fn described_by(&self) -> String {
         let hint = (!self.hint.is_empty()).then(|| format!("hint-{}", self.name));
         let fault = self.fault.as_ref().map(|_fault| format!("fault-{}", self.name));
@@ -339,7 +340,7 @@ impl Field {
                     let option = self.options.iter().find(|option| option.value == other);
                     say.by_now(option.map_or(&other, |option| &option.label))
                 });
-                // A browser's picker of times cannot take the offset that tells one of two times from the other.
+                // A browser's date picker cannot accept the UTC offset that disambiguates a repeated hour.
                 let is_plain = self.value.is_empty()
                     || self.value.len() == "2026-12-05T19:30".len() && self.value.contains('T');
                 if self.kind == "datetime-local" && (!is_plain || self.fault.is_some()) {
@@ -372,7 +373,7 @@ impl Group {
 }
 
 impl FormView {
-    /// A form with what was typed and what is wrong with it.
+    /// Builds a form with its values and errors.
     pub(super) fn new(say: &Say, action: String, mut groups: Vec<Group>, filled: &Filled) -> Self {
         let faulty = &filled.faulty;
         let all = groups.iter_mut().flat_map(|group| &mut group.fields);

@@ -1,7 +1,8 @@
-//! Where an organizer draws a hall, and takes seats of a performance out of sale.
+//! The seat map editor, and the page that takes a performance's seats off sale.
 //!
-//! The page brings tools and an empty sheet. Its scripts (`assets/editor/`) read the hall by the API, draw it, and write
-//! it back by the API with the version that they read, so that nobody's changes are lost unseen.
+//! The page contains only the toolbar and an empty canvas. Its scripts (`assets/editor/`) load the hall
+//! through the API and save it with the version they loaded, so concurrent edits are never silently
+//! overwritten.
 
 use askama::Template;
 use axum::response::Response;
@@ -17,7 +18,7 @@ use super::rights::Desk;
 #[template(path = "organizer/hall.html")]
 struct HallPage {
     frame: Frame,
-    /// Empty for a hall that is not there yet.
+    /// Empty for a new hall.
     hall_id: String,
     venue_id: String,
     venue: String,
@@ -34,7 +35,7 @@ struct KillsPage {
     hall: String,
 }
 
-/// Shows an empty sheet for a hall of a venue.
+/// Shows the editor for a new hall in a venue.
 pub(super) async fn blank(visit: Visit, Id(id): Id<VenueId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let venue = desk.venue(id)?;
@@ -47,12 +48,12 @@ pub(super) async fn blank(visit: Visit, Id(id): Id<VenueId>) -> Result<Response,
     })
 }
 
-/// Shows the sheet for a hall.
+/// Shows the editor for an existing hall.
 pub(super) async fn hall(visit: Visit, Id(id): Id<HallId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let hall = desk.visit.app.replica.catalog_copy().read().hall(id).cloned();
     let hall = hall.ok_or_else(|| Problem::not_found("hall"))?;
-    // Halls belong to who has the venue.
+    // A hall belongs to the owner of its venue.
     let venue = desk.venue(hall.venue)?;
     desk.visit.show(&HallPage {
         frame: desk.visit.frame(Here::Organize),
@@ -63,7 +64,7 @@ pub(super) async fn hall(visit: Visit, Id(id): Id<HallId>) -> Result<Response, P
     })
 }
 
-/// Shows a performance's seats, to be taken out of sale and put back.
+/// Shows the page for taking a performance's seats off sale and releasing them.
 pub(super) async fn kills(visit: Visit, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let showing = desk.showing(id)?;

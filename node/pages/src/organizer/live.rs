@@ -1,5 +1,5 @@
-//! `/organizer/performances/{id}`: what a performance sells, just now. Without scripts it shows the same when it is loaded
-//! again.
+//! `/organizer/performances/{id}`: live sales of a performance. Without JavaScript, reloading shows the
+//! current figures.
 
 use askama::Template;
 use axum::response::Response;
@@ -22,7 +22,7 @@ use super::super::visit::{Frame, Here, Visit};
 use super::rights::Desk;
 use super::shown::{Bar, Crumb, Mark, amounts, status_of};
 
-/// How long a page waits for what the performance brought.
+/// Timeout for computing the performance's revenue.
 const COUNT_WAIT: std::time::Duration = std::time::Duration::from_millis(400);
 
 #[derive(Template)]
@@ -40,9 +40,9 @@ struct LivePage {
     status: Mark,
     on_sale: String,
     cancelled: Option<CancelledView>,
-    /// From when it was moved, and how many come all the same.
+    /// After a rescheduling: the previous start, and the number of attendance confirmations.
     moved: Option<String>,
-    /// What was just done.
+    /// Confirmation of the preceding action.
     told: Option<String>,
     bar: Bar,
     free: String,
@@ -54,7 +54,7 @@ struct LivePage {
     is_scheduled: bool,
 }
 
-/// How far the refunds of a cancelled performance are.
+/// Refund progress of a cancelled performance.
 struct CancelledView {
     reason: String,
     progress: String,
@@ -70,7 +70,7 @@ struct MoneyView {
     refunds_failed: Option<String>,
 }
 
-/// Orders minute by minute: bars of a picture 60 high.
+/// Orders per minute, as the bars of a chart 60 units high.
 struct Minutes {
     bars: Vec<(usize, u32, u32)>,
     words: String,
@@ -86,14 +86,14 @@ struct CategoryRow {
     revenue: String,
 }
 
-/// What was just done.
+/// Query parameter that names the preceding action.
 #[derive(Debug, serde::Deserialize)]
 pub(super) struct Told {
     #[serde(default)]
     done: String,
 }
 
-/// Shows what a performance sells.
+/// Shows the live sales of a performance.
 pub(super) async fn live(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -103,7 +103,7 @@ pub(super) async fn live(
     let showing = desk.showing(id)?;
     let app = desk.visit.app.clone();
     let now_ms = desk.say.now_ms();
-    // A stadium takes milliseconds to read.
+    // Reading a stadium's seats takes milliseconds, so use a blocking thread.
     let read = move || -> Result<_, Failure> {
         let seats = app.selling.seats_now(id)?;
         let minutes = placed(&app.replica.snapshot()?.ledger()?, id, now_ms)?;
@@ -213,7 +213,7 @@ impl Minutes {
     }
 }
 
-/// Places and money by price category.
+/// Returns seat counts and revenue by price category.
 fn rows(desk: &Desk, showing: &Showing, seats: &SeatsNow, takings: Option<&Takings>) -> Vec<CategoryRow> {
     let say = &desk.say;
     let map = &seats.map.map;

@@ -1,4 +1,5 @@
-//! Many actions of one form: some at a time, each with a key of its own, so that the form can be sent again.
+//! Runs the many actions of a bulk form concurrently. Each has its own idempotency key, so the form can be
+//! resubmitted.
 
 use futures_util::StreamExt;
 use marquee_http::Problem;
@@ -6,13 +7,13 @@ use marquee_ledger::Key;
 use marquee_services::catalog::Writer;
 use marquee_state::catalog::command::Action;
 
-/// How many actions are under way at a time: their home writes those that wait together.
+/// Maximum number of actions in flight. The leader commits queued ones in one batch.
 const AT_ONCE: usize = 128;
 
-/// Carries actions out in their order, until one fails; tells how many were, and why it was not all.
+/// Runs actions in order until one fails. Returns the number completed and the error, if any.
 ///
-/// The key of each follows from the form's: sent again, the form is answered with what was made before, and goes on where it
-/// stopped.
+/// Each action's key is derived from the form's, so a resubmission skips completed actions and resumes where
+/// it stopped.
 pub(super) async fn carry_out(
     writer: &Writer,
     key: Option<Key>,
@@ -31,7 +32,8 @@ pub(super) async fn carry_out(
     (done, None)
 }
 
-/// The ids of keys are hashes: spread over all bits, neighbours meet no other key.
+/// Derives the key of the nth action. Key ids are hashes, so the index is spread over all bits to avoid
+/// collisions.
 fn nth_key(key: Key, nth: u64) -> Key {
     const SPREAD: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
     Key { id: key.id ^ (u128::from(nth) + 1).wrapping_mul(SPREAD), body: key.body }

@@ -1,30 +1,30 @@
-//! The organizer's pages, under `/organizer`: venues, events and their dates, what they sell, and who bought.
+//! The organizer pages under `/organizer`: venues, events, performances, sales and orders.
 //!
-//! They are for accounts with the organizer's role, who see what is theirs, and for operators, who see everything. Each
-//! step is a form that works without scripts; scripts only keep numbers live. A [`form`] is described in Rust and shown
-//! by one template; what is wrong with it stands at its fields, and what was typed stays ([`filled`]). Before something is called off
-//! or paid back, a page says who is affected and with how much money; the button stands there.
+//! Organizers see their own data, and operators see everything. Each step is a form that works without
+//! JavaScript; scripts only keep figures up to date. A [`form`] is declared in Rust and rendered by one
+//! template. Errors appear at their fields and input is preserved ([`filled`]). Cancellations and refunds
+//! have a confirmation page that shows the people and amounts affected.
 //!
 //! | module | pages |
 //! |---|---|
 //! | [`dashboard`] | `/organizer` |
-//! | [`venues`] | venues, with their halls |
+//! | [`venues`] | venues and their halls |
 //! | [`office`] | a venue's clerks, scanners, branches and allotments |
-//! | [`pictures`] | an event's or a venue's pictures |
-//! | [`halls`] | the editor of seat maps, and of kills |
-//! | [`events`], [`event`], [`dates`] | events, and one event with its dates |
+//! | [`pictures`] | images of an event or venue |
+//! | [`halls`] | the editors for seat maps and kills |
+//! | [`events`], [`event`], [`dates`] | event forms, and an event with its performances |
 //! | [`programme`] | drafts and their publication; promoted events |
-//! | [`offers`], [`series`] | a performance, or many at once: when, where, on which terms |
-//! | [`live`] | what a performance sells just now |
-//! | [`orders`], [`order`], [`refunding`] | who bought, and money that goes back; an order also for support, under `/support` |
-//! | [`tables`] | dates, and who bought, as files |
-//! | [`analytics`] | how sales went |
-//! | [`announcing`], [`timed`] | what ticket holders are written, at once or at a set time |
-//! | [`webhooks`] | programs that hear of their sales |
-//! | [`calling_off`], [`rescheduling`] | a performance that does not take place, or at another time |
+//! | [`offers`], [`series`] | time, hall and sales terms of one performance or a series |
+//! | [`live`] | live sales of a performance |
+//! | [`orders`], [`order`], [`refunding`] | orders and refunds; support has the order pages under `/support` |
+//! | [`tables`] | CSV exports of performances and orders |
+//! | [`analytics`] | sales reports |
+//! | [`announcing`], [`timed`] | immediate and scheduled e-mails to ticket holders |
+//! | [`webhooks`] | webhook endpoints and their deliveries |
+//! | [`calling_off`], [`rescheduling`] | cancelling and rescheduling a performance |
 //!
-//! **Architecture invariant**: as everywhere in the pages, nothing is decided here: the catalog's writer, the ledger and
-//! the books are asked, which the API asks too.
+//! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
+//! writer, ledger and accounting services as the API.
 
 mod analytics;
 mod announcing;
@@ -64,7 +64,7 @@ mod webhooks;
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
 
-/// The organizer's pages.
+/// Builds the routes of the organizer pages.
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .on(&routes::ORGANIZER, dashboard::dashboard)

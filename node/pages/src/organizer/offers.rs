@@ -1,4 +1,5 @@
-//! `/organizer/events/{id}/performances/new` and `/organizer/performances/{id}/edit`: when, where and on which terms.
+//! `/organizer/events/{id}/performances/new` and `/organizer/performances/{id}/edit`: the time, hall and
+//! sales terms of a performance.
 
 use std::sync::Arc;
 
@@ -32,17 +33,17 @@ struct OfferPage {
     heading: String,
     lead: String,
     problem: Option<ProblemView>,
-    /// None while there is no hall to sell.
+    /// `None` if the organizer has no hall yet.
     form: Option<FormView>,
-    /// What changes for tickets that are sold; empty for a performance that is being made.
+    /// Notes on how changes affect tickets already sold. Empty for a new performance.
     notes: Vec<String>,
-    /// Where it gets another start, once tickets were ordered.
+    /// Link to the rescheduling page, once there are orders.
     reschedule: Option<String>,
-    /// Where the form goes that removes it; none if it has orders or is being made.
+    /// Action URL of the delete form. `None` if the performance is new or has orders.
     deletion: Option<String>,
 }
 
-/// Asks when, where and on which terms.
+/// Shows the form for a new performance.
 pub(super) async fn blank(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -54,7 +55,7 @@ pub(super) async fn blank(
     desk.visit.show(&new_page(&desk, &event, stage.as_ref(), &filled))
 }
 
-/// Makes a performance and puts it on sale.
+/// Creates a performance and puts it on sale.
 pub(super) async fn create(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -80,7 +81,7 @@ pub(super) async fn create(
     }
 }
 
-/// The offer that was typed, with everything that is wrong told at its field. `is_past` says which starts are refused.
+/// Parses the offer and records every error at its field. `is_past` decides which start times are rejected.
 fn offer(
     desk: &Desk,
     filled: &mut Filled,
@@ -104,12 +105,12 @@ fn offer(
     }
     if let Some(schedule) = schedule.filter(|schedule| schedule.on_sale_until_ms > schedule.starts_at_ms) {
         let late = schedule.on_sale_until_ms - schedule.starts_at_ms;
-        // A sale may go on for a while after the start, not after the end.
+        // Sales may continue for a while after the start, but not after the end.
         if late > SALE_AFTER_START_MAX_MS {
             faults.add("/on_sale_until", "must be within a day of the start");
         }
     }
-    // Terms are checked whatever is wrong with the times, so that everything is told at once.
+    // Validate the terms even if the times are invalid, so that all errors are reported at once.
     let nominal = Schedule::NOMINAL;
     let offer = typed.form.offer(schedule.unwrap_or(nominal), Some(stage.version), house, &mut faults);
     faulty.take(faults, |pointer| typed.field_of(pointer));
@@ -145,7 +146,8 @@ fn new_page(desk: &Desk, event: &Event, stage: Option<&Stage>, filled: &Filled) 
     }
 }
 
-/// The times; without the start and the doors once tickets were ordered, since who has one must be thought of first.
+/// Builds the time fields. Once there are orders, the start and doors can only be changed by rescheduling,
+/// which shows the effect on ticket holders.
 fn times_group(say: &Say, stage: &Stage, is_ordered: bool) -> Group {
     let at = |name: &str, label: String| Field::of("datetime-local", name, label).chars(40);
     let mut fields = vec![
@@ -161,7 +163,7 @@ fn times_group(say: &Say, stage: &Stage, is_ordered: bool) -> Group {
     Group::new(say.t("org-when"), fields).hint(say.with("org-when-hint", "zone", zone))
 }
 
-/// Shows a performance's times and terms, to be changed.
+/// Shows the form for editing a performance's times and terms.
 pub(super) async fn edit(visit: Visit, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let showing = desk.showing(id)?;
@@ -191,7 +193,7 @@ fn written(showing: &Showing, stage: &Stage) -> Fields {
     fields
 }
 
-/// Writes a performance's times and terms anew.
+/// Updates a performance's times and terms.
 pub(super) async fn save(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -214,7 +216,7 @@ pub(super) async fn save(
         return desk.visit.show(&edit_page(&desk, &showing, &stage, &filled)?);
     };
     let now_ms = desk.say.now_ms();
-    // What has begun may stay where it is.
+    // A start in the past is allowed if it is unchanged.
     let is_past =
         |at_ms: u64| at_ms <= now_ms && local_minute(at_ms, &showing.zone) != fields_start(&showing);
     let from_ms = showing.performance.schedule.on_sale_from_ms;
@@ -284,7 +286,7 @@ fn edit_page(desk: &Desk, showing: &Showing, stage: &Stage, filled: &Filled) -> 
     })
 }
 
-/// Removes a performance that nobody ever ordered something of.
+/// Deletes a performance that never had an order.
 pub(super) async fn delete(
     visit: Visit,
     Id(id): Id<PerformanceId>,

@@ -1,6 +1,7 @@
-//! `/organizer/venues/{id}/office`: who works at a venue's tills and doors, its branches, and their allotments.
+//! `/organizer/venues/{id}/office`: a venue's till and door staff, branches and allotments.
 //!
-//! Its scripts (`assets/office/`) ask the API part by part, so a branch whose line is cut keeps nothing else from being shown.
+//! The scripts (`assets/office/`) load each section separately, so an offline branch does not block the rest
+//! of the page.
 
 use askama::Template;
 use axum::response::Response;
@@ -20,7 +21,7 @@ struct OfficePage {
     venue: String,
 }
 
-/// Shows the box office of a venue of one's own.
+/// Shows the box office of one of the organizer's venues.
 pub(super) async fn office(visit: Visit, Id(id): Id<VenueId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let venue = desk.venue(id)?;

@@ -1,4 +1,4 @@
-//! `/organizer/orders/{id}`: an order as its seller sees it: tickets, payment, refunds, and everything that happened.
+//! `/organizer/orders/{id}`: the seller's view of an order, with tickets, payment, refunds and history.
 
 use askama::Template;
 use axum::response::Response;
@@ -45,23 +45,23 @@ struct OrderPage {
     has_account: bool,
     tickets: Vec<TicketLine>,
     total: String,
-    /// What it cost in the end, if money went back.
+    /// The total after refunds, if there were any.
     remains: Option<String>,
     payment: String,
     gateway: String,
     is_paid_at_counter: bool,
     refundable: String,
-    /// Until when its buyer can give tickets back, if there are any left.
+    /// The buyer's cancellation deadline, if valid tickets remain.
     cancel_until: Option<When>,
     refunds: Vec<RefundLine>,
     history: Vec<Happened>,
     receipt: Option<String>,
-    /// Where money is paid back; none if there is none to pay back.
+    /// Link to the refund page. `None` if there is nothing to refund or cancel.
     refund_href: Option<String>,
-    /// Where it gets another name or address; none if there is no ticket for anybody.
+    /// Link to the page that changes the buyer. `None` unless the order is booked.
     buyer_href: Option<String>,
     letters: Vec<LetterLine>,
-    /// What the buyer opens to see their booking.
+    /// The buyer's link to the booking.
     link: String,
 }
 
@@ -70,7 +70,7 @@ struct TicketLine {
     kind: String,
     price: String,
     status: Mark,
-    /// Who has it or is offered it, if not the buyer.
+    /// The holder or the recipient of a pending transfer, if that is not the buyer.
     whose: Option<String>,
 }
 
@@ -80,40 +80,40 @@ struct RefundLine {
     at: When,
     status: Mark,
     failure: String,
-    /// Who had it paid, if that was not the buyer.
+    /// The staff member who issued the refund, unless the buyer requested it.
     by: Option<String>,
 }
 
-/// Something that happened to the order.
+/// An entry in the order history.
 struct Happened {
     at: When,
     words: String,
-    /// Why, as far as a person said it, and who that was.
+    /// The reason given, and the name of the person who gave it.
     because: Option<String>,
 }
 
-/// What the buyer was written.
+/// An e-mail about the order.
 struct LetterLine {
     id: String,
     about: String,
     at: When,
     status: Mark,
-    /// Why it was not sent.
+    /// The reason it was not delivered.
     because: String,
-    /// Whether it can be stopped.
+    /// Whether it is still queued and can be stopped.
     waits: bool,
 }
 
-/// What is done with which letter.
+/// Form that resends or stops an e-mail.
 #[derive(Deserialize)]
 pub(super) struct Again {
     letter: String,
-    /// `stop`, or else it is sent again.
+    /// `stop` stops the e-mail; any other value resends it.
     #[serde(rename = "do", default)]
     what: String,
 }
 
-/// Sends a letter once more, or stops one that waits.
+/// Resends an e-mail, or stops a queued one.
 pub(super) async fn send_again(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -160,7 +160,7 @@ pub(super) async fn order(
     });
     let by = order.refunds.iter().filter_map(|refund| refund.by);
     let names = names(&desk.visit, by.chain(order.remarks().filter_map(|(_at_ms, remark)| remark.by))).await;
-    // Whose account is gone has a number still.
+    // Fall back to the id if the account was deleted.
     let name = |by: AccountId| names.get(&by).cloned().unwrap_or_else(|| by.to_string());
     let refunds = order.refunds.iter().map(|refund| {
         let (status, failure) = refund_mark(say, order, &refund.status);
@@ -181,7 +181,7 @@ pub(super) async fn order(
         let waits = matches!(letter.state, State::Waiting { .. });
         LetterLine { id, about: letter_words(say, &letter.draft.about), at, status, because, waits }
     });
-    // They may name what only those know who run the nodes.
+    // Gateway calls may contain details meant only for the platform's own staff.
     let calls = if desk.helps() { calls_of(&desk.visit.app.replica, id)? } else { Vec::new() };
     let page = OrderPage {
         frame: desk.frame(),
@@ -225,7 +225,7 @@ pub(super) async fn order(
     desk.visit.show(&page)
 }
 
-/// The booking's link: a guest needs its token, an account signs in.
+/// Returns the booking URL. A guest's includes the token; account holders sign in instead.
 fn link(order: &Order, storefront: &Storefront) -> String {
     let here = format!("{}/bookings/{}", storefront.0, order.id);
     match order.buyer.account {
@@ -332,8 +332,8 @@ fn calls_of(replica: &Replica, order: OrderId) -> Result<Vec<Call>, Failure> {
     Ok(replica.snapshot()?.ledger()?.calls(order)?)
 }
 
-/// What happened to an order, by its postings and what was said with the gateway. (The table of postings stands in the ledger's
-/// `apply::refunds`.)
+/// Builds the order history from its ledger postings and gateway calls. The postings are documented in the
+/// ledger's `apply::refunds`.
 fn history(
     say: &Say,
     order: &Order,
@@ -349,7 +349,7 @@ fn history(
                     Deed::Cancelled { tickets } => say.count("org-history-given-back", (*tickets).into()),
                     Deed::BuyerChanged { .. } => say.t("org-history-buyer"),
                 };
-                // Programs cancel without a reason.
+                // API clients may cancel without a reason.
                 let said = (!reason.is_empty()).then(|| said(say.texts(), reason));
                 let because: Vec<String> = said.into_iter().chain(by.map(&name)).collect();
                 (words, Some(because.join(" · ")).filter(|because| !because.is_empty()))

@@ -1,4 +1,4 @@
-//! `/organizer/performances/{id}/orders` and `/organizer/events/{id}/orders`: who bought, and how to find an order.
+//! `/organizer/performances/{id}/orders` and `/organizer/events/{id}/orders`: order lists and order search.
 
 use askama::Template;
 use axum::response::Response;
@@ -16,7 +16,7 @@ use super::rights::Desk;
 use super::say::Say;
 use super::shown::{Crumb, Mark};
 
-/// How many orders a page shows.
+/// Orders per page.
 const ORDERS: usize = 50;
 
 #[derive(Template)]
@@ -30,11 +30,11 @@ struct OrdersPage {
     words: String,
     rows: Vec<Row>,
     next: Option<String>,
-    /// Whether the performance stands in each row.
+    /// Whether each row shows its performance.
     with_dates: bool,
-    /// Whether there is a table to download.
+    /// Whether a CSV export is available.
     has_table: bool,
-    /// Whether there may be more than what near dates have.
+    /// Whether results may be incomplete, because only performances close to today were searched.
     is_partial: bool,
 }
 
@@ -50,14 +50,14 @@ struct Row {
     date: Option<When>,
 }
 
-/// What is looked for.
+/// The search query.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Sought {
     #[serde(default)]
     q: String,
 }
 
-/// Finds an order by its number, wherever it is; or those of one's events that have a name, an address or a seat.
+/// Finds any order by its number, or searches the organizer's events by name, e-mail address or seat.
 pub(super) async fn search(visit: Visit, Query(Sought { q }): Query<Sought>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     match by_number(&desk, &q).await? {
@@ -83,7 +83,7 @@ pub(super) async fn search(visit: Visit, Query(Sought { q }): Query<Sought>) -> 
     }
 }
 
-/// The order whose number somebody wrote, or that of one of its tickets.
+/// Resolves a booking number, order id or ticket id to an order id.
 async fn by_number(desk: &Desk, text: &str) -> Result<Option<OrderId>, Problem> {
     if let Ok(number) = text.parse() {
         return Ok(desk.visit.app.selling.numbered(number).await?);
@@ -118,7 +118,7 @@ pub(super) async fn of_performance(
     desk.visit.show(&page)
 }
 
-/// Lists the orders of an event, date by date.
+/// Lists the orders of an event, grouped by performance.
 pub(super) async fn of_event(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -194,7 +194,7 @@ impl Row {
     }
 }
 
-/// Where an order stands, for its seller.
+/// Returns the status badge of an order for its seller.
 pub(super) fn order_mark(say: &Say, status: OrderStatus) -> Mark {
     let (key, name, kind) = match status {
         OrderStatus::AwaitingPayment => ("awaiting_payment", say.t("org-order-awaiting"), "warn"),

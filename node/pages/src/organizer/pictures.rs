@@ -1,6 +1,7 @@
-//! `/organizer/events/{id}/pictures` and `/organizer/venues/{id}/pictures`.
+//! `/organizer/events/{id}/pictures` and `/organizer/venues/{id}/pictures`: image management.
 //!
-//! The page brings its texts and the template of a picture's card; its scripts (`assets/pictures/`) ask the API.
+//! The page contains the translations and the template of an image card. Its scripts (`assets/pictures/`)
+//! call the API.
 
 use askama::Template;
 use axum::response::Response;
@@ -17,10 +18,10 @@ use super::rights::Desk;
 #[template(path = "organizer/pictures.html")]
 struct PicturesPage {
     frame: Frame,
-    /// The public page of the event or venue; its paths in the API and for organizers end the same.
+    /// Path of the public event or venue page. The API and organizer paths end with it.
     path: String,
     name: String,
-    /// Of whom there can be portraits; none for a venue, which has no poster either.
+    /// Performers who can have a portrait. `None` for a venue, which has no poster either.
     performers: Option<Vec<String>>,
     limits: String,
     bytes_max: usize,

@@ -1,4 +1,4 @@
-//! `/organizer/programme`: drafts, published together at once or at a set time, and the events that are promoted.
+//! `/organizer/programme`: publishes drafts in bulk, immediately or on a schedule, and lists promoted events.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ struct ProgrammePage {
     problem: Option<ProblemView>,
     done: Option<String>,
     form: FormView,
-    /// As many as one command publishes: the chosen ones first, then those without a time.
+    /// At most as many drafts as one command can publish: selected ones first, then unscheduled ones.
     drafts: Vec<DraftLine>,
     has_scheduled: bool,
     promotion_words: String,
@@ -48,10 +48,10 @@ struct DraftLine {
     is_chosen: bool,
 }
 
-/// What the organizer's page of an event says of its publication and promotion.
+/// The publication and promotion panel on the organizer's event page.
 pub(super) struct EventPanel {
     pub(super) id: EventId,
-    /// Its preview link, and when it is published.
+    /// For a draft, its preview link and publication status.
     pub(super) draft: Option<(String, String)>,
     pub(super) is_promoted: bool,
     pub(super) promotion_words: String,
@@ -70,13 +70,13 @@ impl EventPanel {
     }
 }
 
-/// Shows the programme, with the drafts ticked that the query names.
+/// Shows the publishing page, with the drafts named in the query selected.
 pub(super) async fn show(visit: Visit, uri: Uri) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     desk.visit.show(&page(&desk, &Filled::with(Fields::asked(&uri))))
 }
 
-/// Carries out what the button `act` says, of this page or of an event's.
+/// Performs the action named by the `act` button, on this page or an event's page.
 pub(super) async fn change(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let mut filled = Filled::sent(&posted);
@@ -93,7 +93,7 @@ fn chosen(fields: &Fields) -> BTreeSet<EventId> {
     fields.all("events").iter().filter_map(|id| id.parse().ok()).collect()
 }
 
-/// What is asked, or a field and what is wrong with it.
+/// Parses the requested action, or returns the invalid field and its error.
 fn read(fields: &Fields, now_ms: u64) -> Result<Act, (&'static str, String)> {
     let events = chosen(fields);
     let first = *events.first().ok_or_else(|| ("events", "choose at least one event".to_owned()))?;
@@ -157,7 +157,8 @@ fn page(desk: &Desk, filled: &Filled) -> ProgrammePage {
     }
 }
 
-/// The zones of the organizer's venues and UTC; first, and so preselected, the one of the first draft with a date.
+/// Returns the time zones of the organizer's venues, and UTC. The zone of the first draft with a performance
+/// comes first and is preselected.
 fn zones(desk: &Desk, catalog: &CatalogIndex, mut drafts: impl Iterator<Item = EventId>) -> Vec<Choice> {
     let first = drafts.find_map(|draft| catalog.venue(catalog.performances_of(draft).next()?.venue));
     let own = catalog.venues_all().filter(|venue| desk.is_shown(venue.stamp.owner));

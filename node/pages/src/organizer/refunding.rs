@@ -1,5 +1,5 @@
-//! `/organizer/orders/{id}/refund`: what goes back: everything, some tickets, or an amount while the tickets stay valid. The
-//! sum is shown before the button.
+//! `/organizer/orders/{id}/refund`: refunds the whole order, selected tickets, or an amount that leaves the
+//! tickets valid. The total is shown before confirmation.
 
 use askama::Template;
 use axum::http::{StatusCode, Uri};
@@ -21,7 +21,7 @@ use super::form::{Fields, first_part};
 use super::rights::Desk;
 use super::shown::Crumb;
 
-/// The longest reason, in characters.
+/// Maximum length of the reason, in characters.
 const REASON_CHARS_MAX: usize = 500;
 
 #[derive(Template)]
@@ -51,26 +51,26 @@ struct TicketChoice {
     is_chosen: bool,
 }
 
-/// What is about to go back.
+/// The refund awaiting confirmation.
 struct Review {
     is_paid_at_counter: bool,
     words: String,
     lines: Vec<(String, String)>,
     amount: String,
-    /// In minor units, to see that it is still so when the button is pressed.
+    /// The reviewed amount in minor units, used to detect changes made after the review.
     expected: i64,
     tickets: String,
 }
 
-/// What was chosen.
+/// The requested refund.
 enum Wish {
-    /// These tickets are cancelled, and their price goes back.
+    /// Cancel these tickets and refund their price.
     Tickets(Vec<TicketId>),
-    /// This goes back while the tickets stay valid.
+    /// Refund this amount and leave the tickets valid.
     Amount(i64),
 }
 
-/// Asks what goes back; with `review` in the query, shows it.
+/// Shows the refund form, or the review step if the query has `review`.
 pub(super) async fn ask(visit: Visit, Id(id): Id<OrderId>, uri: Uri) -> Result<Response, Problem> {
     let desk = Desk::of_orders(visit)?;
     let (proved, showing) = desk.order(id)?;
@@ -88,7 +88,7 @@ pub(super) async fn ask(visit: Visit, Id(id): Id<OrderId>, uri: Uri) -> Result<R
     if filled.faulty.is_empty() { desk.visit.show(&page) } else { desk.refuse(&filled, &page) }
 }
 
-/// Pays back.
+/// Issues the refund.
 pub(super) async fn refund(
     visit: Visit,
     Id(id): Id<OrderId>,
@@ -104,7 +104,7 @@ pub(super) async fn refund(
     let Some(wish) = read(&desk, order, &mut filled) else {
         return desk.refuse(&filled, &page(&desk, order, &showing, &filled, None)?);
     };
-    // What was shown is what is done: otherwise it is shown again.
+    // If the amount changed after the review, show the review again.
     if filled.fields.get("expected").parse() != Ok(sum_of(order, &wish)) {
         let page = page(&desk, order, &showing, &filled, Some(&wish))?;
         return desk.visit.show_refused(StatusCode::CONFLICT, &page);
@@ -169,7 +169,7 @@ fn read(desk: &Desk, order: &Order, filled: &mut Filled) -> Option<Wish> {
     wish.filter(|_wish| faulty.is_empty())
 }
 
-/// What goes back, in minor units.
+/// Returns the refund amount in minor units.
 fn sum_of(order: &Order, wish: &Wish) -> i64 {
     match wish {
         Wish::Amount(amount) => *amount,
@@ -246,7 +246,7 @@ fn page(
 }
 
 impl RefundPage {
-    /// What is wrong at a field.
+    /// Returns the validation error of a field.
     fn fault(&self, name: &str) -> Option<&str> {
         self.faults.iter().find(|(known, _)| *known == name).map(|(_, fault)| fault.as_str())
     }

@@ -1,4 +1,4 @@
-//! `/organizer/performances/{id}/reschedule`: another start. Who is affected is shown before the button.
+//! `/organizer/performances/{id}/reschedule`: changes the start, after showing the effect on ticket holders.
 
 use askama::Template;
 use axum::http::Uri;
@@ -36,7 +36,7 @@ struct ReschedulingPage {
     preview: Option<Preview>,
 }
 
-/// Who is affected, and what else one should know.
+/// The effect of the rescheduling, shown before confirmation.
 struct Preview {
     before: When,
     after: When,
@@ -47,22 +47,22 @@ struct Preview {
     may_cancel: String,
     at_most: String,
     hall_is_taken: bool,
-    /// What the button sends.
+    /// Hidden fields of the confirmation form.
     schedule: Vec<(&'static str, String)>,
 }
 
-/// What another start means to who has tickets.
+/// Totals of the orders affected by a rescheduling.
 #[derive(Default)]
 struct Affected {
     orders: u64,
     tickets: u64,
-    /// Orders that their buyers can cancel then.
+    /// Number of orders whose buyers can then cancel for a refund.
     may_cancel: u64,
-    /// What would go back if all of them did, in minor units of the orders' currency.
+    /// Total refund if all of them cancel, in minor units of the orders' currency.
     at_most: i64,
 }
 
-/// Asks for the start; with `review` in the query, shows who is affected.
+/// Shows the rescheduling form, or the review step if the query has `review`.
 pub(super) async fn ask(visit: Visit, Id(id): Id<PerformanceId>, uri: Uri) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let showing = desk.showing(id)?;
@@ -85,7 +85,7 @@ pub(super) async fn ask(visit: Visit, Id(id): Id<PerformanceId>, uri: Uri) -> Re
     if filled.faulty.is_empty() { desk.visit.show(&page) } else { desk.refuse(&filled, &page) }
 }
 
-/// Gives the performance the start that was shown.
+/// Applies the reviewed start time.
 pub(super) async fn reschedule(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -164,7 +164,7 @@ async fn preview(
 }
 
 impl Affected {
-    /// Whoever has bought may be unable to come, and gets the whole price back for a while.
+    /// Counts an order. After a rescheduling, every buyer can get a full refund for a limited time.
     fn add(&mut self, order: &Order) {
         if order.status != OrderStatus::Booked {
             return;

@@ -1,4 +1,4 @@
-//! Who may see and do what on the organizer's pages: the same as by the API.
+//! Authorization for the organizer pages, with the same rules as the API.
 
 use std::sync::Arc;
 
@@ -17,51 +17,51 @@ use super::super::visit::{Frame, Here, Visit};
 use super::say::Say;
 use super::shown::Crumb;
 
-/// A visit of somebody who may be here.
+/// An authorized request to the organizer pages.
 pub(super) struct Desk {
     pub(super) visit: Visit,
     pub(super) say: Say,
     pub(super) writer: Writer,
-    /// Whether support is here, which helps with everybody's orders.
+    /// Whether the caller acts as a support agent, with access to all orders.
     pub(super) helps: bool,
 }
 
 impl Desk {
-    /// Lets organizers and operators in.
+    /// Requires the organizer or operator role.
     ///
     /// # Errors
-    /// `unauthenticated` for guests, who are brought to sign in; `forbidden` for others.
+    /// `unauthenticated` for guests, who are redirected to sign in; `forbidden` for other accounts.
     pub(super) fn open(visit: Visit) -> Result<Self, Problem> {
         let writer = organizing::writer(&visit.app, visit.caller.caller())?;
         let say = Say::new(&visit);
         Ok(Self { visit, say, writer, helps: false })
     }
 
-    /// The same for pages about orders, which support has as well, under an address of its own.
+    /// Authorizes a request to an order page. Under `/support`, it requires the support role instead.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    /// See [`open`](Self::open).
     pub(super) fn of_orders(visit: Visit) -> Result<Self, Problem> {
         if !visit.is_below("/support") {
             return Self::open(visit);
         }
         let account = visit.caller.caller().require(Role::Support)?.account;
-        // Nothing of the catalog is theirs.
+        // Support agents own nothing in the catalog.
         let writer = Writer::new(visit.app.replica.clone(), account, false);
         Ok(Self { say: Say::new(&visit), visit, writer, helps: true })
     }
 
-    /// Whether support is here, which helps with everybody's orders.
+    /// Returns whether the caller acts as a support agent, with access to all orders.
     pub(super) const fn helps(&self) -> bool {
         self.helps
     }
 
-    /// The address of an order's page.
+    /// Returns the path of an order's page.
     pub(super) fn order_page(&self, id: OrderId) -> String {
         format!("{}/orders/{id}", if self.helps { "/support" } else { "/organizer" })
     }
 
-    /// The way to a page about an order.
+    /// Returns the breadcrumbs of an order page.
     pub(super) fn trail(&self, showing: &Showing, when: &When) -> Vec<Crumb> {
         if self.helps {
             return vec![Crumb::new("/support", self.say.t("support-desk"))];
@@ -72,12 +72,12 @@ impl Desk {
         trail
     }
 
-    /// What is around a page about an order.
+    /// Returns the page frame of an order page.
     pub(super) fn frame(&self) -> Frame {
         self.visit.frame(if self.helps { Here::Support } else { Here::Organize })
     }
 
-    /// Whose things are shown: nobody's in particular to operators, who see all.
+    /// Returns whether the caller may see objects that belong to `owner`. Operators see all.
     pub(super) fn is_shown(&self, owner: AccountId) -> bool {
         let by = self.writer.by();
         by.operator || by.account == owner
@@ -91,7 +91,7 @@ impl Desk {
         Err(Problem::forbidden("this belongs to another organizer"))
     }
 
-    /// A venue of one's own.
+    /// Loads a venue, checking ownership.
     pub(super) fn venue(&self, id: VenueId) -> Result<Arc<Venue>, Problem> {
         let venue = self.visit.app.replica.catalog_copy().read().venue(id).cloned();
         let venue = venue.ok_or_else(|| Problem::not_found("venue"))?;
@@ -99,7 +99,7 @@ impl Desk {
         Ok(venue)
     }
 
-    /// An event of one's own.
+    /// Loads an event or draft, checking ownership.
     pub(super) fn event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
         let event = self.visit.app.replica.catalog_copy().read().event_or_draft(id).cloned();
         let event = event.ok_or_else(|| Problem::not_found("event"))?;
@@ -107,7 +107,7 @@ impl Desk {
         Ok(event)
     }
 
-    /// A performance of one's own event.
+    /// Loads a performance, checking ownership of its event.
     pub(super) fn showing(&self, id: PerformanceId) -> Result<Showing, Problem> {
         let showing =
             self.visit.app.selling.showing_or_draft(id).ok_or_else(|| Problem::not_found("performance"))?;
@@ -115,7 +115,7 @@ impl Desk {
         Ok(showing)
     }
 
-    /// An order of one's own event; for support, any that they did not buy themselves.
+    /// Loads an order for one of the caller's events. Support agents may load any order except their own.
     pub(super) fn order(&self, id: OrderId) -> Result<(Proved, Showing), Problem> {
         let unknown = || Problem::not_found("order");
         let proved = self.visit.app.selling.proved(id)?.ok_or_else(unknown)?;
@@ -123,10 +123,10 @@ impl Desk {
         if !self.helps {
             self.check(showing.event.stamp.owner)?;
         }
-        // Who sells may have bought here as well: here they sell.
+        // An organizer may also be the buyer. On these pages they act as the seller.
         let standing = self.visit.app.selling.standing(&proved.order, &self.visit.asker());
         match standing {
-            // Nobody decides for the seller about what they bought.
+            // Agents must not act for the seller on their own purchases.
             Some(Standing::Buyer) if self.helps => Err(Problem::forbidden("you bought this yourself")),
             Some(Standing::Seller | Standing::Buyer) => Ok((proved, showing)),
             Some(Standing::Support) if self.helps => Ok((proved, showing)),
@@ -134,7 +134,7 @@ impl Desk {
         }
     }
 
-    /// Whether they see what all organizers have.
+    /// Returns whether the caller sees the data of all organizers.
     pub(super) fn sees_all(&self) -> bool {
         self.visit.caller.signed().is_some_and(|signed| signed.roles.contains(Role::Operator))
     }

@@ -1,4 +1,4 @@
-//! The organizer's pages in the language of who looks, by one clock.
+//! Localized formatting for the organizer pages, with one fixed current time per request.
 
 use jiff::Timestamp;
 use jiff::civil::Weekday;
@@ -15,11 +15,11 @@ use marquee_texts::{Texts, When};
 use super::super::visit::Visit;
 use super::form::Fields;
 
-/// A Monday, in milliseconds since 1970.
+/// An arbitrary Monday, in Unix milliseconds.
 const SOME_MONDAY_MS: u64 = 1_704_067_200_000;
 const DAY_MS: u64 = 86_400_000;
 
-/// Says things in the visitor's language.
+/// Translates and formats values in the visitor's language.
 #[derive(Clone, Copy)]
 pub(super) struct Say {
     texts: Texts,
@@ -67,7 +67,7 @@ impl Say {
         self.texts.number(number)
     }
 
-    /// `37%`, of thousandths.
+    /// Formats a permille value as a percentage, such as `37%`.
     pub(super) fn share(&self, permille: u32) -> String {
         let percent = u16::try_from((permille + 5) / 10).unwrap_or(u16::MAX);
         self.texts.share(percent.saturating_mul(100))
@@ -77,51 +77,52 @@ impl Say {
         self.texts.when(at_ms, zone, self.now_ms)
     }
 
-    /// `Dec 2026`
+    /// Formats a month and year, such as `Dec 2026`.
     pub(super) fn month(&self, at_ms: u64, zone: &TimeZone) -> String {
         let at = i64::try_from(at_ms).ok().and_then(|at| Timestamp::from_millisecond(at).ok());
         let year = zone.to_datetime(at.unwrap_or(Timestamp::MAX)).year();
         format!("{} {year}", self.when(at_ms, zone).month)
     }
 
-    /// `Mon`
+    /// Formats a weekday, such as `Mon`.
     pub(super) fn weekday(&self, day: Weekday) -> String {
         let after_monday = u64::from(day.to_monday_zero_offset().unsigned_abs());
         self.when(SOME_MONDAY_MS + after_monday * DAY_MS, &TimeZone::UTC).weekday
     }
 
-    /// A place in words, with what it costs.
+    /// Formats a seat and its price.
     pub(super) fn line(&self, hall: &HallMap, sale: &Sale, place: &PricedPlace) -> Line {
         line(self.texts, hall, sale, place)
     }
 
-    /// A concession's key as people read it.
+    /// Returns the label of a concession key.
     pub(super) fn concession(&self, key: &str) -> String {
         self.texts.word("concession", key)
     }
 
-    /// A kind of event.
+    /// Returns the label of an event kind.
     pub(super) fn kind(&self, kind: EventKind) -> String {
         self.texts.word("kind", kind.word())
     }
 
-    /// What a performance has for those who need it.
+    /// Returns the label of an accessibility feature.
     pub(super) fn aid(&self, aid: Aid) -> String {
         self.texts.word("aid", aid.word())
     }
 
-    /// A kind of venue.
+    /// Returns the label of a venue kind.
     pub(super) fn venue_kind(&self, kind: VenueKind) -> String {
         self.texts.word("venue", kind.word())
     }
 
-    /// What stands in a field by now, since somebody else wrote it.
+    /// Formats the note that shows a field's current value after someone else changed it.
     pub(super) fn by_now(&self, value: &str) -> String {
         if value.is_empty() { self.t("org-by-now-nothing") } else { self.with("org-by-now", "value", value) }
     }
 
-    /// Brings the days and times of a form to what checks read. They were typed by somebody who reads these pages, of a place in a
-    /// country: `1/10/2027` is in January if both write it so, and stays to be asked for if they do not.
+    /// Normalizes a form's dates and times for validation. Day and month order depends on both the page
+    /// language and the venue's country: `1/10/2027` is in January if both agree, and is left ambiguous
+    /// otherwise.
     pub(super) fn read_times(&self, country: &str, fields: &mut Fields) {
         let order = Order::of_reader(self.texts.language(), country);
         for name in ["starts_at", "doors_at", "on_sale_from", "on_sale_until"] {
@@ -134,7 +135,7 @@ impl Say {
         fields.rewrite("except", |text| moments::days(text, order));
     }
 
-    /// What a check found, as a sentence.
+    /// Translates a validation error into a sentence.
     pub(super) fn fault(&self, detail: &str) -> String {
         super::faults::told(self.texts, detail)
     }

@@ -1,4 +1,4 @@
-//! `/organizer/events/{id}/series`: many performances at once. Every date is shown before anything is made.
+//! `/organizer/events/{id}/series`: creates many performances at once, after a preview of all of them.
 
 use askama::Template;
 use axum::response::Response;
@@ -24,7 +24,7 @@ use super::stage::{Stage, Wanted, beginning};
 use super::terms::{self, Typed};
 
 const MINUTE_MS: u64 = 60_000;
-/// How long before the start doors open, and how long before or after it a sale ends, at the most.
+/// Maximum offset of the door opening and the end of sales from the start, in minutes.
 const AROUND_MAX_MIN: u64 = 24 * 60;
 
 #[derive(Template)]
@@ -39,12 +39,12 @@ struct SeriesPage {
     preview: Option<Preview>,
 }
 
-/// The dates that would be made.
+/// The performances that would be created.
 struct Preview {
     count: String,
     create: String,
     months: Vec<Month>,
-    /// Those at which the hall has something else.
+    /// Start times at which the hall is already in use.
     taken: Vec<String>,
 }
 
@@ -54,7 +54,7 @@ struct Month {
     dates: Vec<String>,
 }
 
-/// Asks for the series.
+/// Shows the series form.
 pub(super) async fn blank(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -69,13 +69,13 @@ pub(super) async fn blank(
     desk.visit.show(&page(&desk, &event, stage.as_ref(), &filled))
 }
 
-/// What was typed, if nothing is wrong with it.
+/// A validated series.
 struct Series {
     starts: Vec<Start>,
     offers: Vec<Offer>,
 }
 
-/// Shows every date; or, once they were seen, makes them.
+/// Shows the preview, or creates the performances once it is confirmed.
 pub(super) async fn create(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -93,7 +93,7 @@ pub(super) async fn create(
     let Some(series) = series.filter(|_series| filled.faulty.is_empty()) else {
         return desk.refuse(&filled, &page(&desk, &event, Some(&stage), &filled));
     };
-    // Only what was seen is made: the button carries what the preview showed.
+    // Create only what was previewed: the button carries a hash of the previewed fields.
     if filled.fields.get("create") != seen(&filled.fields) {
         let mut page = page(&desk, &event, Some(&stage), &filled);
         page.preview = Some(preview(&desk, &event, &stage, &filled.fields, &series.starts));
@@ -107,14 +107,14 @@ pub(super) async fn create(
         offer,
     });
     let (made, problem) = carry_out(&desk.writer, posted.key(), actions.collect()).await;
-    // A form that is sent again as it is goes on where it stopped.
+    // Resubmitting the unchanged form resumes where it stopped.
     match filled.settle(problem.map_or(Ok(made), Err), |pointer| typed.field_of(pointer))? {
         Some(made) => Ok(go_to(&format!("/organizer/events/{id}?made={made}"))),
         None => desk.refuse(&filled, &page(&desk, &event, Some(&stage), &filled)),
     }
 }
 
-/// A hash of everything that a series is made of.
+/// Hashes all fields that define the series.
 fn seen(fields: &Fields) -> String {
     let mut hasher = blake3::Hasher::new();
     for (name, value) in fields.iter() {
@@ -150,7 +150,7 @@ fn read(desk: &Desk, filled: &mut Filled, stage: &Stage, typed: &Typed) -> Optio
     let from = from.map(|text| moments::instant(&text, &stage.zone)).transpose();
     let from_ms = faults.take("/on_sale_from", from).flatten().unwrap_or(now_ms);
     let house = &desk.visit.app.settings.cluster.selling;
-    // The terms are the same for all: checked once, whatever is wrong with the dates.
+    // All performances share the terms, so validate them once, even if the dates are invalid.
     let nominal = Schedule::NOMINAL;
     let offer = typed.form.offer(nominal, Some(stage.version), house, &mut faults);
     let occupancy = offer.as_ref().and_then(|offer| offer.schedule.occupancy);

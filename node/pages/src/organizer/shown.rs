@@ -1,4 +1,4 @@
-//! What several of the organizer's pages show alike.
+//! View models shared by the organizer pages.
 
 use marquee_cluster::books::takings::{Sums, Takings};
 use marquee_ledger::Currency;
@@ -10,7 +10,7 @@ use marquee_texts::When;
 
 use super::say::Say;
 
-/// A step on the way to a page.
+/// A breadcrumb.
 pub(super) struct Crumb {
     pub(super) href: String,
     pub(super) name: String,
@@ -21,12 +21,12 @@ impl Crumb {
         Self { href: href.into(), name: name.into() }
     }
 
-    /// The dashboard.
+    /// Returns the breadcrumb of the dashboard.
     pub(super) fn desk(say: &Say) -> Self {
         Self::new("/organizer", say.t("org-organize"))
     }
 
-    /// The way to a performance, and to what is below it.
+    /// Returns the breadcrumbs of the pages below a performance.
     pub(super) fn to_performance(say: &Say, showing: &Showing, when: &When) -> Vec<Self> {
         let (event, performance) = (&showing.event, &showing.performance);
         vec![
@@ -37,7 +37,7 @@ impl Crumb {
     }
 }
 
-/// How much of a house is sold, as a bar: ends of its parts in thousandths.
+/// An occupancy bar. The segment ends are in permille of the capacity.
 pub(super) struct Bar {
     pub(super) sold_end: u32,
     pub(super) held_end: u32,
@@ -60,17 +60,17 @@ impl Bar {
     }
 }
 
-/// Where something stands.
+/// A status badge.
 pub(super) struct Mark {
-    /// A stable word.
+    /// Stable machine-readable name.
     pub(super) key: &'static str,
-    /// What people read.
+    /// Translated label.
     pub(super) name: String,
-    /// How it looks.
+    /// CSS class.
     pub(super) kind: &'static str,
 }
 
-/// Where a performance stands, for its seller.
+/// Returns the status badge of a performance for its seller.
 pub(super) fn status_of(
     say: &Say,
     performance: &Performance,
@@ -101,7 +101,8 @@ pub(super) fn status_of(
     Mark { key, name, kind }
 }
 
-/// An amount of each currency, with blanks between them; `none` if there is none.
+/// Formats the non-zero amount of each currency, joined by ` + `. If there is none, formats zero in the
+/// `usual` currency.
 pub(super) fn amounts(
     say: &Say,
     takings: &Takings,

@@ -1,4 +1,4 @@
-//! The hall that dates are offered in, and what a form about them begins with.
+//! Hall selection and initial values for the performance forms.
 
 use std::sync::Arc;
 
@@ -13,25 +13,25 @@ use super::form::{Choice, Field, Fields};
 use super::rights::Desk;
 use super::terms;
 
-/// In which hall.
+/// Query parameter that preselects a hall.
 #[derive(Debug, Deserialize)]
 pub(super) struct Wanted {
     #[serde(default)]
     hall: String,
 }
 
-/// A hall that can be sold, with what the form needs of it.
+/// A hall with the venue data that the form needs.
 #[derive(Clone)]
 pub(super) struct Stage {
     pub(super) hall: Arc<Hall>,
     pub(super) venue: Arc<Venue>,
     pub(super) zone: TimeZone,
-    /// Which version of its seat map.
+    /// The seat map version.
     pub(super) version: u32,
 }
 
 impl Stage {
-    /// A hall with a version of its seat map, or with its latest.
+    /// Loads a hall with the given seat map version, or with its latest.
     pub(super) fn of(desk: &Desk, id: HallId, version: Option<u32>) -> Option<Self> {
         let catalog = desk.visit.app.replica.catalog_copy().read();
         let hall = Arc::clone(catalog.hall(id)?);
@@ -44,7 +44,7 @@ impl Stage {
         })
     }
 
-    /// The hall that was chosen.
+    /// Loads the hall selected in the form.
     ///
     /// # Errors
     /// `unknown-hall`, or `forbidden` if it belongs to another organizer.
@@ -57,7 +57,7 @@ impl Stage {
         Ok(stage)
     }
 
-    /// The field in which a hall is chosen.
+    /// Builds the hall drop-down.
     pub(super) fn field(desk: &Desk) -> Field {
         Field::select("hall", desk.say.t("org-hall"), Self::choices(desk))
             .hint(desk.say.t("org-hall-hint"))
@@ -65,7 +65,7 @@ impl Stage {
             .required()
     }
 
-    /// All halls of who asks, as choices.
+    /// Returns the caller's halls as options.
     fn choices(desk: &Desk) -> Vec<Choice> {
         let catalog = desk.visit.app.replica.catalog_copy().read();
         let own = catalog.halls().filter(|hall| desk.is_shown(hall.stamp.owner));
@@ -87,7 +87,8 @@ impl Stage {
     }
 }
 
-/// What a form of an event begins with: its last performance's hall and terms, or the usual ones. No hall if there is none.
+/// Returns a form's initial hall and terms: those of the event's last performance, or the defaults. The hall
+/// is `None` if the organizer has none.
 pub(super) fn beginning(desk: &Desk, event: EventId, wanted: &Wanted) -> (Option<Stage>, Filled) {
     match begun(desk, event, wanted.hall.parse().ok()) {
         Some((stage, fields)) => (Some(stage), Filled::with(fields)),
@@ -107,7 +108,7 @@ fn begun(desk: &Desk, event: EventId, wanted: Option<HallId>) -> Option<(Stage, 
         Some((last, stage)) => {
             let as_sold = Stage::of(desk, last.hall, Some(last.seat_map_version))?;
             let mut fields = terms::written(last, &as_sold);
-            // Captions and the like are of a date, not of all that follow.
+            // Accessibility features such as captions apply to one performance, so do not copy them.
             fields.remove(|name| name == "accessibility");
             (stage, fields)
         }

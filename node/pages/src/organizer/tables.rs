@@ -1,9 +1,10 @@
-//! What the lists show, as tables (RFC 4180) for other programs: `/organizer/events/{id}/performances.csv`, which can be
-//! imported again, and `orders.csv` of an event or a performance, a ticket a line.
+//! CSV exports (RFC 4180): `/organizer/events/{id}/performances.csv`, which can be imported again, and the
+//! `orders.csv` of an event or performance, with one row per ticket.
 //!
-//! Both begin with a byte order mark: without it, Excel on Windows reads names in the system's old code page.
+//! Both start with a byte order mark. Without it, Excel on Windows decodes names with the system's legacy
+//! code page.
 //!
-//! They are as long as there are dates or orders, and written while they are sent.
+//! Exports have no size limit and are streamed.
 
 use std::sync::Arc;
 
@@ -31,11 +32,11 @@ use marquee_state::catalog::entity::Performance;
 use super::super::visit::Visit;
 use super::rights::Desk;
 
-/// How many dates, and how many orders, are read and written at a time.
+/// Batch sizes for performances and for orders.
 const DATES: usize = 100;
 const ORDERS: usize = 50;
 
-/// The columns of tickets, in the order in which they are written.
+/// Columns of the ticket export, in order.
 const TICKET_COLUMNS: [&str; 20] = [
     "order",
     "placed_at",
@@ -59,7 +60,7 @@ const TICKET_COLUMNS: [&str; 20] = [
     "category_name",
 ];
 
-/// The dates of an event.
+/// Exports the performances of an event.
 pub(super) async fn dates(visit: Visit, Id(id): Id<EventId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     desk.event(id)?;
@@ -71,14 +72,14 @@ pub(super) async fn dates(visit: Visit, Id(id): Id<EventId>) -> Result<Response,
     Ok(file("performances", long::body(ends, long::known(dates, DATES), write)))
 }
 
-/// The tickets of an event, date by date.
+/// Exports the tickets of an event, grouped by performance.
 pub(super) async fn orders_of_event(visit: Visit, Id(id): Id<EventId>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     desk.event(id)?;
     orders(&desk.visit.app, Of::Event(id)).await
 }
 
-/// The tickets of a performance.
+/// Exports the tickets of a performance.
 pub(super) async fn orders_of_performance(
     visit: Visit,
     Id(id): Id<PerformanceId>,
@@ -89,7 +90,8 @@ pub(super) async fn orders_of_performance(
 }
 
 async fn orders(app: &App, of: Of) -> Result<Response, Problem> {
-    // A home that does not answer is told as a problem, while there is no table yet.
+    // Fetch the first page before streaming, so that an unreachable home node still produces an error
+    // response.
     let OrdersFound { orders, next } = page(app, of, None).await?;
     let batches = stream::iter([Ok(orders)]).chain(later(app.clone(), of, next));
     let writer = app.clone();
@@ -125,7 +127,7 @@ fn later(
 }
 
 fn tell(app: &App, order: &Order, records: &mut Vec<[String; TICKET_COLUMNS.len()]>) -> Result<(), Problem> {
-    // What has orders is never removed from the catalog.
+    // A performance with orders is never removed from the catalog.
     let showing =
         app.selling.showing_or_draft(order.performance).ok_or_else(|| Problem::not_found("performance"))?;
     let hall = app.selling.map_of(&showing.performance)?;

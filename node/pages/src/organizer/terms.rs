@@ -1,7 +1,8 @@
-//! On which terms a performance is sold, as a form: prices by category and concession, limits, and what comes back.
+//! The form for a performance's sales terms: prices by category and concession, limits, and the refund
+//! policy.
 //!
-//! The table of prices has the categories of the hall that was chosen and the concessions that were typed. When those are
-//! others than those of the table that was filled in, the table is shown anew before anything is saved.
+//! The price table has a row per category of the selected hall and a column per entered concession. If those
+//! change, the updated table is shown before anything is saved.
 
 use marquee_config::Selling;
 use marquee_formats::forms::TermsForm;
@@ -17,15 +18,15 @@ use super::stage::Stage;
 
 const HOUR_MS: u64 = 3_600_000;
 const MINUTE_MS: u64 = 60_000;
-/// The most concessions that a table has.
+/// Maximum number of concessions in the price table.
 const COLUMNS_MAX: usize = 20;
-/// Currencies that are offered; every one of ISO 4217 can be typed.
+/// Suggested currencies. Any ISO 4217 code can be entered.
 const CURRENCIES: &str = "AED ARS AUD BRL CAD CHF CLP CNY COP CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MAD MXN MYR NOK \
 NZD PEN PHP PLN RON SAR SEK SGD THB TRY TWD UAH USD VND ZAR";
-/// Countries of the euro.
+/// Countries that use the euro.
 const EURO: &str = "AD AT BE BG CY DE EE ES FI FR GR HR IE IT LT LU LV MC ME MT NL PT SI SK SM VA XK";
 
-/// The concessions that were typed.
+/// Parses the list of concessions.
 fn concessions(fields: &Fields) -> Vec<String> {
     let typed = fields.get("concessions");
     let typed =
@@ -39,12 +40,13 @@ fn concessions(fields: &Fields) -> Vec<String> {
     if distinct.is_empty() { vec!["adult".to_owned()] } else { distinct }
 }
 
-/// What the table of prices is for: the hall, its map, and the concessions.
+/// Identifies the shape of a price table by hall, seat map version and concessions.
 fn grid_of(stage: &Stage, concessions: &[String]) -> String {
     format!("{}@{}/{}", stage.hall.id, stage.version, concessions.join(","))
 }
 
-/// The terms of a form that was sent; none if just the table of prices is asked for, to which the fields then fit.
+/// Parses the submitted terms. Returns `None` if the request only updates the price table, after adapting the
+/// fields to it.
 pub(super) fn sent(filled: &mut Filled, stage: &Stage) -> Option<Typed> {
     let is_other_table = fit_table(&mut filled.fields, stage);
     if filled.fields.has("table") {
@@ -56,7 +58,7 @@ pub(super) fn sent(filled: &mut Filled, stage: &Stage) -> Option<Typed> {
     Some(read(&filled.fields, stage, &mut filled.faulty))
 }
 
-/// Makes the fields fit the table that is to be shown. Tells whether the table that was filled in was another.
+/// Adapts the fields to the current price table. Returns whether the submitted table had a different shape.
 pub(super) fn fit_table(fields: &mut Fields, stage: &Stage) -> bool {
     let wanted = concessions(fields);
     let grid = grid_of(stage, &wanted);
@@ -86,7 +88,7 @@ fn cell(category: usize, concession: usize) -> String {
     format!("price-{category}-{concession}")
 }
 
-/// The fields of the terms. `fields` say which concessions the table has.
+/// Builds the field groups for the terms. `fields` supplies the concessions of the price table.
 pub(super) fn groups(say: &Say, stage: &Stage, fields: &Fields) -> Vec<Group> {
     let columns = concessions(fields);
     let rows = stage.categories().iter().enumerate().map(|(category, known)| GridRow {
@@ -146,14 +148,14 @@ pub(super) fn groups(say: &Say, stage: &Stage, fields: &Fields) -> Vec<Group> {
     ]
 }
 
-/// Terms that were typed, and the field of each price.
+/// The submitted terms, and the field name of each price.
 pub(super) struct Typed {
     pub(super) form: TermsForm,
     cells: Vec<String>,
 }
 
 impl Typed {
-    /// The field that a pointer into the terms is about.
+    /// Maps a JSON pointer into the terms to a field name.
     pub(super) fn field_of(&self, pointer: &str) -> String {
         let mut parts = pointer.split('/');
         match (parts.next().unwrap_or_default(), parts.next()) {
@@ -168,10 +170,11 @@ impl Typed {
     }
 }
 
-/// Reads the terms. What is no amount or no number is told at once; the rest is checked with the offer.
+/// Parses the terms. Malformed amounts and numbers are reported here; everything else is validated with the
+/// offer.
 fn read(fields: &Fields, stage: &Stage, faulty: &mut Faulty) -> Typed {
     let currency_text = currency_code(&fields.get("currency"));
-    // A currency that does not exist is told at its own field; amounts are then read as most currencies have them.
+    // An unknown currency is reported at its own field, and the amounts are then not parsed.
     let currency: Option<Currency> = currency_text.parse().ok();
     let concessions = concessions(fields);
     let (mut prices, mut cells) = (Vec::new(), Vec::new());
@@ -180,7 +183,7 @@ fn read(fields: &Fields, stage: &Stage, faulty: &mut Faulty) -> Typed {
             let name = cell(category, column);
             let Some(text) = fields.some(&name) else { continue };
             let amount = currency.map_or(Ok(0), |currency| minor_units(&text, currency));
-            // What is no amount is there all the same: it is not also told that a price is missing.
+            // Keep a malformed amount as zero, so that it is not also reported as missing.
             let amount = amount.unwrap_or_else(|wrong| {
                 faulty.add(&name, wrong.to_string());
                 0
@@ -214,7 +217,7 @@ fn read(fields: &Fields, stage: &Stage, faulty: &mut Faulty) -> Typed {
     Typed { form, cells }
 }
 
-/// The terms of a performance, as they are typed. Policies with a part of a percent are rounded to a whole one.
+/// Converts a performance's terms to field values. Fractional refund percentages are rounded down.
 pub(super) fn written(performance: &Performance, stage: &Stage) -> Fields {
     let sale = &performance.sale;
     let minutes = |ms: u64| (ms / MINUTE_MS).to_string();
@@ -246,7 +249,7 @@ pub(super) fn written(performance: &Performance, stage: &Stage) -> Fields {
     fields
 }
 
-/// The usual terms of the house, for the first performance of all.
+/// Returns the configured default terms, for an event's first performance.
 pub(super) fn usual(house: &Selling, stage: &Stage) -> Fields {
     let minutes = |duration: std::time::Duration| (duration.as_secs() / 60).to_string();
     let country = stage.venue.facts.country.as_str();

@@ -1,4 +1,4 @@
-//! `/organizer/events/{id}/messages`: what who has tickets is written at a set time before or after each date.
+//! `/organizer/events/{id}/messages`: e-mails to ticket holders, scheduled before or after each performance.
 
 use std::collections::BTreeMap;
 
@@ -35,11 +35,11 @@ struct TimedPage {
     written: Vec<Written>,
 }
 
-/// The form, as it is filled in.
+/// The current values of the form.
 struct FormView {
-    /// Which message is changed; empty for another one.
+    /// Id of the message being edited. Empty for a new one.
     id: String,
-    /// So that it is made once, however often the button is pressed.
+    /// Idempotency key, so that repeated clicks create only one message.
     request: String,
     text: String,
     reply_to: String,
@@ -47,38 +47,38 @@ struct FormView {
     is_after: bool,
     time: String,
     is_for_buyers: bool,
-    /// Key, name, and whether it is meant.
+    /// Key, name and selection state of each price category.
     categories: Vec<(String, String, bool)>,
-    /// The only date that it may be for: its id, when it is, and whether it is meant.
+    /// The performance the message can be limited to: its id, its start, and whether it is selected.
     date: Option<(String, String, bool)>,
 }
 
-/// A message that is there.
+/// An existing scheduled message.
 struct Written {
     id: String,
     text: String,
-    /// When it goes out, for whom, and for which date only.
+    /// Labels for its schedule, its audience, and the performance it is limited to.
     facts: Vec<String>,
-    /// When it goes out next.
+    /// The next send time.
     next: Option<When>,
-    /// To how many people that is, as things stand; none if their home gives no answer.
+    /// Current number of recipients for the next send. `None` if the home node does not respond.
     reach: Option<usize>,
     dates: u32,
     recipients: u32,
 }
 
-/// What is shown.
+/// Query parameters of the page.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Asked {
-    /// The message that is to be changed.
+    /// Id of the message to edit.
     change: String,
-    /// The date that one may be written for.
+    /// Id of the performance that a new message can be limited to.
     performance: String,
     saved: Option<String>,
 }
 
-/// Shows what was written, and the form for another one.
+/// Lists the scheduled messages and shows the form.
 pub(super) async fn list(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -89,7 +89,7 @@ pub(super) async fn list(
     let event = desk.event(id)?;
     let (app, by) = (&desk.visit.app, desk.visit.caller.caller().account()?);
     let fields = if asked.change.is_empty() {
-        // Who is signed in by an account that is gone names an address.
+        // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
         let reply_to = app.accounts().read(by, by.account).map(|account| account.email.to_string());
         Fields::of([
             ("reply_to", reply_to.unwrap_or_default()),
@@ -105,7 +105,7 @@ pub(super) async fn list(
     desk.visit.show(&TimedPage { is_saved: asked.saved.is_some(), ..page })
 }
 
-/// The fields as they were when a message was written.
+/// Converts a message to field values.
 fn filled(message: &TimedMessage) -> Fields {
     let Timed { performance, days, minute, readers, categories, text, reply_to, .. } = &message.timed;
     let date = performance.map_or_else(String::new, |performance| performance.to_string());
@@ -124,7 +124,7 @@ fn filled(message: &TimedMessage) -> Fields {
     fields
 }
 
-/// Saves a message, or deletes it.
+/// Saves or deletes a message.
 pub(super) async fn save(
     visit: Visit,
     Id(id): Id<EventId>,
@@ -208,7 +208,7 @@ async fn page(desk: &Desk, event: &Event, fields: &Fields) -> Result<TimedPage, 
     })
 }
 
-/// The messages with their next times, and whom they reach then.
+/// Builds the list of messages with their next send times and recipient counts.
 async fn written(desk: &Desk, event: &Event, messages: &[TimedMessage]) -> Vec<Written> {
     let (app, say) = (&desk.visit.app, &desk.say);
     let (mut shown, mut by_date) = (Vec::new(), BTreeMap::<PerformanceId, Vec<usize>>::new());
@@ -257,7 +257,7 @@ async fn written(desk: &Desk, event: &Event, messages: &[TimedMessage]) -> Vec<W
     }
     for (date, places) in by_date {
         let meant: Vec<&Timed> = places.iter().map(|nth| &messages[*nth].timed).collect();
-        // Without an answer the page shows the rest.
+        // On failure, show the page without the counts.
         if let Ok(reach) = timing::reach(&app.replica, date, &meant).await {
             places.into_iter().zip(reach).for_each(|(nth, people)| shown[nth].reach = Some(people));
         }

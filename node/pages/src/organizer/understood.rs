@@ -1,6 +1,8 @@
-//! What was typed into a form, said back below each field before anything is saved: `1/10/2027` as "Sunday, January 10, 2027".
+//! Shows below each field how its input was interpreted before saving: `1/10/2027` as "Sunday, January 10,
+//! 2027".
 //!
-//! `organizer/understood.js` asks for the page again while somebody types, so browsers need no reader of their own.
+//! `organizer/understood.js` re-requests the page as the user types, so the browser needs no parser of its
+//! own.
 
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
@@ -13,7 +15,8 @@ use super::form::{Field, Fields, FormView};
 use super::say::Say;
 
 impl FormView {
-    /// Says its days, times and prices back, or why they are unclear. `fields` have been through [`Say::read_times`].
+    /// Adds the interpretation of each date, time and price, or the reason it is ambiguous. `fields` must
+    /// have been normalized by [`Say::read_times`].
     pub(super) fn understood(mut self, say: &Say, zone: &TimeZone, fields: &Fields) -> Self {
         let currency = currency_code(&fields.get("currency")).parse::<Currency>().ok();
         let line = |typed: &str, fault: Option<&String>, read: Result<String, String>| match fault {
@@ -34,7 +37,7 @@ impl FormView {
     }
 }
 
-/// None for a field that holds no days or times.
+/// Returns `None` for a field that holds no dates or times.
 fn in_words(say: &Say, zone: &TimeZone, field: &Field) -> Option<Result<String, String>> {
     let text = &field.value;
     let instant = |at_ms: u64| say.when(at_ms, zone).text;
@@ -56,7 +59,7 @@ fn listed<T>(items: Vec<Result<T, Unclear>>, say: impl Fn(T) -> String) -> Resul
     said.map(|said| said.join(" · ")).map_err(|unclear| unclear.to_string())
 }
 
-/// A day and time of no zone; none before 1970.
+/// Formats a date and time without a time zone. Returns `None` before 1970.
 fn civil(say: &Say, at: DateTime) -> Option<When> {
     let at_ms = u64::try_from(TimeZone::UTC.to_timestamp(at).ok()?.as_millisecond()).ok()?;
     Some(say.when(at_ms, &TimeZone::UTC))

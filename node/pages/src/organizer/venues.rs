@@ -1,4 +1,4 @@
-//! `/organizer/venues`: places with their halls.
+//! `/organizer/venues`: venues and their halls.
 
 use askama::Template;
 use axum::http::Uri;
@@ -23,7 +23,7 @@ use super::rights::Desk;
 use super::say::Say;
 use super::shown::Crumb;
 
-/// How many venues a page shows.
+/// Venues per page.
 const VENUES: usize = 50;
 
 #[derive(Template)]
@@ -52,11 +52,11 @@ struct VenuePage {
     heading: String,
     problem: Option<ProblemView>,
     form: FormView,
-    /// None for a venue that is being made.
+    /// `None` for a new venue.
     known: Option<Known>,
 }
 
-/// What belongs to a venue that there is.
+/// Data shown only for an existing venue.
 struct Known {
     public_href: String,
     hall_new_href: String,
@@ -76,7 +76,7 @@ struct HallLine {
     categories: Vec<(String, String)>,
 }
 
-/// Lists one's venues.
+/// Lists the organizer's venues.
 pub(super) async fn list(visit: Visit, page: Page) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let skip = page.position::<usize>()?.unwrap_or(0);
@@ -114,7 +114,8 @@ pub(super) fn place_words(facts: &VenueFacts) -> String {
     parts.join(", ")
 }
 
-/// Asks for what is told of a venue. The query fills fields in, by which the page learns what follows from an address.
+/// Shows the form for a new venue. The query can prefill fields, which the page uses to preview what is
+/// inferred from a street address.
 pub(super) async fn blank(visit: Visit, uri: Uri) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let mut fields = Fields::asked(&uri);
@@ -125,7 +126,7 @@ pub(super) async fn blank(visit: Visit, uri: Uri) -> Result<Response, Problem> {
     desk.visit.show(&new_page(&desk, &filled))
 }
 
-/// Makes a venue.
+/// Creates a venue.
 pub(super) async fn create(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let mut filled = Filled::sent(&posted);
@@ -162,7 +163,7 @@ pub(super) async fn venue(visit: Visit, Id(id): Id<VenueId>) -> Result<Response,
     desk.visit.show(&page(&desk, &venue, &Filled::with(written(&desk.say, &venue))))
 }
 
-/// Writes a venue anew.
+/// Updates a venue.
 pub(super) async fn save(
     visit: Visit,
     Id(id): Id<VenueId>,
@@ -182,7 +183,7 @@ pub(super) async fn save(
     }
 }
 
-/// Removes a venue and its halls.
+/// Deletes a venue and its halls.
 pub(super) async fn delete(
     visit: Visit,
     Id(id): Id<VenueId>,
@@ -240,7 +241,7 @@ fn page(desk: &Desk, venue: &Venue, filled: &Filled) -> VenuePage {
 
 fn written(say: &Say, venue: &Venue) -> Fields {
     let mut fields = document::written(&groups(say, false, String::new()), &VenueForm::of(venue));
-    // What follows from the address stays empty, so that it follows when the address is changed.
+    // Leave inferred fields empty, so that they are inferred again when the street address changes.
     let mut bare = VenueFacts { country: String::new(), time_zone: String::new(), ..venue.facts.clone() };
     if complete(&mut bare).is_ok() && bare == venue.facts {
         fields.remove(|name| ["country", "time_zone"].contains(&name));
@@ -293,7 +294,7 @@ fn groups(say: &Say, is_new: bool, understood: String) -> Vec<Group> {
     ]
 }
 
-/// What would be saved of the place.
+/// Describes the location and time zone that would be saved.
 fn understood(say: &Say, fields: &Fields) -> String {
     let [city, region, country, zip, time_zone] =
         ["city", "region", "country", "zip", "time_zone"].map(|name| fields.get(name));
@@ -319,7 +320,7 @@ fn field_of(pointer: &str) -> String {
 fn read(say: &Say, filled: &mut Filled) -> Option<VenueFacts> {
     let Filled { fields, faulty, .. } = filled;
     let mut groups = groups(say, true, String::new());
-    // A point is one member of two fields.
+    // The two coordinate fields form a single document member.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
     let mut form: VenueForm = document::read(&groups, fields, faulty)?;
     form.point = point(fields, faulty);

@@ -1,6 +1,6 @@
-//! `/organizer/webhooks`: the organizer's own programs that hear of their sales, and what each was told.
+//! `/organizer/webhooks`: the organizer's webhook endpoints and their delivery logs.
 //!
-//! A secret is shown on the page that answers the form which made it, and nowhere else.
+//! A signing secret is shown only once, in the response to the form that created it.
 
 use askama::Template;
 use axum::extract::Path;
@@ -23,7 +23,7 @@ use super::rights::Desk;
 use super::shown::Crumb;
 use crate::problems::ProblemView;
 
-/// How many deliveries a page shows.
+/// Deliveries per page.
 const SHOWN: usize = 50;
 const HOUR_MS: u64 = 3_600_000;
 
@@ -47,16 +47,16 @@ struct EndpointPage {
     problem: Option<ProblemView>,
     endpoint: EndpointRow,
     kinds: Vec<KindChoice>,
-    /// Just made.
+    /// The signing secret, if it was just created.
     secret: Option<String>,
-    /// What was done just before: a word.
+    /// Keyword for the preceding action.
     done: String,
     deliveries: Vec<DeliveryRow>,
     next: Option<String>,
     request: String,
 }
 
-/// An endpoint as it is shown.
+/// View model of an endpoint.
 struct EndpointRow {
     id: String,
     url: String,
@@ -64,14 +64,14 @@ struct EndpointRow {
     is_gone: bool,
 }
 
-/// A kind that can be chosen.
+/// A checkbox for one event type.
 struct KindChoice {
     word: &'static str,
     name: String,
     is_chosen: bool,
 }
 
-/// Something that the program was told.
+/// An entry in the delivery log.
 struct DeliveryRow {
     id: String,
     name: String,
@@ -88,7 +88,7 @@ struct AttemptRow {
     said: String,
 }
 
-/// What was done just before, and from where on the log is shown.
+/// Query parameters: the preceding action and the delivery log cursor.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Asked {
     #[serde(default)]
@@ -97,13 +97,13 @@ pub(super) struct Asked {
     before: String,
 }
 
-/// Lists the endpoints, with a form for another.
+/// Lists the endpoints and shows the form for a new one.
 pub(super) async fn list(visit: Visit) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     desk.visit.show(&list_page(&desk, None, &Fields::default())?)
 }
 
-/// Adds an endpoint, and shows its secret.
+/// Adds an endpoint and shows its signing secret.
 pub(super) async fn add(visit: Visit, posted: Posted<Fields>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let form = &posted.form;
@@ -121,7 +121,7 @@ pub(super) async fn add(visit: Visit, posted: Posted<Fields>) -> Result<Response
     }
 }
 
-/// Shows an endpoint and what it was told.
+/// Shows an endpoint and its deliveries.
 pub(super) async fn endpoint(
     visit: Visit,
     Path(id): Path<String>,
@@ -132,7 +132,7 @@ pub(super) async fn endpoint(
     desk.visit.show(&endpoint_page(&desk, &endpoint, &asked)?)
 }
 
-/// Does what a button of that page says.
+/// Handles the buttons on the endpoint page.
 pub(super) async fn act(
     visit: Visit,
     Path(id): Path<String>,
@@ -157,7 +157,7 @@ pub(super) async fn act(
     }
 }
 
-/// Does it; gives the word for it, or none if the endpoint is gone with it.
+/// Performs the action and returns its keyword, or `None` if the endpoint was deleted.
 async fn done(
     desk: &Desk,
     webhooks: Webhooks<'_>,
@@ -189,7 +189,7 @@ async fn done(
     Ok(Some("sent"))
 }
 
-/// Shows a page again whose form was refused.
+/// Shows a rejected form again with its error.
 fn refused<P: Template>(
     desk: &Desk,
     problem: Problem,
@@ -204,7 +204,7 @@ fn refused<P: Template>(
 fn list_page(desk: &Desk, problem: Option<ProblemView>, form: &Fields) -> Result<ListPage, Problem> {
     let endpoints = own(&desk.visit.app, desk.visit.caller.caller())?.list()?;
     let typed = form.all("kinds");
-    // Nothing was typed yet: everything is chosen.
+    // A blank form has all event types selected.
     let is_chosen = |kind: Kind| !form.has("url") || typed.iter().any(|word| word == kind.word());
     Ok(ListPage {
         frame: desk.visit.frame(Here::Organize),
@@ -240,7 +240,7 @@ fn endpoint_page(desk: &Desk, endpoint: &Endpoint, asked: &Asked) -> Result<Endp
     })
 }
 
-/// The place that an address names; none if it names none.
+/// Parses a delivery log cursor.
 fn place(text: &str) -> Option<Place> {
     let (told_ms, id) = text.split_once('.')?;
     Some((told_ms.parse().ok()?, id.parse().ok()?))

@@ -1,4 +1,5 @@
-//! Generated posters and backdrops. Pages ask for them with the version of their subject, so caches may keep them long.
+//! Generated posters and backdrops. Their URLs include the subject's version, so they can be cached for a
+//! long time.
 
 use axum::extract::State;
 use axum::http::header;
@@ -11,7 +12,7 @@ use serde::Deserialize;
 
 const KEPT: &str = "public, max-age=86400";
 
-/// The key of a draft's preview.
+/// Query with a draft's preview key.
 #[derive(Deserialize)]
 pub(crate) struct Link {
     #[serde(default)]
@@ -37,7 +38,7 @@ pub(crate) async fn event_backdrop(
 pub(crate) async fn venue_backdrop(State(app): State<App>, Id(id): Id<VenueId>) -> Result<Response, Problem> {
     let venue = app.replica.catalog_copy().read().venue(id).cloned();
     let facts = &venue.as_ref().ok_or_else(|| Problem::not_found("venue"))?.facts;
-    // Houses are named after lakes and streets: only their kind chooses the motif.
+    // Venues are often named after lakes or streets, so only their kind selects the motif.
     Ok(served(Subject { kind: facts.kind.word(), title: "", id: id.0 }.backdrop(), KEPT))
 }
 

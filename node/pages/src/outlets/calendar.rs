@@ -1,4 +1,4 @@
-//! Performances as iCalendar.
+//! iCalendar feeds of performances.
 
 use std::sync::Arc;
 
@@ -15,15 +15,15 @@ use marquee_state::catalog::entity::Performance;
 use super::document;
 use crate::events::Filter;
 
-/// How many events the calendar of what is on has.
+/// Maximum number of events in the site-wide calendar.
 const EVENTS: usize = 200;
-/// How many entries are written at a time.
+/// Entries per streamed batch.
 const AT_A_TIME: usize = 50;
 const CALENDAR: &str = "text/calendar; charset=utf-8";
-/// The end of every calendar.
+/// The last line of every calendar.
 const END: &str = "END:VCALENDAR\r\n";
 
-/// The next performances of what is on, by the filters of the page.
+/// Serves the next performance of each event that matches the home page's filters.
 pub(crate) async fn calendar(
     State(app): State<App>,
     front: Storefront,
@@ -42,7 +42,7 @@ pub(crate) async fn calendar(
     Ok(document(CALENDAR, calendar.to_string()))
 }
 
-/// The performances of an event from now on: all of them, however many there are.
+/// Streams all upcoming performances of an event.
 pub(crate) async fn event_calendar(
     State(app): State<App>,
     front: Storefront,
@@ -55,7 +55,7 @@ pub(crate) async fn event_calendar(
         (event, performances)
     };
     let empty = begin(&event.facts.title).to_string();
-    // Its name may have the same words.
+    // Strip only the suffix, because the title could contain the same text.
     let head = empty.strip_suffix(END).unwrap_or(&empty).to_owned();
     let ends = Ends { head, foot: END.to_owned() };
     let write = move |performances: Vec<Arc<Performance>>| {

@@ -1,4 +1,4 @@
-//! Events as Atom.
+//! The Atom feed of events.
 
 use atom_syndication::{Category, Entry, Feed, FixedDateTime, Generator, Link, Person, Text};
 use axum::extract::State;
@@ -13,11 +13,11 @@ use super::document;
 use crate::events::Filter;
 use crate::words::{When, title};
 
-/// How many events are looked at, and how many of them, the latest, are told.
+/// Number of events scanned, and number of the newest ones included.
 const LOOKED: usize = 500;
 const ENTRIES: usize = 50;
 
-/// What is on by the filters of the page, the latest in the catalog first.
+/// Serves the events that match the home page's filters, most recently announced first.
 pub(crate) async fn feed(
     State(app): State<App>,
     front: Storefront,
@@ -39,7 +39,7 @@ pub(crate) async fn feed(
             link("self", format!("{}{address}", front.0)),
             link("alternate", format!("{}{}", front.0, filter.address("/", None))),
         ],
-        // Every entry needs an author, its own or this one.
+        // Atom requires an author for every entry. This one is the fallback.
         authors: vec![person("Marquee")],
         generator: Some(Generator { value: "Marquee".to_owned(), ..Generator::default() }),
         entries: found.iter().map(|listed| entry(&catalog, listed, now_ms, &front.0)).collect(),

@@ -1,7 +1,7 @@
-//! The pictures that stand beside links when they are shared: one for each event, and one for the site.
+//! Link preview images: one per event, and one for the site.
 //!
-//! Painting takes a processor for tens of milliseconds, so few are painted at a time, few wait, and what was painted is
-//! kept for as long as it would look the same.
+//! Rendering takes tens of milliseconds of CPU time, so concurrency and queue length are limited, and images
+//! are cached by their content.
 
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,10 +22,10 @@ use tokio::sync::Semaphore;
 
 use crate::words::title;
 
-/// How many are painted at a time, and how many wait.
+/// Maximum concurrent renders, and maximum waiting requests.
 const AT_ONCE: usize = 2;
 const WAITING_MAX: usize = 64;
-/// How many bytes of pictures are kept: some five hundred of them.
+/// Cache size in bytes, enough for about 500 images.
 const KEPT_BYTES_MAX: u64 = 48 << 20;
 
 static PERMITS: Semaphore = Semaphore::const_new(AT_ONCE);
@@ -36,7 +36,7 @@ static KEPT: LazyLock<Cache<Card, Bytes>> = LazyLock::new(|| {
     Cache::builder().weigher(weigh).max_capacity(KEPT_BYTES_MAX).build()
 });
 
-/// The picture of an event.
+/// Serves the preview image of an event.
 pub(crate) async fn event_picture(
     State(app): State<App>,
     Id(id): Id<EventId>,
@@ -50,7 +50,7 @@ pub(crate) async fn event_picture(
     picture(card, &has).await
 }
 
-/// The picture of the site.
+/// Serves the preview image of the site.
 pub(crate) async fn site_picture(has: IfNoneMatch) -> Result<Response, Problem> {
     let card = Card {
         kicker: "Movies, concerts, plays and more".to_owned(),
@@ -60,7 +60,7 @@ pub(crate) async fn site_picture(has: IfNoneMatch) -> Result<Response, Problem> 
     picture(card, &has).await
 }
 
-/// What stands on an event's picture: the next dates and where they are.
+/// Builds the text of an event's image: its upcoming date range and venues.
 fn card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card {
     let mut ahead = catalog.ahead_of(event.id, now_ms);
     let first = ahead.next();
@@ -108,7 +108,7 @@ async fn painted(card: Card) -> Result<Bytes, Problem> {
     }
     let _place = Waiting::enter().ok_or_else(|| Problem::new(kinds::OVERLOADED))?;
     let _permit = PERMITS.acquire().await.map_err(|closed| Problem::internal(&closed))?;
-    // Whoever was before may have painted the same.
+    // Another request may have rendered the same image while this one waited.
     if let Some(kept) = KEPT.get(&card) {
         return Ok(kept);
     }
@@ -123,7 +123,7 @@ async fn painted(card: Card) -> Result<Bytes, Problem> {
     Ok(bytes)
 }
 
-/// A place among those who wait.
+/// Guard that holds a slot in the render queue.
 struct Waiting;
 
 impl Waiting {

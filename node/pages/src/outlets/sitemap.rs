@@ -1,7 +1,7 @@
-//! Every page that is worth finding, for search engines. A part is long, and written while it is sent.
+//! Sitemaps and `robots.txt`. Sitemap parts are large and are streamed.
 //!
-//! A sitemap may name pages beside and below itself only, so all parts are at the root. Earlier versions named `/sitemap/0`, which
-//! search engines may still ask for.
+//! A sitemap may only list URLs at or below its own directory, so all parts are at the root. Search engines
+//! may still request `/sitemap/0`, the path used by earlier versions.
 
 use std::fmt::Write;
 
@@ -15,12 +15,12 @@ use marquee_ledger::EventId;
 
 use super::document;
 
-/// How many pages a part has; the protocol allows 50,000.
+/// URLs per part. The protocol allows 50,000.
 const PART: usize = 20_000;
-/// How many of them are written at a time.
+/// URLs per streamed batch.
 const AT_A_TIME: usize = 250;
 
-/// The parts.
+/// Serves the sitemap index.
 pub(crate) async fn sitemap(State(app): State<App>, front: Storefront) -> Response {
     let count = app.replica.catalog_copy().read().event_count().div_ceil(PART).max(1);
     let mut text = head("sitemapindex");
@@ -31,7 +31,7 @@ pub(crate) async fn sitemap(State(app): State<App>, front: Storefront) -> Respon
     document("application/xml; charset=utf-8", text)
 }
 
-/// The pages of a part; the first has those that belong to no event.
+/// Serves one part. The first also lists the pages that belong to no event.
 pub(crate) async fn sitemap_part(
     State(app): State<App>,
     front: Storefront,
@@ -67,7 +67,7 @@ pub(crate) async fn sitemap_part(
     Ok(document("application/xml; charset=utf-8", body))
 }
 
-/// What search engines may look at: not what is somebody's own.
+/// Serves `robots.txt`, which disallows personal and unlisted pages.
 pub(crate) async fn robots(front: Storefront) -> Response {
     let mut text = String::from("User-agent: *\n");
     for path in routes::PAGES_PERSONAL.iter().chain(&routes::PAGES_UNLISTED) {

@@ -1,4 +1,4 @@
-//! An event with its performances as JSON-LD within its page.
+//! JSON-LD structured data for the event page.
 
 use std::collections::BTreeSet;
 
@@ -7,8 +7,8 @@ use marquee_ledger::PerformanceId;
 use marquee_state::catalog::copy::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance};
 
-/// The text of a script element of the type `application/ld+json`: an event for each performance; nothing is
-/// free in those that are `full`.
+/// Returns the content of an `application/ld+json` script element, with one item per performance. Those in
+/// `full` are marked as sold out.
 pub(crate) fn event(
     catalog: &CatalogIndex,
     event: &Event,
@@ -19,6 +19,6 @@ pub(crate) fn event(
 ) -> String {
     let performances = performances.iter().map(|performance| (event, performance));
     let document = graph(catalog, performances, full, now_ms, front, Told::Briefly);
-    // Nothing in it may end the element.
+    // Escape `<` so that the content cannot close the script element.
     document.to_string().replace('<', "\\u003c")
 }

@@ -1,5 +1,5 @@
-//! `/support/{id}`: a conversation for who helps: what was said, notes, an answer that may begin with an article of the help centre, and
-//! the booking that it is about.
+//! `/support/{id}`: the agent's view of a conversation, with messages, internal notes, the related booking,
+//! and a reply form that can insert help articles.
 
 use askama::Template;
 use axum::response::Response;
@@ -24,7 +24,7 @@ use super::super::helpers::names;
 use super::super::problems::ProblemView;
 use super::super::visit::{Frame, Here, Posted, Visit, go_to, random_text};
 
-/// How many other bookings of the requester stand beside.
+/// Maximum number of the requester's other bookings shown.
 const OTHERS: usize = 5;
 
 #[derive(Template)]
@@ -40,14 +40,14 @@ struct DeskPage {
     email: String,
     has_account: bool,
     language: &'static str,
-    /// Who sees to it.
+    /// Name of the assigned agent.
     assignee: Option<String>,
     is_mine: bool,
-    /// Whether it can be removed.
+    /// Whether the caller may delete the conversation.
     can_remove: bool,
     order: Option<OrderView>,
     others: Vec<OrderView>,
-    /// Articles with which an answer can begin.
+    /// Help articles that can be inserted into the reply.
     canned: Vec<(&'static str, String)>,
     message: String,
     seen: u16,
@@ -61,7 +61,7 @@ struct LineView {
     at: When,
 }
 
-/// A booking as it stands beside a conversation.
+/// A booking shown next to a conversation.
 struct OrderView {
     href: String,
     title: String,
@@ -72,20 +72,20 @@ struct OrderView {
     tickets: String,
     status: Status,
     can_refund: bool,
-    /// Whether it can get another name or address.
+    /// Whether the buyer's name or e-mail address can be changed.
     can_change: bool,
-    /// Whether somebody else bought it, as far as is known.
+    /// Whether the buyer appears to be someone other than the requester.
     is_others: bool,
 }
 
-/// What is done with a conversation.
+/// The agent's action form.
 #[derive(Deserialize)]
 pub(super) struct Act {
     #[serde(default)]
     message: String,
     #[serde(default)]
     seen: u16,
-    /// The article that is put into the answer.
+    /// Slug of the article to insert into the reply.
     #[serde(default)]
     canned: String,
     /// `insert`, `answer`, `note`, `take`, `leave`, `close`, `open` or `remove`.
@@ -99,7 +99,7 @@ pub(super) async fn conversation(visit: Visit, Id(id): Id<ConversationId>) -> Re
     visit.show(&page)
 }
 
-/// What stands in the field for the answer: what was typed, and then an article.
+/// Content of the reply field: the typed text, followed by an inserted article.
 #[derive(Default)]
 struct Draft {
     typed: String,
@@ -150,9 +150,9 @@ async fn page(
         };
         LineView { kind, who, text: line.text.clone(), at: when(visit, line.at_ms) }
     });
-    // They are answered in their language.
+    // Reply in the requester's language.
     let theirs = Texts::of(Language::by_tag(&known.requester.language).unwrap_or(Language::English));
-    // Where the answer goes, as far as that is known.
+    // The e-mail address that receives the reply, if it can be looked up.
     let email = support::address_of(&visit.app.replica, &known.requester).await.ok().flatten();
     let email = email.unwrap_or_else(|| known.requester.email.clone());
     let (order, others) = bookings(visit, known, by.account, Reach::of(by.account, by.roles)).await;
@@ -179,8 +179,8 @@ async fn page(
     })
 }
 
-/// The booking that a conversation is about, and others of the requester's: their account's, and those with the address that they
-/// gave. Organizers see the first only: others may be of events of others.
+/// Loads the conversation's booking and the requester's other bookings, by account and by e-mail address.
+/// Organizers get only the former, because the others may be for other organizers' events.
 async fn bookings(
     visit: &Visit,
     known: &Conversation,
@@ -199,7 +199,7 @@ async fn bookings(
         if reach != Some(Reach::All) {
             return Vec::new();
         }
-        // Who has an account may have bought without it as well.
+        // An account holder may also have bought as a guest.
         let selling = &visit.app.selling;
         let own = async {
             match known.requester.account {
@@ -244,7 +244,7 @@ impl OrderView {
     }
 }
 
-/// Answers, notes, assigns or closes.
+/// Handles an agent's action, such as a reply, note, assignment or status change.
 pub(super) async fn act(
     visit: Visit,
     Id(id): Id<ConversationId>,

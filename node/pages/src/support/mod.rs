@@ -1,7 +1,7 @@
-//! The pages of those who help, under `/support`: who waits, one conversation with its booking beside it, and canned answers.
+//! Pages for support agents under `/support`: the queue, a conversation with its booking, and canned replies.
 //!
-//! Support sees all conversations, and organizers those about bookings of their events. What is done with a booking is done on its
-//! page, which also keeps who did it and why.
+//! Support staff see all conversations; organizers see those about bookings for their events. Bookings are
+//! changed on the order page, which records who made each change and why.
 
 mod desk;
 mod queue;

@@ -1,5 +1,5 @@
-//! `/support`: who waits for an answer, longest first; and what was answered or closed. Whoever looks for somebody finds their bookings
-//! as well.
+//! `/support`: open conversations, longest waiting first, and answered or closed ones. A search also finds
+//! matching bookings.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use super::super::booking::{Status, status_of};
 use super::super::conversations::{status, when};
 use super::super::visit::{Frame, Here, Visit, age_words, go_to};
 
-/// How many conversations a page shows.
+/// Conversations per page.
 const CONVERSATIONS: usize = 50;
 
 #[derive(Template)]
@@ -32,15 +32,15 @@ struct QueuePage {
     state: &'static str,
     rows: Vec<Row>,
     next: Option<String>,
-    /// Whether some could not be read.
+    /// Whether some conversations could not be loaded.
     is_partial: bool,
-    /// Bookings that have the words.
+    /// Bookings that match the search.
     orders: Vec<OrderRow>,
-    /// Whether there may be more of them.
+    /// Whether more bookings may match.
     has_more_orders: bool,
 }
 
-/// A booking that was found.
+/// A booking in the search results.
 struct OrderRow {
     href: String,
     title: String,
@@ -61,13 +61,13 @@ struct Row {
     who: String,
     email: String,
     since: When,
-    /// How long they have been waiting.
+    /// How long the requester has been waiting.
     waits: Option<String>,
     is_mine: bool,
     is_taken: bool,
 }
 
-/// Which conversations are shown.
+/// Query parameters that filter the conversations.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Sought {
     #[serde(default)]
@@ -95,7 +95,7 @@ impl Sought {
     }
 }
 
-/// Lists the conversations with which who is signed in may help.
+/// Lists the conversations that the signed-in agent may handle.
 pub(super) async fn queue(
     visit: Visit,
     Query(sought): Query<Sought>,
@@ -103,7 +103,7 @@ pub(super) async fn queue(
 ) -> Result<Response, Problem> {
     let by = *visit.caller.caller().account()?;
     let Some(reach) = Reach::of(by.account, by.roles) else { return Ok(go_to("/conversations")) };
-    // The number that somebody reads out is their booking, whether they have written or not.
+    // A booking number leads straight to the order, whether or not it has a conversation.
     if reach == Reach::All
         && let Ok(number) = sought.q.trim().parse::<BookingNumber>()
         && let Some(order) = visit.app.selling.numbered(number).await?

@@ -1,11 +1,12 @@
-//! Inks, dice and shapes. A colour is a *tone*: 0 is a palette's darkest ink, [`INKS`] its paper, and fractions are mixed.
+//! Palettes, random numbers and shapes. A color is given as a *tone*: 0 is the palette's darkest color,
+//! [`INKS`] its lightest, and fractions interpolate.
 
 use std::fmt::{Arguments, Write};
 
-/// The tone of the paper.
+/// The lightest tone.
 pub(super) const INKS: f32 = 4.0;
 
-/// Five inks each, from dark to light.
+/// Palettes of five colors each, from dark to light.
 pub(super) const PALETTES: [[u32; 5]; 16] = [
     [0x1a1033, 0x5b2167, 0xd6456b, 0xffa05a, 0xfff0d6],
     [0x06222e, 0x0c5460, 0x1f9e92, 0xf4c55c, 0xfbf3df],
@@ -27,11 +28,11 @@ pub(super) const PALETTES: [[u32; 5]; 16] = [
 
 pub(super) type Point = (f32, f32);
 
-/// A picture being painted. Shapes may reach beyond its edges.
+/// An SVG image under construction. Shapes may extend beyond its edges.
 pub(super) struct Canvas {
     pub(super) width: f32,
     pub(super) height: f32,
-    /// Where from the left the motif has its middle.
+    /// Horizontal position of the motif's center.
     pub(super) middle: f32,
     palette: [u32; 5],
     dice: fastrand::Rng,
@@ -51,12 +52,14 @@ impl Canvas {
         choices[self.dice.u32(0..N as u32) as usize]
     }
 
-    /// A point at most `spread` beside the middle, between two parts of the height.
+    /// Returns a random point within `spread` of the center, between the fractions `top` and `bottom` of the
+    /// height.
     pub(super) fn spot(&mut self, spread: f32, top: f32, bottom: f32) -> Point {
         (self.middle + self.between(-spread, spread), self.height * self.between(top, bottom))
     }
 
-    /// Covers everything with tones that run from the top down to a part of the height. Once in a picture.
+    /// Fills the background with a vertical gradient that ends at the fraction `until` of the height. Call at
+    /// most once per image.
     pub(super) fn wash(&mut self, tones: &[f32], until: f32) {
         self.write(format_args!(r#"<linearGradient id="w" x2="0" y2="{until:.2}">"#));
         for (nth, tone) in tones.iter().enumerate() {
@@ -85,14 +88,14 @@ impl Canvas {
         self.close(opacity);
     }
 
-    /// With round ends, so that a line of no length is a dot.
+    /// Strokes a path with round caps, so a zero-length line draws a dot.
     pub(super) fn line(&mut self, data: &str, width: f32, tone: f32, opacity: f32) {
         let ink = self.ink(tone);
         self.write(format_args!(r#"<path d="{data}" stroke="{ink}" stroke-width="{width:.1}""#));
         self.close(opacity);
     }
 
-    /// Paints around the origin, which is put at a point, turned by degrees and scaled.
+    /// Runs `paint` with the origin moved to a point, rotated by `turn` degrees and scaled.
     pub(super) fn placed(&mut self, (x, y): Point, turn: f32, scale: f32, paint: impl FnOnce(&mut Self)) {
         self.write(format_args!(
             r#"<g transform="translate({x:.0} {y:.0}) rotate({turn:.0}) scale({scale:.2})">"#
@@ -126,17 +129,17 @@ impl Canvas {
     }
 
     fn write(&mut self, markup: Arguments<'_>) {
-        // Writing to a string does not fail.
+        // Writing to a `String` cannot fail.
         _ = self.shapes.write_fmt(markup);
     }
 }
 
-/// From `first` on in steps, while below `end`.
+/// Iterates from `first` up to but excluding `end`, in increments of `step`.
 pub(super) fn steps(first: f32, end: f32, step: f32) -> impl Iterator<Item = f32> {
     (0..u16::MAX).map(move |nth| first + f32::from(nth) * step).take_while(move |at| *at < end)
 }
 
-/// The point at a distance from another, in a direction in degrees.
+/// Returns the point at a distance and an angle in degrees from another point.
 pub(super) fn around((x, y): Point, distance: f32, degrees: f32) -> Point {
     let (sin, cos) = degrees.to_radians().sin_cos();
     (x + distance * cos, y + distance * sin)

@@ -1,4 +1,4 @@
-//! A poster's title: as large as fits, in outlines.
+//! Lays out a poster's title as glyph outlines, at the largest size that fits.
 
 use ttf_parser::{GlyphId, OutlineBuilder};
 
@@ -7,7 +7,7 @@ use crate::typeface::Weight;
 
 const MARGIN: f32 = 42.0;
 const LEADING: f32 = 1.06;
-/// Sizes that are tried in turn, and how many lines each may take.
+/// Font sizes to try in order, each with its maximum number of lines.
 const SIZES: [(f32, usize); 6] = [(104.0, 1), (88.0, 1), (80.0, 2), (68.0, 2), (56.0, 3), (44.0, 4)];
 
 /// A title, broken into lines.
@@ -27,12 +27,12 @@ impl Title {
         Self { size, lines: Weight::Bold.lines(size, text, room, lines) }
     }
 
-    /// With its margins.
+    /// Returns the height, including margins.
     pub(super) fn height(&self) -> f32 {
         (self.size * LEADING * self.lines.len() as f32 + 2.0 * MARGIN).round()
     }
 
-    /// The data of one SVG path.
+    /// Returns the glyph outlines as the data of one SVG path.
     pub(super) fn outlines(&self, top: f32) -> String {
         let mut pen = Pen::default();
         for (nth, line) in self.lines.iter().enumerate() {

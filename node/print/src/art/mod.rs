@@ -1,10 +1,11 @@
-//! Art for what has no picture: a print in five inks, as SVG of a few kilobytes.
+//! Generated artwork for events and venues without an image: a five-color SVG of a few kilobytes.
 //!
-//! Kind and title choose the motif; a title that names the sea gets the sea. The id chooses the inks and seeds everything within the
-//! motif, so two events never have the same picture, and one has the same on every node. Letters are outlines: no font is loaded,
-//! and none of the title's characters stands in the markup.
+//! The kind and title select the motif; for example, a title that mentions the sea gets a seascape. The id
+//! selects the palette and seeds the random details, so every event has its own image, which is the same on
+//! every node. Text is drawn as outlines, so no font is loaded and the title never appears in the markup.
 //!
-//! Reading order: `canvas` has inks and shapes; `scenes` and `patterns` are the motifs; `lettering` sets the title.
+//! Modules: `canvas` has palettes and shapes, `scenes` and `patterns` have the motifs, and `lettering` lays
+//! out the title.
 
 mod canvas;
 mod lettering;
@@ -24,7 +25,7 @@ pub const BACKDROP: (u16, u16) = (1_600, 680);
 
 type Motif = fn(&mut Canvas);
 
-/// Words of titles that ask for a motif.
+/// Title keywords that select a motif.
 const THEMES: [(&str, Motif); 6] = [
     ("sea ocean lake river harbor harbour ferry whale blue island tempest meer fluss hafen mar río", sea),
     ("orbit planet sky star starlight space galaxy moon stern sterne mond estrella luna", orbits),
@@ -34,19 +35,19 @@ const THEMES: [(&str, Motif); 6] = [
     ("pipe organ piano bamboo variation orgel klavier", pipes),
 ];
 
-/// What a picture is of.
+/// The event or venue to illustrate.
 #[derive(Debug, Clone, Copy)]
 pub struct Subject<'t> {
-    /// The word for its kind of event or venue, as in the API.
+    /// The kind of event or venue, as spelled in the API.
     pub kind: &'t str,
-    /// Its title or name.
+    /// The event's title or the venue's name.
     pub title: &'t str,
-    /// Tells it from others of its title.
+    /// Random seed that distinguishes subjects with the same title.
     pub id: u128,
 }
 
 impl Subject<'_> {
-    /// Upright, with the title below the motif.
+    /// Renders a portrait-format SVG with the title below the motif.
     #[must_use]
     pub fn poster(&self) -> String {
         let (width, height) = (f32::from(POSTER.0), f32::from(POSTER.1));
@@ -59,14 +60,14 @@ impl Subject<'_> {
         canvas.svg(POSTER)
     }
 
-    /// Wide and without letters. The motif keeps to the right, since pages write over the left.
+    /// Renders a wide SVG without text. The motif is on the right, because pages overlay text on the left.
     #[must_use]
     pub fn backdrop(&self) -> String {
         self.painted(BACKDROP.0.into(), BACKDROP.1.into(), 0.82).svg(BACKDROP)
     }
 
     fn painted(&self, width: f32, height: f32, middle: f32) -> Canvas {
-        // Ids count from their second byte: the events of one programme take the palettes in turn.
+        // Ids increment in their second byte, so events created together cycle through the palettes.
         let palette = PALETTES[usize::from((self.id >> 8) as u8) % PALETTES.len()];
         let seed = XxHash3_64::oneshot(&self.id.to_le_bytes());
         let mut canvas = Canvas::new((width, height), width * middle, palette, seed);
@@ -76,7 +77,7 @@ impl Subject<'_> {
 
     fn motif(&self) -> Motif {
         let usual: &[Motif] = match self.kind {
-            // Teams are named after lakes and cities.
+            // Ignore title keywords, because teams are named after lakes and cities.
             "sport" | "stadium" | "arena" => return lanes,
             "movie" => &[skyline, arches, ridges, ribbons, forest],
             "cinema" => &[skyline],
@@ -96,7 +97,7 @@ impl Subject<'_> {
         themed.map_or_else(|| usual[self.choice("motif", usual.len())], |(_words, motif)| *motif)
     }
 
-    /// One of `count`, by the title.
+    /// Picks an index below `count` by hashing the title.
     fn choice(&self, of: &str, count: usize) -> usize {
         (XxHash3_64::oneshot([of, self.title].concat().as_bytes()) % count as u64) as usize
     }

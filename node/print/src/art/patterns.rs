@@ -1,8 +1,8 @@
-//! Abstract motifs: rhythm, movement, light.
+//! Abstract motifs.
 
 use super::canvas::{Canvas, INKS, around, steps};
 
-/// Broken rings around a label, as of a record.
+/// Draws broken rings around a label, like a vinyl record.
 pub(super) fn grooves(c: &mut Canvas) {
     c.wash(&[0.0, 0.5], 1.0);
     let (at, gap) = (c.spot(170.0, 0.3, 0.72), c.between(22.0, 44.0));
@@ -23,7 +23,7 @@ pub(super) fn grooves(c: &mut Canvas) {
     c.disc(at, gap * 0.35, 0.0, 1.0);
 }
 
-/// Threads that twist before a disc.
+/// Draws twisting threads in front of a disc.
 pub(super) fn ribbons(c: &mut Canvas) {
     let is_night = c.one_of([true, true, false]);
     c.wash(if is_night { &[0.0, 0.9] } else { &[3.8, 3.1] }, 1.0);
@@ -48,7 +48,7 @@ pub(super) fn ribbons(c: &mut Canvas) {
     });
 }
 
-/// Bars that rise and fall, as pipes of an organ or levels of a sound.
+/// Draws bars of varying height, like organ pipes or a level meter.
 pub(super) fn pipes(c: &mut Canvas) {
     c.wash(&[0.0, 0.6], 1.0);
     let (gap, phase, length) = (c.one_of([30.0, 40.0, 50.0]), c.between(0.0, 6.3), c.between(60.0, 140.0));
@@ -66,7 +66,7 @@ pub(super) fn pipes(c: &mut Canvas) {
     }
 }
 
-/// Squares with parts of circles.
+/// Draws square tiles with circle segments.
 pub(super) fn tiles(c: &mut Canvas) {
     const SHAPES: [&str; 7] = [
         "M-50-50A100 100 0 0 1 50 50H-50z",
@@ -90,7 +90,7 @@ pub(super) fn tiles(c: &mut Canvas) {
     }
 }
 
-/// The bend of a track, with runners as streaks.
+/// Draws the bend of a running track, with streaks for runners.
 pub(super) fn lanes(c: &mut Canvas) {
     c.wash(&[0.6, 0.0], 1.0);
     let (at, gap) = (c.spot(90.0, 0.38, 0.62), c.between(34.0, 48.0).round());
@@ -110,7 +110,7 @@ pub(super) fn lanes(c: &mut Canvas) {
     });
 }
 
-/// A star in a ring of bulbs.
+/// Draws a star in a ring of light bulbs.
 pub(super) fn rays(c: &mut Canvas) {
     let ground = c.one_of([1.0, 2.0, 3.0]);
     c.wash(&[ground, ground - 0.4], 1.0);

@@ -1,8 +1,8 @@
-//! Motifs that show a place: layers from far and light to near and dark.
+//! Scenic motifs, drawn in layers from distant and light to near and dark.
 
 use super::canvas::{Canvas, INKS, Point, around, steps};
 
-/// Mountains before a low sun.
+/// Draws mountains in front of a low sun.
 pub(super) fn ridges(c: &mut Canvas) {
     c.wash(&[1.6, 2.2, 3.0, 3.4], 0.6);
     let (at, radius) = (c.spot(130.0, 0.3, 0.42), c.between(80.0, 140.0));
@@ -20,7 +20,7 @@ pub(super) fn ridges(c: &mut Canvas) {
     }
 }
 
-/// The moon over water, with a sail, a lighthouse or islands.
+/// Draws the moon over water, with a sailboat, a lighthouse or islands.
 pub(super) fn sea(c: &mut Canvas) {
     let horizon = c.height * c.between(0.52, 0.64);
     let dusk = c.between(0.0, 0.9);
@@ -55,7 +55,7 @@ pub(super) fn sea(c: &mut Canvas) {
     });
 }
 
-/// A ringed planet among its moons.
+/// Draws a ringed planet among its moons.
 pub(super) fn orbits(c: &mut Canvas) {
     c.wash(&[0.0, 0.3, 1.0], 1.0);
     stars(c, 1.0);
@@ -90,7 +90,7 @@ pub(super) fn orbits(c: &mut Canvas) {
     });
 }
 
-/// Towers under searchlights.
+/// Draws towers under searchlights.
 pub(super) fn skyline(c: &mut Canvas) {
     c.wash(&[0.5, 1.2, 2.0, 3.0], 0.8);
     let (at, radius) = (c.spot(170.0, 0.18, 0.32), c.between(45.0, 90.0));
@@ -123,7 +123,7 @@ pub(super) fn skyline(c: &mut Canvas) {
     }
 }
 
-/// Somebody in the light at the end of many arches.
+/// Draws lit figures at the end of a row of arches.
 pub(super) fn arches(c: &mut Canvas) {
     c.wash(&[0.0, 0.3], 1.0);
     let (x, floor) = c.spot(80.0, 0.74, 0.82);
@@ -155,7 +155,7 @@ pub(super) fn arches(c: &mut Canvas) {
     });
 }
 
-/// Firs in the mist.
+/// Draws fir trees in the mist.
 pub(super) fn forest(c: &mut Canvas) {
     c.wash(&[0.4, 1.1, 2.0, 2.9], 0.7);
     stars(c, 0.45);
@@ -165,7 +165,7 @@ pub(super) fn forest(c: &mut Canvas) {
         let (ground, tone) = (c.height * (0.68 + layer * 0.1), 2.0 - layer * 0.66);
         let mut firs = format!("M0 {ground:.0}H{}V800H0z", c.width);
         for x in steps(0.0, c.width + 40.0, 30.0 + layer * 20.0) {
-            // A clearing lies below the moon.
+            // Shorter trees form a clearing below the moon.
             let aside = ((x - at.0).abs() / 260.0).min(1.0);
             let tier = (c.between(0.6, 1.1) * (17.0 + aside * (12.0 + layer * 17.0))).round();
             let (out, back) = ((tier * 0.45).round(), (tier * 0.24).round());
@@ -183,7 +183,7 @@ fn sun(c: &mut Canvas, at: Point, radius: f32) {
     }
 }
 
-/// Down to a part of the height.
+/// Draws stars from the top down to the fraction `until` of the height.
 fn stars(c: &mut Canvas, until: f32) {
     for (size, apart) in [(2.0, 8.0), (4.0, 34.0)] {
         let mut dots = String::new();

@@ -1,8 +1,8 @@
-//! Tickets and slips in ESC/POS, the language of receipt printers.
+//! Tickets and slips in ESC/POS, the command language of receipt printers.
 //!
-//! Lines have 42 letters, which fit both Epson's TM-T88 (512 dots) and TM-T20 (576). A text that Windows-1252 can write is
-//! set by the printer; any other is sent as a picture in our own fonts, because printers differ in their further code
-//! pages, and join no letters.
+//! Lines have 42 characters, which fits both the Epson TM-T88 (512 dots) and TM-T20 (576 dots). Text that
+//! Windows-1252 can encode uses the printer's font. Other text is sent as a raster image in our own fonts,
+//! because printers differ in their other code pages and do no text shaping.
 
 mod raster;
 mod status;
@@ -22,23 +22,24 @@ use super::ticket::{BRAND, Sheet, Ticket};
 use super::typeface::{Weight, legible};
 
 const COLUMNS: usize = 42;
-/// A letter of font A is twelve dots wide.
+/// Line width in dots. A character of font A is twelve dots wide.
 const DOTS: usize = COLUMNS * 12;
-/// `GS W`: the same print area on printers of both widths.
+/// `GS W`: sets the same print area on printers of both widths.
 const PRINT_AREA: [u8; 4] = [0x1d, b'W', (DOTS % 256) as u8, (DOTS / 256) as u8];
-/// `ESC p`: pin 2, on for 100 ms and off for 500. The library's own command lacks the two times, so that a printer would
-/// take the next two bytes for them.
+/// `ESC p`: pulses pin 2, on for 100 ms and off for 500 ms. The library's command omits the two durations, so
+/// a printer would consume the next two bytes instead.
 const DRAWER_PULSE: [u8; 5] = [0x1b, b'p', 0, 50, 250];
-/// Keeps a code's modules three dots wide, and its two bytes of length from spelling a real-time command.
+/// Maximum QR code payload. It keeps modules at least three dots wide, and prevents the two length bytes from
+/// forming a real-time command.
 const CODE_BYTES_MAX: usize = 1_000;
-/// Four modules of this many dots, a code's quiet zone, fit into one empty line.
+/// Maximum module size in dots, so that the four-module quiet zone fits into one empty line.
 const MODULE_DOTS_MAX: usize = 7;
 
-/// A print job: the drawer opens first, so that change is given while the paper runs; then each ticket and the slip, with a
-/// cut after each.
+/// Builds a print job. The drawer opens first, so that the clerk can give change during printing. Then each
+/// ticket and the slip are printed and cut.
 ///
 /// # Errors
-/// When a code is empty, has more than 1,000 bytes, or has a control character.
+/// Fails if a code is empty, exceeds 1,000 bytes, or contains a control character.
 pub fn bytes(
     tickets: Option<&Sheet>,
     slip: Option<&Slip>,
@@ -69,7 +70,7 @@ impl From<PrinterError> for PrintError {
 enum Emphasis {
     Plain,
     Bold,
-    /// Bold, and twice as high.
+    /// Bold and double height.
     Tall,
 }
 
@@ -115,7 +116,7 @@ impl Job {
         self.pair(emphasis, text, "")
     }
 
-    /// The only way by which texts reach the printer.
+    /// Prints a label and a value. All text passes through here and is sanitized.
     fn pair(&mut self, emphasis: Emphasis, words: &str, value: &str) -> Result<(), PrintError> {
         let (words, value) = (legible(words), legible(value));
         let (is_bold, is_tall) = (emphasis != Emphasis::Plain, emphasis == Emphasis::Tall);
@@ -132,13 +133,13 @@ impl Job {
     }
 
     fn code(&mut self, text: &str) -> Result<(), PrintError> {
-        // Printers obey real-time commands even within the data of a code.
+        // Printers execute real-time commands even inside QR code data.
         if !(1..=CODE_BYTES_MAX).contains(&text.len()) || text.contains(char::is_control) {
             return Err(PrintError::Escpos(format!(
                 "a code has 1 to {CODE_BYTES_MAX} bytes, and no control character"
             )));
         }
-        // As large as it gets in a printer that does not pack digits.
+        // Size for the worst case: a printer that encodes everything in byte mode.
         let modules =
             qrcode::QrCode::with_error_correction_level("a".repeat(text.len()), qrcode::EcLevel::M)?.width();
         let dots = (DOTS / (modules + 8)).min(MODULE_DOTS_MAX) as u8;
@@ -153,7 +154,8 @@ fn is_in_code_page(letter: char) -> bool {
     matches!(letter, ' '..='~' | '¡'..='ÿ') || "€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ".contains(letter)
 }
 
-/// Words on the left and a value on the right: on their last line where there is room, else below it.
+/// Lays out a label on the left and a value on the right. The value shares the label's last line if it fits,
+/// and goes below it otherwise.
 fn paired(words: &str, value: &str) -> Vec<String> {
     let mut lines = wrapped(words);
     for right in wrapped(value) {
@@ -179,7 +181,7 @@ fn wrapped(mut rest: &str) -> Vec<String> {
     lines
 }
 
-/// Keeps the bytes that the library would send.
+/// A driver that collects the library's output in memory.
 #[derive(Default)]
 struct Spool(RefCell<Vec<u8>>);
 

@@ -1,4 +1,4 @@
-//! Lines of text as dots, for the scripts that a printer does not have.
+//! Rasterizes text in writing systems that the printer does not support.
 
 use resvg::tiny_skia::{FillRule, Mask, PathBuilder, Transform};
 use ttf_parser::{GlyphId, OutlineBuilder};
@@ -10,13 +10,15 @@ use crate::pen::{INK, Style};
 use crate::run::runs;
 use crate::typeface::Weight;
 
-/// The room above and below the baseline, in parts of the size: Thai stacks marks above it, Khmer and Telugu below.
+/// Space above and below the baseline, as fractions of the font size. Thai stacks marks above it; Khmer and
+/// Telugu stack them below.
 const ABOVE: f32 = 1.15;
 const BELOW: f32 = 0.55;
-/// How much of a dot, of 255, a letter must cover. Below half, so that thin strokes do not break.
+/// Minimum coverage, out of 255, at which a dot is printed. It is below half, so that thin strokes stay
+/// connected.
 const COVERED: u8 = 96;
 
-/// Words on the left and a value on the right, as one `GS v 0` for each line; `size` is in dots.
+/// Renders a label on the left and a value on the right, as one `GS v 0` command per line. `size` is in dots.
 pub(super) fn pair(weight: Weight, size: f32, words: &str, value: &str) -> Result<Vec<u8>, PrintError> {
     let style = Style::new(weight, size, INK);
     let (words, values, skipped) = Column::new(DOTS as f32).paired(&style, words, value);
@@ -57,12 +59,13 @@ fn paint(mask: &mut Mask, style: &Style, mut x: f32, line: &str) {
     }
 }
 
-/// Eight dots a byte, the leftmost in its highest bit.
+/// Packs eight dots per byte, with the leftmost in the highest bit.
 fn packed(mask: &Mask) -> Vec<u8> {
     let byte = |dots: &[u8]| dots.iter().fold(0, |byte, dot| (byte << 1) | u8::from(*dot >= COVERED));
     let mut bytes: Vec<u8> = mask.data().chunks(8).map(byte).collect();
     for at in 1..bytes.len() {
-        // Printers obey `DLE EOT`, `DLE ENQ` and `DLE DC4` even within a picture. One more dot makes them none.
+        // Printers execute `DLE EOT`, `DLE ENQ` and `DLE DC4` even inside image data. Setting one more dot
+        // breaks the sequence.
         if bytes[at - 1] == 0x10 && matches!(bytes[at], 0x04 | 0x05 | 0x14) {
             bytes[at - 1] = 0x18;
         }

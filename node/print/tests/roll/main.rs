@@ -1,4 +1,4 @@
-//! What comes out of a till: ESC/POS as a printer reads it, PDF as poppler and zbar do.
+//! Tests of till output: ESC/POS against a printer emulator, and PDF against poppler and zbar.
 #![cfg(test)]
 
 mod printer;
@@ -111,7 +111,7 @@ fn names_in_other_scripts_are_pictures_at_the_right_edge() {
     }
     let rows = seen.concat();
     let picture = [format!("P4 504 {}\n", rows.len()).into_bytes(), rows.concat()].concat();
-    // To be looked at.
+    // Saved for visual inspection.
     std::fs::write(concat!(env!("CARGO_TARGET_TMPDIR"), "/names.pbm"), picture).unwrap();
 }
 
@@ -145,7 +145,7 @@ fn a_status_is_read_and_other_answers_are_not() {
     }
 }
 
-/// What a shell command says in a folder that has the document as `roll.pdf`.
+/// Runs a shell command in a folder that contains the PDF as `roll.pdf`, and returns its output.
 fn read(name: &str, pdf: &[u8], command: &str) -> String {
     let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::create_dir_all(&folder).unwrap();

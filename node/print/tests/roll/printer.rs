@@ -1,4 +1,5 @@
-//! A printer that keeps to the commands and ranges that Epson's TM-T88 and TM-T20 share, and panics at anything else.
+//! A printer emulator that accepts only the commands and ranges common to the Epson TM-T88 and TM-T20, and
+//! panics on anything else.
 
 const PAPER_DOTS: usize = 512;
 
@@ -7,7 +8,7 @@ const PAPER_DOTS: usize = 512;
 pub(crate) struct Piece {
     pub(crate) lines: Vec<String>,
     pub(crate) codes: Vec<String>,
-    /// The rows of dots of all pictures.
+    /// The dot rows of all raster images.
     pub(crate) rows: Vec<Vec<u8>>,
 }
 
@@ -37,7 +38,7 @@ impl Printer {
         printer
     }
 
-    /// Carries out the first command, and gives its length.
+    /// Executes the first command and returns its length in bytes.
     fn obey(&mut self, bytes: &[u8]) -> usize {
         let number = |low, high| usize::from(u16::from_le_bytes([low, high]));
         let begins_line = self.line.is_empty();

@@ -1,4 +1,4 @@
-//! What stands where on an event ticket in `pass.json`.
+//! The layout of an event ticket in `pass.json`.
 
 use serde_json::{Value, json};
 
@@ -18,7 +18,7 @@ pub(super) fn of(pass: &Pass) -> Value {
         "value": local(&occasion.starts_at),
         "dateStyle": "PKDateStyleMedium",
         "timeStyle": "PKDateStyleShort",
-        // By the venue's clocks, wherever the phone is.
+        // Show the venue's local time, wherever the phone is.
         "ignoresTimeZone": true,
         "changeMessage": pass.moved,
     });
@@ -34,7 +34,7 @@ pub(super) fn of(pass: &Pass) -> Value {
         "labelColor": "rgb(255, 222, 230)",
         "expirationDate": local(&occasion.expires_at),
         "voided": pass.code.is_none(),
-        // A copy would have the same code: tickets are given away on their page.
+        // A shared copy would have the same code. Tickets are transferred on their page instead.
         "sharingProhibited": true,
         "eventTicket": {
             "headerFields": [status],

@@ -1,4 +1,4 @@
-//! Apple Wallet: a pass is a zip archive with a signed list of its files' hashes.
+//! Apple Wallet. A pass is a zip archive with a signed manifest of its files' hashes.
 
 mod layout;
 mod signer;
@@ -24,7 +24,7 @@ use crate::{Pass, SetupError, WalletError};
 
 const PUSH_URL: &str = "https://api.push.apple.com";
 
-/// Makes passes of one type, and wakes the phones that have them.
+/// Creates passes of one pass type and sends update notifications to phones.
 pub struct Apple {
     signer: Signer,
     icons: [(&'static str, Vec<u8>); 3],
@@ -33,12 +33,12 @@ pub struct Apple {
     client: Client,
 }
 
-/// What the push service made of a push.
+/// The result of a push notification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pushed {
-    /// It is on its way.
+    /// The push service accepted it.
     Taken,
-    /// The token leads to no phone, and never will.
+    /// The device token is permanently invalid.
     Gone,
 }
 
@@ -64,22 +64,23 @@ impl Apple {
         })
     }
 
-    /// The identifier that the certificate is for, such as `pass.com.example.tickets`.
+    /// Returns the certificate's pass type identifier, such as `pass.com.example.tickets`.
     #[must_use]
     pub fn pass_type(&self) -> &str {
         &self.signer.pass_type
     }
 
-    /// When the certificate ends: phones refuse what is signed later.
+    /// Returns the certificate's expiry. Phones reject passes signed after it.
     #[must_use]
     pub const fn expires_at(&self) -> Timestamp {
         self.signer.expires_at
     }
 
-    /// A `.pkpass`. Phones ask for its updates below `service_path`, and prove their right by `token`, of 16 characters or more.
+    /// Builds a `.pkpass` file. Phones request updates below `service_path` and authenticate with `token`,
+    /// which needs at least 16 characters.
     ///
     /// # Errors
-    /// When it cannot be signed or packed.
+    /// Fails if the pass cannot be signed or zipped.
     pub fn pkpass(
         &self,
         pass: &Pass,
@@ -102,10 +103,10 @@ impl Apple {
         Ok(zipped(&files)?)
     }
 
-    /// Has a phone ask which of its passes changed. `token` is hexadecimal.
+    /// Prompts a phone to check for changed passes. `token` is the hexadecimal device token.
     ///
     /// # Errors
-    /// When the service did not take it, and may later.
+    /// Fails if the push service did not accept the request. A retry may succeed.
     pub async fn push(&self, token: &str) -> Result<Pushed, WalletError> {
         let request = Request::post(format!("{}/3/device/{token}", self.push_url))
             .header("apns-topic", self.pass_type());

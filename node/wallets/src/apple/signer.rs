@@ -1,4 +1,4 @@
-//! The certificate of a pass type, and detached signatures by it: `SignedData` of RFC 5652, section 5.
+//! The pass type certificate, and detached signatures made with it (`SignedData`, RFC 5652, section 5).
 
 use jiff::Timestamp;
 use ring::digest::{SHA256, digest};
@@ -19,7 +19,7 @@ const MESSAGE_DIGEST: &[u64] = &[1, 2, 840, 113_549, 1, 9, 4];
 const SIGNING_TIME: &[u64] = &[1, 2, 840, 113_549, 1, 9, 5];
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];
 const SHA_256: &[u64] = &[2, 16, 840, 1, 101, 3, 4, 2, 1];
-/// The parts of a certificate's subject that name the pass type and the team.
+/// Attributes of the certificate's subject that hold the pass type and the team.
 const USER_ID: &str = "0.9.2342.19200300.100.1.1";
 const UNIT: &str = "2.5.4.11";
 
@@ -34,7 +34,8 @@ pub(super) struct Signer {
 }
 
 impl Signer {
-    /// Checks what a phone would otherwise refuse without a word.
+    /// Parses and validates the certificates and key, catching mistakes for which a phone would silently
+    /// reject passes.
     pub(super) fn read(certificates: &str, key: &str) -> Result<Self, SetupError> {
         let key = Key::read(key).ok_or(Unfit("apple.key must be an RSA key in PEM, without a password"))?;
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificates.as_bytes()).collect();
@@ -64,7 +65,8 @@ impl Signer {
         Ok(Self { chain, key, pass_type, team, expires_at, identifier })
     }
 
-    /// A signature with the certificates and the time of signing, both of which Wallet demands.
+    /// Creates a detached signature that includes the certificates and the signing time, both of which Wallet
+    /// requires.
     pub(super) fn detached(&self, content: &[u8], now: Timestamp) -> Result<Vec<u8>, WalletError> {
         let time = now.strftime("%y%m%d%H%M%SZ").to_string();
         let attributes = [

@@ -1,4 +1,4 @@
-//! Sales over time: a bar a day, or a week or a month where there would be too many.
+//! Sales over time: one bar per day, or per week or month for longer periods.
 
 use std::collections::BTreeMap;
 
@@ -10,28 +10,28 @@ use marquee_services::selling::books::analysis::add_days;
 use super::super::say::Say;
 
 const DAY_MS: u64 = 86_400_000;
-/// The most bars of a day each, and of a week each.
+/// Maximum number of daily bars and of weekly bars.
 const DAYS_MAX: u32 = 92;
 const WEEKS_MAX: u32 = 104;
-/// A chart has room for so many bars at least: a single one is no wall.
+/// Minimum number of bar slots, so that a single bar does not fill the chart.
 const BARS_MIN: usize = 14;
-/// How high the picture is.
+/// Chart height in SVG units.
 const HEIGHT: i64 = 100;
 
-/// Sales over time, as a picture and as a table.
+/// Sales over time, as a bar chart and a table.
 pub(super) struct Chart {
-    /// How wide the picture is: ten for each bar.
+    /// Chart width in SVG units: ten per bar.
     pub(super) width: usize,
     pub(super) bars: Vec<Bar>,
-    /// What the top stands for, and the middle.
+    /// Axis labels at the top and the middle.
     pub(super) top: String,
     pub(super) middle: String,
-    /// What the picture shows, in a sentence.
+    /// One-sentence text summary of the chart.
     pub(super) words: String,
     pub(super) title: String,
 }
 
-/// What was sold in a span of time.
+/// Sales in one day, week or month.
 pub(super) struct Bar {
     pub(super) x: usize,
     pub(super) y: i64,
@@ -43,7 +43,7 @@ pub(super) struct Bar {
 }
 
 impl Chart {
-    /// None if nothing was sold. The days of `span` are all there, and others on which something was sold.
+    /// Builds a chart that covers `span` and every day with sales. Returns `None` if nothing was sold.
     pub(super) fn new(
         say: &Say,
         days: &BTreeMap<Day, DaySales>,
@@ -62,7 +62,7 @@ impl Chart {
         for (day, sold) in days {
             add_days(&mut sums[((day - first) / step) as usize], std::iter::once(sold));
         }
-        // What costs nothing is measured by tickets.
+        // If all tickets are free, chart the ticket count instead of revenue.
         let is_free = sums.iter().all(|sum| sum.sold == 0);
         let measure = |sum: &DaySales| if is_free { sum.tickets } else { sum.sold };
         let most = sums.iter().map(measure).max().unwrap_or(0);
@@ -76,7 +76,7 @@ impl Chart {
             sums.iter().enumerate().max_by_key(|(nth, sum)| (measure(sum), std::cmp::Reverse(*nth)))?;
         let words = say.with2("sales-best", "when", &when(best.0), "amount", &tell(most));
         let bars = sums.iter().enumerate().map(|(nth, sum)| {
-            // A sale is seen, however small it is beside others.
+            // Keep every non-zero bar visible, however small.
             let height = (measure(sum) * HEIGHT / top).max(i64::from(measure(sum) > 0));
             Bar {
                 x: nth * 10,
@@ -98,23 +98,23 @@ impl Chart {
         })
     }
 
-    /// When the first bar begins.
+    /// Returns the date label of the first bar.
     pub(super) fn first(&self) -> &str {
         self.bars.first().map_or("", |bar| &bar.when)
     }
 
-    /// When the last bar begins, if it stands at the end of the picture.
+    /// Returns the date label of the last bar if it reaches the right edge, else an empty string.
     pub(super) fn last(&self) -> &str {
         self.bars.last().filter(|_last| self.bars.len() >= BARS_MIN).map_or("", |bar| &bar.when)
     }
 }
 
-/// A day in words.
+/// Formats a day.
 pub(super) fn day_words(say: &Say, day: Day) -> String {
     say.when(u64::from(day) * DAY_MS, &TimeZone::UTC).date
 }
 
-/// The next number with one digit and zeros behind it that is not less: 1, 2, 4, 5, 10, 20, ....
+/// Rounds up to the next value in the series 1, 2, 4, 5, 10, 20, 40 and so on.
 pub(super) fn round_up(number: i64) -> i64 {
     let mut unit = 1_i64;
     while unit.saturating_mul(10) < number {

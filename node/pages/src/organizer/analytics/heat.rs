@@ -1,4 +1,4 @@
-//! Which places sell: the hall, with each seat in a stronger colour the more often it was sold, and a table of its sections.
+//! Seat heat map: each seat is shaded by how often it was sold, with a table by section.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -14,18 +14,18 @@ use marquee_state::catalog::entity::Performance;
 use super::super::rights::Desk;
 use super::super::say::Say;
 
-/// How many dates are looked at: the last ones.
+/// Maximum number of performances included, most recent first.
 const DATES_MAX: usize = 50;
-/// In how many halls it is looked whether something was sold.
+/// Maximum number of halls checked for sales.
 const HALLS_MAX: usize = 4;
-/// How many seats of all dates together are read for a page.
+/// Maximum number of seats read per page, across all performances.
 const SEATS_READ_MAX: usize = 500_000;
-/// Up to how many seats the hall is drawn; of larger ones there is the table.
+/// Maximum number of seats drawn. Larger halls get only the table.
 const SEATS_DRAWN_MAX: usize = 12_000;
-/// How many shades there are beside that of what was never sold.
+/// Number of shades, not counting the one for seats that were never sold.
 const SHADES: u32 = 4;
 
-/// See the module.
+/// View model of the heat map.
 pub(super) struct Heat {
     pub(super) hall: String,
     pub(super) dates: String,
@@ -33,38 +33,38 @@ pub(super) struct Heat {
     pub(super) sections: Vec<Section>,
 }
 
-/// The hall from above.
+/// The floor plan of the hall.
 pub(super) struct Picture {
     pub(super) width: u32,
     pub(super) height: u32,
     pub(super) stage: String,
-    /// The seats of each shade, from those that were never sold on: a point each.
+    /// One SVG path per shade, with a dot per seat. Index 0 holds the seats that were never sold.
     pub(super) shades: Vec<String>,
     /// Outlines of areas, with their shades.
     pub(super) areas: Vec<(String, u32)>,
 }
 
-/// A section, and how much of it was sold.
+/// A section and its share of seats sold.
 pub(super) struct Section {
     pub(super) name: String,
     pub(super) share: String,
     pub(super) permille: u32,
 }
 
-/// The hall with the latest dates of which something was sold; none if nobody ever bought a place.
+/// Builds the heat map for the most recently used hall that has sales. Returns `None` if nothing was sold.
 pub(super) async fn heat(desk: &Desk, event: EventId, hall: Option<HallId>) -> Result<Option<Heat>, Problem> {
     let app = &desk.visit.app;
     let dates: Vec<Arc<Performance>> = {
         let catalog = app.replica.catalog_copy().read();
         let all = catalog.performances_of(event);
         let all = all.filter(|date| date.status == PerformanceStatus::Scheduled);
-        // What is not for sale yet says nothing of places.
+        // Performances that are not on sale yet have no data.
         let begun = all.filter(|date| date.schedule.on_sale_from_ms <= desk.say.now_ms());
         begun.filter(|date| hall.is_none_or(|hall| hall == date.hall)).cloned().collect()
     };
-    // A hall whose seat map was changed is another one: its seats are numbered otherwise.
+    // Each seat map version counts as a separate hall, because its seats are numbered differently.
     let mut halls: Vec<Vec<&Arc<Performance>>> = Vec::new();
-    // Those that have been say most, the latest first.
+    // Past performances are the most informative, so they come first, most recent first.
     let coming = dates.partition_point(|date| date.schedule.starts_at_ms <= desk.say.now_ms());
     for date in dates[..coming].iter().rev().chain(&dates[coming..]) {
         let is_there = |hall: &&mut Vec<&Arc<Performance>>| {
@@ -98,7 +98,7 @@ impl Heat {
     }
 }
 
-/// The shade of what was sold so often, beside what was sold most often: 0 if it never was.
+/// Returns the shade for `sold` relative to the maximum `of`. Only zero sales give shade 0.
 fn shade(sold: u64, of: u64) -> u32 {
     if of == 0 {
         return 0;
@@ -113,7 +113,7 @@ impl Picture {
         let most = u64::from(sold.seats.iter().copied().max().unwrap_or(0));
         let mut shades = vec![String::new(); SHADES as usize + 1];
         for ((x, y), count) in map.seats.x.iter().zip(&map.seats.y).zip(&sold.seats) {
-            // A line of no length, which has round ends.
+            // A zero-length line with round caps draws a dot.
             let shade = &mut shades[shade(u64::from(*count), most) as usize];
             _ = write!(shade, "M{x} {y}h0");
         }
@@ -134,7 +134,7 @@ fn outline(points: &[(u32, u32)]) -> String {
     points.iter().map(|(x, y)| format!("{x},{y}")).collect::<Vec<_>>().join(" ")
 }
 
-/// By section, in the order of the hall: how many of its places were sold.
+/// Returns the share of seats sold per section, in hall order.
 fn sections(say: &Say, map: &HallMap, sold: &SoldPlaces) -> Vec<Section> {
     let (map, performances) = (&map.map, u64::from(sold.performances));
     let mut sums: BTreeMap<u16, (u64, u64)> = BTreeMap::new();

@@ -1,6 +1,7 @@
-//! `/organizer/analytics`: how sales went, of all events, of one, or of one performance.
+//! `/organizer/analytics`: sales reports for all events, one event or one performance.
 //!
-//! Nothing is scanned for it: the ledger counts what is sold, and its homes add that up. Each [`chart`] has a table that says the same.
+//! No orders are scanned: the ledger keeps sales counters, and the home nodes sum them. Each [`chart`] has an
+//! equivalent table.
 
 mod chart;
 mod heat;
@@ -35,13 +36,13 @@ use super::rights::Desk;
 use super::say::Say;
 use super::shown::Crumb;
 
-/// The periods that are offered, in days; 0 for everything.
+/// Preset periods in days. 0 means all time.
 const PERIODS: [u32; 4] = [7, 30, 90, 0];
-/// How many days the page of all events shows, unless somebody says.
+/// Default period of the all-events report, in days.
 const DAYS_USUAL: u32 = 30;
-/// Periods of so many days are drawn from their first day on; longer ones from the first sale.
+/// Periods shorter than this many days are charted from their first day, longer ones from the first sale.
 const SPAN_MAX: u32 = 400;
-/// How many events are listed.
+/// Maximum number of events listed.
 const EVENTS_MAX: usize = 25;
 
 #[derive(Template)]
@@ -49,11 +50,11 @@ const EVENTS_MAX: usize = 25;
 struct AnalyticsPage {
     frame: Frame,
     trail: Vec<Crumb>,
-    /// The last step of the trail.
+    /// The last breadcrumb.
     here: String,
     title: String,
     about: String,
-    /// What the page is about, for its form.
+    /// Query parameter that identifies the report's subject, for the filter form.
     subject: Option<(&'static str, String)>,
     periods: Vec<Choice>,
     currencies: Vec<Choice>,
@@ -71,27 +72,27 @@ struct AnalyticsPage {
     table_href: String,
 }
 
-/// A link to the same page with another choice.
+/// A link to this page with a different period or currency.
 struct Choice {
     href: String,
     name: String,
     is_chosen: bool,
 }
 
-/// What was sold in the period.
+/// Totals for the period.
 struct Figures {
     sold: String,
     refunded: String,
     net: String,
     tickets: String,
     cancelled: String,
-    /// How often seat maps were seen, and what came of it.
+    /// Number of seat map views, and a summary of the resulting holds and orders.
     views: Option<(String, String)>,
-    /// How many of the holds were bought.
+    /// Share of holds that became orders, and its explanation.
     conversion: Option<(String, String)>,
 }
 
-/// A line of a table, with a bar of so many thousandths.
+/// A table row with a bar whose length is in permille.
 struct Line {
     href: String,
     name: String,
@@ -100,7 +101,7 @@ struct Line {
     permille: i64,
 }
 
-/// Which sales, as addresses say it.
+/// Query parameters of the report.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Wish {
@@ -112,26 +113,26 @@ pub(super) struct Wish {
     currency: String,
 }
 
-/// What the page is about.
+/// The subject of the report.
 enum Subject {
     All,
     Event(Arc<Event>),
     Performance(Box<Showing>),
 }
 
-/// The sales that are asked for.
+/// The parsed report request.
 struct Asked {
     subject: Subject,
     performances: Vec<Arc<Performance>>,
-    /// One of [`PERIODS`], unless days were named.
+    /// One of [`PERIODS`], or `None` for a custom date range.
     days: Option<u32>,
     period: Period,
-    /// The days of the period that have been, if it has a beginning.
+    /// The elapsed days of the period, if it has a start.
     span: Option<(Day, Day)>,
     fault: Option<String>,
 }
 
-/// Shows how sales went.
+/// Shows the sales report.
 pub(super) async fn analytics(visit: Visit, Query(wish): Query<Wish>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let asked = Asked::read(&desk, &wish)?;
@@ -139,7 +140,7 @@ pub(super) async fn analytics(visit: Visit, Query(wish): Query<Wish>) -> Result<
     let currency = chosen(&analysis, &wish.currency, &asked.performances);
     let (pace, heat) = match &asked.subject {
         Subject::All => (None, None),
-        // The picture is left out while the home of a hall does not answer.
+        // Omit the heat map if a hall's home node does not respond.
         Subject::Event(event) => (None, heat::heat(&desk, event.id, None).await.unwrap_or_default()),
         Subject::Performance(showing) => {
             let hall = Some(showing.hall.id);
@@ -236,7 +237,7 @@ impl Asked {
             }
         };
         let period = if fault.is_some() { Period::ALWAYS } else { period };
-        // A period from long ago would be mostly empty.
+        // A period that starts long ago would give a mostly empty chart.
         let is_short = period.from > 0 && today.saturating_sub(period.from) < SPAN_MAX;
         let span = is_short.then(|| (period.from, period.until.min(today).max(period.from)));
         Ok(Self { subject, performances, days, period, span, fault })
@@ -254,7 +255,7 @@ impl Subject {
 }
 
 impl Wish {
-    /// The address of these sales, with other values for some of the parameters.
+    /// Builds the URL of this report with some parameters replaced.
     fn address(&self, ending: &str, others: &[(&str, &str)]) -> String {
         let own = [
             ("event", &self.event),
@@ -276,7 +277,7 @@ impl Wish {
     }
 }
 
-/// A day of the form, as browsers send it.
+/// Parses the `from` or `to` date field.
 fn day(name: &str, wish: &Wish) -> Result<Option<Date>, ()> {
     let text = if name == "from" { &wish.from } else { &wish.to };
     match text.trim() {
@@ -290,7 +291,7 @@ fn today(now_ms: u64, zone: &TimeZone) -> Day {
     day_of(zone.to_datetime(now.unwrap_or(Timestamp::MAX)).date())
 }
 
-/// The currency that is shown: the one that was asked for, or in which most orders are.
+/// Returns the currency to show: the requested one, else the one with the most tickets sold.
 fn chosen(analysis: &Analysis, wish: &str, performances: &[Arc<Performance>]) -> Option<Currency> {
     let wanted = wish.parse().ok().filter(|wanted| analysis.total.sales.contains_key(wanted));
     let tickets =
@@ -300,7 +301,7 @@ fn chosen(analysis: &Analysis, wish: &str, performances: &[Arc<Performance>]) ->
     wanted.or_else(|| most.map(|(currency, _sales)| *currency)).or_else(usual)
 }
 
-/// What the page is called, and the way to it.
+/// Page title and breadcrumbs.
 struct Head {
     here: String,
     title: String,

@@ -1,4 +1,5 @@
-//! Pace: how many tickets of a performance were sold so many days before it, beside earlier dates of the event in the same hall.
+//! Sales pace: a performance's tickets sold by days before the start, compared with earlier performances of
+//! the event in the same hall.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,18 +15,18 @@ use marquee_state::catalog::entity::Performance;
 use super::super::rights::Desk;
 use super::chart::round_up;
 
-/// With how many earlier dates a performance is compared.
+/// Maximum number of earlier performances compared.
 const EARLIER_MAX: usize = 12;
-/// How many days before it the picture begins at the most.
+/// Maximum number of days before the start that the chart covers.
 const DAYS_MAX: usize = 180;
-/// The days before the start that the table tells, beside today.
+/// Days before the start that get a table row, in addition to today.
 const TOLD: [usize; 9] = [0, 1, 3, 7, 14, 30, 60, 90, 180];
 const WIDTH: usize = 600;
 const HEIGHT: i64 = 200;
 
-/// See the module.
+/// View model of the pace chart.
 pub(super) struct Pace {
-    /// Points of the lines: of this performance until today, and of the earlier ones' mean.
+    /// Polyline points for this performance up to today, and for the mean of the earlier ones.
     pub(super) own: String,
     pub(super) earlier: String,
     pub(super) top: String,
@@ -34,23 +35,24 @@ pub(super) struct Pace {
     pub(super) rows: Vec<Row>,
 }
 
-/// So many days before.
+/// A table row for one day before the start.
 pub(super) struct Row {
     pub(super) before: String,
-    /// None for what is to come.
+    /// `None` if that day is in the future.
     pub(super) own: Option<String>,
-    /// None for what is to come at all of them.
+    /// `None` if that day is in the future for all earlier performances.
     pub(super) earlier: Option<String>,
 }
 
-/// Valid tickets by how many days before the start they had been sold.
+/// Cumulative valid tickets, indexed by days before the start.
 struct Curve {
     counts: [i64; DAYS_MAX + 1],
-    /// How many days are left: what comes in them is not known.
+    /// Days left until the start. Their sales are not known yet.
     left: usize,
 }
 
-/// None without an earlier date, and while its sales are being counted.
+/// Builds the pace chart. Returns `None` if there is no earlier performance, or while sales are still being
+/// counted.
 pub(super) async fn pace(desk: &Desk, showing: &Showing) -> Result<Option<Pace>, Problem> {
     let own = &showing.performance;
     let dates: Vec<Arc<Performance>> = {
@@ -85,20 +87,22 @@ impl Curve {
     fn new(sold: &SalesSum, start: Day, today: Day) -> Self {
         let mut counts = [0; DAYS_MAX + 1];
         for (day, sales) in sold.sales.values().flat_map(|sales| &sales.days) {
-            // What was sold earlier, or at the door after midnight, was there all the time, or at last.
+            // Sales before the charted range count from its first day; door sales after midnight count on its
+            // last.
             let before = (start.saturating_sub(*day) as usize).min(DAYS_MAX);
             counts[..=before].iter_mut().for_each(|count| *count += sales.tickets - sales.cancelled);
         }
         Self { counts, left: (start.saturating_sub(today) as usize).min(DAYS_MAX) }
     }
 
-    /// How many had been sold so many days before the start; none if that day is to come.
+    /// Returns the tickets sold by `before` days before the start, or `None` if that day is in the future.
     fn at(&self, before: usize) -> Option<i64> {
         (before >= self.left).then(|| self.counts[before])
     }
 }
 
-/// What had been sold on average so many days before the start, of those that have come so far.
+/// Returns the mean tickets sold by `before` days before the start, over the curves that have reached that
+/// day.
 fn mean(curves: &[Curve], before: usize) -> Option<i64> {
     let known: Vec<i64> = curves.iter().filter_map(|curve| curve.at(before)).collect();
     // There are at most `EARLIER_MAX`.
@@ -106,12 +110,12 @@ fn mean(curves: &[Curve], before: usize) -> Option<i64> {
 }
 
 impl Pace {
-    /// The first curve is the performance's own.
+    /// The first curve is this performance's.
     fn new(desk: &Desk, curves: &[Curve]) -> Self {
         let say = &desk.say;
         let (own, earlier) = (&curves[0], &curves[1..]);
         let mean = |before: usize| mean(earlier, before);
-        // The picture begins when the first ticket was sold.
+        // Start the chart at the first sale.
         let is_sold = |before: &usize| curves.iter().any(|curve| curve.counts[*before] > 0);
         let first =
             (1..=DAYS_MAX).rev().find(is_sold).map_or(1, |before| (before + 1).min(DAYS_MAX)).max(own.left);
@@ -133,7 +137,7 @@ impl Pace {
             own: own.at(before).map(tell),
             earlier: mean(before).map(tell),
         });
-        // Earlier dates have come as far as this one.
+        // The earlier performances have all reached this day.
         let (now, then) = (tell(own.counts[own.left]), tell(mean(own.left).unwrap_or(0)));
         Self {
             own: points(&|before| own.at(before)),
@@ -162,7 +166,7 @@ mod tests {
         let curve = |today| Curve::new(&sold, 100, today);
         let past = curve(101);
         assert_eq!([11, 10, 2, 1, 0].map(|before| past.at(before)), [0, 3, 3, 5, 6].map(Some));
-        // What is to come of one date counts neither as nothing nor as what it has sold by now.
+        // Future days are left out of the mean, rather than counted as zero or as the current total.
         let coming = curve(98);
         assert_eq!([3, 2, 1, 0].map(|before| coming.at(before)), [Some(3), Some(3), None, None]);
         let both = [past, coming];

@@ -1,6 +1,8 @@
-//! `/organizer/analytics.csv`: the days of the page as a table that a spreadsheet opens right where the visitor's language is spoken.
+//! `/organizer/analytics.csv`: the report's daily figures, formatted for spreadsheets in the visitor's
+//! locale.
 //!
-//! Where numbers have a comma, cells are parted by semicolons: Excel reads a table by the habits of its country.
+//! Locales with a decimal comma use semicolons as separators, because Excel parses CSV by its regional
+//! settings.
 
 use axum::response::Response;
 use marquee_formats::amount::decimal;
@@ -16,7 +18,7 @@ use super::super::rights::Desk;
 use super::super::tables;
 use super::{Asked, Wish};
 
-/// How a language writes tables.
+/// The CSV separator and decimal mark of a language.
 struct Habits {
     cell: char,
     point: char,
@@ -58,7 +60,7 @@ impl Habits {
     }
 }
 
-/// Sends the days of all currencies.
+/// Downloads the daily figures for all currencies.
 pub(in super::super) async fn download(visit: Visit, Query(wish): Query<Wish>) -> Result<Response, Problem> {
     let desk = Desk::open(visit)?;
     let asked = Asked::read(&desk, &wish)?;
