@@ -1,9 +1,12 @@
-//! Turns the zip codes of the `zipcodes` crate (megabytes of JSON objects) into two small sorted tables, so that a node
-//! carries and reads only what `places` answers from.
+//! Converts the ZIP codes of the `zipcodes` crate (megabytes of JSON) into two small sorted tables, so that
+//! the binary embeds only the data that `places` needs.
 //!
-//! `cities.tsv`: folded name, name, state, latitude, longitude, number of zip codes, time zone; sorted by folded name and state.
-//! `zips.tsv`: zip code, line of its city in `cities.tsv` (from 0), latitude, longitude; sorted by zip code.
-//! Where a place is not known, latitude and longitude are empty.
+//! - `cities.tsv`: folded name, name, state, latitude, longitude, number of ZIP codes, time zone. Sorted by
+//!   folded name and state.
+//! - `zips.tsv`: ZIP code, zero-based line of its city in `cities.tsv`, latitude, longitude. Sorted by ZIP
+//!   code.
+//!
+//! Latitude and longitude are empty if the location is unknown.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -13,7 +16,7 @@ use std::path::Path;
 #[expect(unreachable_pub, reason = "it is public in the crate that shares it")]
 mod fold;
 
-/// A city's points, each the sum of as many as were counted.
+/// Totals for one city. The coordinate sums cover its `located` ZIP codes.
 #[derive(Default)]
 struct City {
     zips: u32,
@@ -30,7 +33,7 @@ fn main() {
     let mut zips = zipcodes::similar_to("", None);
     zips.sort_by(|a, b| a.zip_code.cmp(&b.zip_code));
 
-    // A city goes by its own name and by those that the post accepts for it.
+    // Index a city under its primary name and the alternatives that the postal service accepts.
     let mut cities: BTreeMap<(String, String, String), City> = BTreeMap::new();
     for zip in &zips {
         for name in std::iter::once(&zip.city).chain(&zip.acceptable_cities) {
@@ -76,7 +79,7 @@ fn main() {
     }
 }
 
-/// Where a zip code is. The data writes 0, 0 for military and other places without a location.
+/// Returns a ZIP code's coordinates. The data uses 0, 0 for codes without a location, such as military ones.
 fn point(zip: &zipcodes::Zipcode) -> Option<(f64, f64)> {
     let (lat, lon) = (zip.lat.parse().ok()?, zip.long.parse().ok()?);
     (lat != 0.0 || lon != 0.0).then_some((lat, lon))

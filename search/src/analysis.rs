@@ -1,30 +1,30 @@
-//! How text becomes the words of the index, and a query's text the words that are looked for: the same way.
+//! Text analysis: tokenizes indexed text and query text in the same way.
 //!
-//! Everything is [folded](crate::fold::fold). Running text is stemmed as English, so that "dancers" finds "dancing". Stop
-//! words stay in names, because "The Who" and "It" have no others; in descriptions they are left out. Where a script puts no
-//! blanks between words, as Japanese and Thai do, each letter is one, and letters that follow each other are a phrase. A name
-//! that has signs only, like "!!!", is one word.
+//! All text is [folded](crate::fold::fold). Prose is stemmed as English, so that "dancers" finds "dancing".
+//! Stop words are removed from descriptions but kept in names, because "The Who" and "It" have no other
+//! words. In scripts without spaces, such as Japanese and Thai, each character is a token and consecutive
+//! characters form a phrase. A name made only of symbols, such as "!!!", is one token.
 
 use tantivy::tokenizer::{Language, Stemmer, TextAnalyzer, Token, TokenStream, Tokenizer, TokenizerManager};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::fold::fold;
 
-/// Stemmed words of names.
+/// Analyzer for names: stemmed words.
 pub(crate) const STEMMED: &str = "stemmed";
-/// Stemmed words of running text, without stop words.
+/// Analyzer for prose: stemmed words without stop words.
 pub(crate) const PROSE: &str = "prose";
-/// Words as they are, and words joined that punctuation parts.
+/// Analyzer for unstemmed words, plus joined forms of words split by punctuation.
 pub(crate) const PLAIN: &str = "plain";
-/// The beginnings of words.
+/// Analyzer for word prefixes.
 pub(crate) const BEGINNINGS: &str = "beginnings";
 
-/// A longer word is cut there: nobody types it, and the index refuses terms of some 64 kB.
+/// Longer words are truncated: nobody types them, and the index rejects terms of about 64 kB.
 const WORD_CHARS_MAX: usize = 40;
-/// The shortest and the longest beginning of a word that the index keeps.
+/// Lengths of the indexed word prefixes, in characters.
 pub(crate) const BEGINNING_CHARS: std::ops::RangeInclusive<usize> = 1..=12;
 
-/// Words that say little by themselves, folded.
+/// Folded stop words.
 const STOP_WORDS: &[&str] = &[
     "a", "an", "and", "are", "as", "at", "be", "but", "by", "for", "from", "i", "in", "into", "is", "it",
     "its", "me", "my", "no", "not", "of", "on", "or", "our", "so", "that", "the", "their", "then", "there",
@@ -32,7 +32,7 @@ const STOP_WORDS: &[&str] = &[
     "you", "your",
 ];
 
-/// Words of people who look for tickets, which say nothing about what they look for.
+/// Words that are common in ticket searches but do not narrow them down.
 const FILLERS: &[&str] = &[
     "best",
     "buy",
@@ -57,23 +57,24 @@ const FILLERS: &[&str] = &[
     "want",
 ];
 
-/// Whether a folded word says little by itself.
+/// Returns whether a folded word is a stop word.
 pub(crate) fn is_stop_word(word: &str) -> bool {
     STOP_WORDS.binary_search(&word).is_ok()
 }
 
-/// Whether a folded word can be missed in a query: a stop word, or one that only says that somebody wants tickets.
+/// Returns whether a folded query word need not match, because it is a stop word or a filler such as
+/// "tickets".
 pub(crate) fn is_optional(word: &str) -> bool {
     is_stop_word(word) || FILLERS.binary_search(&word).is_ok()
 }
 
-/// The folded words of `text`, each cut to a length that somebody could type; its signs if it has nothing else.
+/// Splits `text` into folded, truncated words. Text without any words yields its symbols as one word.
 pub(crate) fn words(text: &str) -> Vec<String> {
     let words: Vec<String> = fold(text).split(' ').flat_map(parted).map(cut).collect();
     if words.is_empty() { signs(text).into_iter().collect() } else { words }
 }
 
-/// The parts of a folded word that are looked for by themselves: letters of scripts without blanks, and what is between them.
+/// Splits a folded word into tokens: single characters of scripts without spaces, and the runs between them.
 pub(crate) fn parted(word: &str) -> impl Iterator<Item = &str> {
     let mut rest = word;
     std::iter::from_fn(move || {
@@ -89,7 +90,7 @@ pub(crate) fn parted(word: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether a letter is of a script that puts no blanks between words.
+/// Returns whether a character belongs to a script that has no spaces between words.
 pub(crate) fn is_word_by_itself(letter: char) -> bool {
     matches!(
         letter,
@@ -104,7 +105,7 @@ pub(crate) fn is_word_by_itself(letter: char) -> bool {
     )
 }
 
-/// A text without a letter or digit, without its blanks.
+/// Returns the token for a text without letters or digits: its symbols without whitespace.
 fn signs(text: &str) -> Option<String> {
     let signs: String = text.nfkd().filter(|sign| !sign.is_whitespace()).take(WORD_CHARS_MAX).collect();
     Some(signs).filter(|signs| !signs.is_empty())
@@ -114,7 +115,7 @@ fn cut(word: &str) -> String {
     word.chars().take(WORD_CHARS_MAX).collect()
 }
 
-/// The stem of a folded word.
+/// Returns the stem of a folded word.
 pub(crate) fn stem(word: &str) -> String {
     let mut analyzer =
         TextAnalyzer::builder(Words { form: Form::All }).filter(Stemmer::new(Language::English)).build();
@@ -125,7 +126,7 @@ pub(crate) fn stem(word: &str) -> String {
     }
 }
 
-/// The analyzers by the names that the schema calls them.
+/// Registers the analyzers under the names used in the schema.
 pub(crate) fn tokenizers() -> TokenizerManager {
     let english = || Stemmer::new(Language::English);
     let manager = TokenizerManager::default();
@@ -139,7 +140,7 @@ pub(crate) fn tokenizers() -> TokenizerManager {
     manager
 }
 
-/// Parts text into folded words.
+/// Tokenizer that splits text into folded words.
 #[derive(Debug, Clone)]
 struct Words {
     form: Form,
@@ -148,7 +149,7 @@ struct Words {
 #[derive(Debug, Clone, Copy)]
 enum Form {
     All,
-    /// The others keep their positions.
+    /// The remaining words keep their positions.
     WithoutStopWords,
     /// `AC/DC` is also `acdc`, `Spider-Man` also `spiderman`.
     WithJoined,
@@ -175,7 +176,7 @@ impl Tokenizer for Words {
     }
 }
 
-/// What is written without a blank but with punctuation in it, as one word.
+/// Returns the joined form of each word that contains punctuation.
 fn joined_words(text: &str) -> impl Iterator<Item = String> + '_ {
     text.split_whitespace().filter_map(|chunk| {
         let folded = fold(chunk);
@@ -190,7 +191,7 @@ fn beginnings(word: &str) -> impl Iterator<Item = String> + '_ {
         .map(|end| word[..end].to_owned())
 }
 
-/// The words of one text.
+/// The token stream of one text.
 struct WordStream {
     words: std::vec::IntoIter<(usize, String)>,
     token: Token,
@@ -199,7 +200,7 @@ struct WordStream {
 impl TokenStream for WordStream {
     fn advance(&mut self) -> bool {
         let Some((position, text)) = self.words.next() else { return false };
-        // Offsets are those of the original text for tantivy's own snippets, which nobody asks for here.
+        // Offsets are only needed for tantivy's snippet generator, which this crate does not use.
         self.token = Token { offset_from: 0, offset_to: 0, position, text, position_length: 1 };
         true
     }

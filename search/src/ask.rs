@@ -1,4 +1,4 @@
-//! From a query to what is looked for: words, a place, dates, and what else must be so.
+//! Interprets a query as search words, a location, dates and other constraints.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -21,24 +21,24 @@ use crate::text::{self, Chunk};
 use crate::understand::{self, Habits, Meaning, Reading, Span};
 use crate::whereabouts::{InText, cells};
 
-/// A range of more days is not asked for day by day.
+/// Longer date ranges are not prefiltered by day tags.
 const DAYS_MAX: i64 = 62;
 
-/// A phrase of so many words is a name if a title has it.
+/// Minimum length of a phrase, in words, that counts as a name if it occurs in a title.
 const NAME_PHRASE_WORDS: usize = 3;
 
-/// What is looked for.
+/// An interpreted query, ready to run.
 pub(crate) struct Asked {
     pub(crate) words: Words,
     pub(crate) tags: Vec<Box<dyn TantivyQuery>>,
     pub(crate) exact: Exact,
     pub(crate) order: Order,
     pub(crate) understood: Understood,
-    /// Whether the text said more than words.
+    /// Whether a location, date or price was extracted from the text.
     pub(crate) has_understood: bool,
 }
 
-/// Reads a query at a time. With `understand` what the text says is taken as said.
+/// Interprets a query at time `now`. With `understand`, extracts locations, dates and prices from the text.
 pub(crate) fn ask(
     snapshot: &Snapshot,
     query: &Query,
@@ -51,7 +51,7 @@ pub(crate) fn ask(
         && !signs.raw.contains(char::is_alphanumeric)
         && documents_with(snapshot, &signs.words.concat())? == 0
     {
-        // Only names are looked for by signs; "*" asks for everything.
+        // Symbols are searched only if they are an indexed name. Otherwise, as for "*", match everything.
         chunks.clear();
     }
     let mut asking =
@@ -83,7 +83,7 @@ pub(crate) fn ask(
     asking.finish(words, now, has_understood)
 }
 
-/// What the text says, without what is rather a part of a name.
+/// Returns the readings that are not part of a name.
 fn outside_names(
     snapshot: &Snapshot,
     chunks: &[Chunk],
@@ -112,7 +112,8 @@ fn outside_names(
     Ok(said)
 }
 
-/// Whether what was read is, with words beside it between `first` and `end`, a name or a good part of a title.
+/// Returns whether a reading, extended by adjacent words between `first` and `end`, is a complete name or a
+/// phrase in a title.
 fn is_in_name(
     snapshot: &Snapshot,
     chunks: &[Chunk],
@@ -156,24 +157,24 @@ fn is_in_title(snapshot: &Snapshot, words: &[&str]) -> Result<bool, TantivyError
     Ok(false)
 }
 
-/// What became of a reading.
+/// How a reading was applied.
 enum Taken {
-    /// It is said, and no word any more.
+    /// It became a constraint, and its words are removed from the query.
     Said,
-    /// It is a kind, and still a word.
+    /// It names an event kind, and its words stay in the query.
     Kind(Kind),
-    /// It is only words.
+    /// It could not be applied, so it is treated as plain words.
     Words,
 }
 
-/// A query as far as it is read.
+/// State of a query during interpretation.
 struct Asking<'a> {
     snapshot: &'a Snapshot,
     query: &'a Query,
     understood: Understood,
     dates: Option<Span>,
     area: Option<Area>,
-    /// The place that the text names.
+    /// The location named in the text.
     located: Option<Located>,
 }
 
@@ -182,7 +183,8 @@ impl Asking<'_> {
         Reader { country: self.query.country, near: self.query.near }
     }
 
-    /// Reads the text; days and amounts by the clock and in the money of the place that it names.
+    /// Extracts the readings. If the text names a location, dates use its time zone and amounts use its
+    /// currency.
     fn read(&mut self, now: Timestamp, chunks: &[Chunk]) -> Result<Vec<Reading>, TantivyError> {
         let (snapshot, query, reader) = (self.snapshot, self.query, self.reader());
         let mut habits = Habits {
@@ -190,7 +192,7 @@ impl Asking<'_> {
             currency: query.currency,
             is_day_first: query.country.is_some_and(|country| country != Country::US),
         };
-        // A radius that is none is refused where it is used.
+        // An invalid radius is rejected later, where it is applied.
         let radius_km = radius(query.radius_km).unwrap_or(RADIUS_KM_DEFAULT);
         let all = understand::read(chunks, &habits, &InText { snapshot, reader, radius_km });
         let mut readings = outside_names(snapshot, chunks, &all)?;
@@ -329,7 +331,7 @@ impl Asking<'_> {
         Ok(Asked { words, tags, exact, order, understood: self.understood, has_understood })
     }
 
-    /// What can be asked for by tags.
+    /// Returns the tag queries for the filters that tags can express.
     fn tags_of_filters(&self) -> Vec<Box<dyn TantivyQuery>> {
         let (fields, filters) = (&self.snapshot.fields, &self.query.filters);
         let mut tags = Vec::new();
@@ -351,7 +353,7 @@ impl Asking<'_> {
         tags
     }
 
-    /// The area of a filter, or the middle of its city.
+    /// Resolves a location filter to its area, or to the center of its city.
     fn place_of_filter(&self, place: &Where) -> Result<(Option<Area>, Option<places::Point>), SearchError> {
         Ok(match place {
             Where::Zip { zip, radius_km } => {
@@ -371,6 +373,6 @@ impl Asking<'_> {
 
 fn radius(radius_km: Option<f64>) -> Result<f64, Refusal> {
     let radius_km = radius_km.unwrap_or(RADIUS_KM_DEFAULT);
-    // Not a number is refused as well.
+    // This comparison also rejects NaN.
     if radius_km > 0.0 && radius_km <= RADIUS_KM_MAX { Ok(radius_km) } else { Err(Refusal::Radius) }
 }

@@ -1,4 +1,4 @@
-//! Going through what a query finds: what fits exactly, what it is worth, and the best document of each result.
+//! Collects matches: applies exact filters, computes ranks and keeps the best document of each result.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -14,41 +14,41 @@ use crate::index::Snapshot;
 use crate::places::Point;
 use crate::query::Sort;
 
-/// Whether an event can still be had where and when it is shown.
+/// Callback that returns whether tickets are available for an event at a venue and start time.
 pub type IsAvailable<'a> = &'a dyn Fn(Key, Timestamp) -> bool;
 
-/// Kilometres of a degree of latitude, at the least.
+/// Lower bound for the length of one degree of latitude, in kilometers.
 const KM_PER_DEG_MIN: f64 = 110.5;
 
 const DAY_S: f32 = 86_400.0;
 
-/// Around a point.
+/// A circle around a point.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Area {
     pub(crate) middle: Point,
     pub(crate) radius_km: f64,
 }
 
-/// What is checked of every document, by its numbers.
+/// Exact filters, checked against each document's fast fields.
 #[derive(Debug, Clone)]
 pub(crate) struct Exact {
-    /// A bit for each kind's code; 0 for any.
+    /// Bitmask of the allowed kind codes, or 0 for all.
     pub(crate) kinds: u64,
-    /// Seconds.
+    /// Start of the time range, in Unix seconds.
     pub(crate) from: i64,
     pub(crate) to: i64,
-    /// Whether what has no starts at all is left out.
+    /// Whether to exclude documents without any start time.
     pub(crate) needs_start: bool,
     pub(crate) area: Option<Area>,
-    /// The currency's number and the most minor units.
+    /// Currency number and maximum price in minor units.
     pub(crate) price_max: Option<(u64, u64)>,
     pub(crate) language: Option<u64>,
     pub(crate) accessibility: Accessibility,
-    /// Where distances are measured from.
+    /// The point from which distances are measured.
     pub(crate) origin: Option<Point>,
 }
 
-/// What of a document fits.
+/// Values of a document that passed the filters.
 struct Fit {
     kind: Kind,
     group: Group,
@@ -76,7 +76,7 @@ impl Exact {
         Some(Fit { kind, group, start, distance_km })
     }
 
-    /// The outer option is whether it fits.
+    /// Returns `None` if the document is filtered out, and otherwise its distance if known.
     fn distance(&self, columns: &Columns, doc: DocId) -> Option<Option<f64>> {
         let Some(area) = self.area else {
             return Some(self.origin.and_then(|origin| Some(origin.distance_km(columns.point(doc)?))));
@@ -92,7 +92,7 @@ impl Exact {
             .then(|| Some(elsewhere.map_or(from_middle, |origin| origin.distance_km(point))))
     }
 
-    /// The outer option is whether it fits.
+    /// Returns `None` if the document is filtered out, and otherwise its first matching start if it has any.
     fn start(
         &self,
         columns: &Columns,
@@ -122,7 +122,7 @@ impl Exact {
 pub(crate) struct Best {
     pub(crate) rank: Rank,
     pub(crate) kind: Kind,
-    /// The segment's place in the searcher's list.
+    /// Index of the segment in the searcher.
     pub(crate) segment: u32,
     pub(crate) doc: DocId,
     pub(crate) start: Option<i64>,
@@ -135,29 +135,29 @@ impl Best {
     }
 }
 
-/// All results by their group.
+/// The best document of each group.
 pub(crate) type Groups = HashMap<Group, Best, BuildHasherDefault<IdHasher>>;
 
-/// The results that are kept while documents are gone through.
+/// Accumulates results during collection.
 #[derive(Debug, Default)]
 pub(crate) struct Kept {
     groups: Groups,
-    /// How many results are wanted, if not all.
+    /// Number of top results needed, or `None` for all.
     wanted: Option<usize>,
-    /// What ranks below this is not among them.
+    /// Results that rank below this cannot be among the top results.
     least: Option<Rank>,
 }
 
-/// How many times as many results as are wanted are gathered before the others are let go.
+/// Results are pruned when their number exceeds `wanted` by this factor.
 const SURPLUS: usize = 4;
 
 impl Kept {
-    /// All results.
+    /// Keeps all results.
     pub(crate) fn all() -> Self {
         Self::default()
     }
 
-    /// The best ones, and some more.
+    /// Keeps at least the `wanted` best results.
     pub(crate) fn best(wanted: usize) -> Self {
         Self { wanted: Some(wanted.max(1)), ..Self::default() }
     }
@@ -194,7 +194,7 @@ impl Kept {
     }
 }
 
-/// Goes through all that `query` finds, and tells `seen` every document that fits.
+/// Runs `query` and calls `seen` for every document that passes the filters.
 pub(crate) fn collect(
     snapshot: &Snapshot,
     query: &dyn TantivyQuery,
@@ -218,14 +218,14 @@ pub(crate) fn collect(
         while doc != TERMINATED {
             let is_alive = alive.is_none_or(|alive| alive.is_alive(doc));
             if let Some(fit) = is_alive.then(|| exact.fit(columns, doc, is_available)).flatten() {
-                // Scores cost most, so they come last.
+                // Scoring is the most expensive step, so it runs after the filters.
                 let text = if order.has_text { scorer.score() } else { 0.0 };
                 let rank = order.rank(columns, doc, &fit, text);
                 seen(nth, doc, fit.group);
                 let best = Best {
                     rank,
                     kind: fit.kind,
-                    // There are never so many segments.
+                    // The number of segments always fits in a `u32`.
                     segment: u32::try_from(nth).unwrap_or(u32::MAX),
                     doc,
                     start: fit.start,
@@ -239,24 +239,24 @@ pub(crate) fn collect(
     Ok(kept.into_groups())
 }
 
-/// How results are ordered.
+/// Ranking parameters.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Order {
     pub(crate) sort: Sort,
-    /// Whether what is found has a score of its own.
+    /// Whether matches have a text score.
     pub(crate) has_text: bool,
-    /// What is added to that score.
+    /// Constant added to the text score.
     pub(crate) base: f32,
-    /// How much the logarithm of popularity counts.
+    /// Weight of the logarithm of popularity.
     pub(crate) by_popularity: f32,
-    /// Seconds.
+    /// Current time, in Unix seconds.
     pub(crate) now: i64,
-    /// Whether nearness counts.
+    /// Whether distance affects the rank.
     pub(crate) has_origin: bool,
 }
 
 impl Order {
-    /// How much popularity counts beside words, and without them.
+    /// Popularity weights for queries with and without words.
     pub(crate) const BESIDE_WORDS: f32 = 0.05;
     pub(crate) const WITHOUT_WORDS: f32 = 0.5;
 
@@ -264,7 +264,8 @@ impl Order {
         let relevance = self.relevance(columns, doc, fit, text).max(0.0).to_bits();
         let sort = match self.sort {
             Sort::Relevance => u64::from(relevance),
-            // Flipping the sign bit orders signed numbers; the soonest ranks highest.
+            // Flipping the sign bit maps signed order to unsigned order. Inverting ranks the earliest
+            // highest.
             Sort::Date => fit.start.map_or(0, |start| !((start as u64) ^ (1 << 63))),
             Sort::Distance => fit.distance_km.map_or(0, |km| !((km * 1_000.0) as u64)),
             Sort::Price => columns.cheapest(doc).map_or(0, |(minor, _)| !minor),
@@ -273,7 +274,7 @@ impl Order {
         Rank { sort, relevance }
     }
 
-    /// The score of the text, times how much it is asked for and liked, how soon and how near it is.
+    /// Multiplies the text score by factors for popularity, rating, time until the start, and distance.
     fn relevance(&self, columns: &Columns, doc: DocId, fit: &Fit, text: f32) -> f32 {
         let popularity = (1.0 + columns.popularity(doc) as f32).ln();
         let rating = (columns.rating(doc) as f32 - 3.5) * 0.05;
@@ -281,7 +282,7 @@ impl Order {
             let days = (start - self.now).max(0) as f32 / DAY_S;
             0.8 + 0.2 * (-days / 45.0).exp()
         });
-        // Who looks for a venue or a person names it, which scores enough by itself.
+        // Venues and people are searched by name, which already gives them a high text score.
         let soon = if fit.group.class == Class::Event { soon } else { 0.75 };
         let near = match fit.distance_km {
             Some(km) => 0.55 + 0.45 * (-km as f32 / 60.0).exp(),
@@ -292,7 +293,8 @@ impl Order {
     }
 }
 
-/// Ids are spread well enough that mixing them once is enough; they come from the catalog, which nobody can flood.
+/// A fast, non-cryptographic hasher. Ids are well distributed and come from the catalog, so hash flooding is
+/// not a risk.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct IdHasher(u64);
 
@@ -341,7 +343,7 @@ mod tests {
         for factor in [1, 7, 999] {
             let (mut kept, mut all) = (Kept::best(10), Kept::all());
             for nth in 0..1_000_u64 {
-                // Each group comes twice, once worse.
+                // Offer each group twice, once with a lower rank.
                 let number = nth * factor % 1_000;
                 for rank in [number / 2, number] {
                     kept.offer(group(number), best(rank));

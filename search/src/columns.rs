@@ -1,4 +1,4 @@
-//! The numbers of a segment's documents, opened once for all searches.
+//! Fast-field columns of a segment, opened once and shared by all searches.
 
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, SegmentReader, TantivyError};
@@ -7,7 +7,7 @@ use crate::document::{Accessibility, Class, Key, Kind, Prices};
 use crate::places::Point;
 use crate::schema::{COORDINATE_UNIT_DEG, currency, fast};
 
-/// What has the same class and id: one result.
+/// Identifies a result. Documents with the same class and id form one result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Group {
     pub(crate) id: u128,
@@ -32,7 +32,7 @@ pub(crate) struct Columns {
     popularity: Column<u64>,
     rating: Column<u64>,
     fingerprint: Column<u64>,
-    /// None if no document of the segment has one.
+    /// `None` if no document in the segment has a value.
     pub(crate) genres: Option<StrColumn>,
     pub(crate) cities: Option<StrColumn>,
 }
@@ -78,12 +78,12 @@ impl Columns {
         self.starts.first(doc).is_some()
     }
 
-    /// The first start, in seconds, that is not before `from` and before `to`.
+    /// Returns the earliest start in `from..to`, in Unix seconds.
     pub(crate) fn next_start(&self, doc: DocId, from: i64, to: i64) -> Option<i64> {
         self.starts.values_for_doc(doc).filter(|start| (from..to).contains(start)).min()
     }
 
-    /// All starts, in seconds.
+    /// Returns all starts, in Unix seconds.
     pub(crate) fn starts(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
         self.starts.values_for_doc(doc)
     }
@@ -94,7 +94,7 @@ impl Columns {
         Point::new(lat as f64 * COORDINATE_UNIT_DEG, lon as f64 * COORDINATE_UNIT_DEG)
     }
 
-    /// The cheapest price in minor units, and its currency's number.
+    /// Returns the lowest price in minor units, and its currency number.
     pub(crate) fn cheapest(&self, doc: DocId) -> Option<(u64, u64)> {
         Some((self.price_min.first(doc)?, self.currency.first(doc)?))
     }
@@ -123,13 +123,13 @@ impl Columns {
         self.fingerprint.first(doc).unwrap_or_default()
     }
 
-    /// The Bayesian mean.
+    /// Returns the Bayesian mean rating.
     pub(crate) fn rating(&self, doc: DocId) -> f64 {
         self.rating.first(doc).unwrap_or_default() as f64 / 1_000.0
     }
 }
 
-/// A number of 128 bits that is kept in two columns.
+/// Reads a 128-bit number that is stored in two columns.
 fn joined(high: &Column<u64>, low: &Column<u64>, doc: DocId) -> u128 {
     u128::from(high.first(doc).unwrap_or_default()) << 64 | u128::from(low.first(doc).unwrap_or_default())
 }

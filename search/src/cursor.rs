@@ -1,32 +1,33 @@
-//! Where a list was left, as text that only this crate reads.
+//! Opaque pagination cursors.
 //!
-//! A cursor holds its query's fingerprint and time and the last result's rank and id, so that the next page goes on after it
-//! whatever was added or removed meanwhile. It is checked by a checksum: what was not made here is refused.
+//! A cursor holds the query's fingerprint and time, and the last result's rank and id. The next page
+//! therefore continues after that result even if documents were added or removed. A checksum rejects
+//! malformed cursors.
 
 use data_encoding::BASE64URL_NOPAD;
 
 use crate::columns::Group;
 use crate::document::Class;
 
-/// Counts up with every change of the layout.
+/// Increment this whenever the layout changes.
 const VERSION: u8 = 1;
 const LENGTH: usize = 1 + 4 + 8 + 8 + 4 + 1 + 16 + 4;
 
-/// The order of results: greater is earlier; ties go by the group, smaller first.
+/// Sort key of a result. Greater ranks come first, and ties are ordered by ascending group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
-    /// By what is sorted.
+    /// Value of the selected sort criterion.
     pub(crate) sort: u64,
-    /// By relevance, as the bits of a positive number.
+    /// Relevance score, as the bits of a non-negative `f32`.
     pub(crate) relevance: u32,
 }
 
-/// After which result to go on.
+/// Position of the last result on a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    /// Of the query: see [`fingerprint`].
+    /// The query's [`fingerprint`].
     pub(crate) query: u32,
-    /// The time that the first page was asked at, in seconds, since ranks depend on it.
+    /// Time of the first page's request, in Unix seconds. Ranks depend on it.
     pub(crate) now: i64,
     pub(crate) rank: Rank,
     pub(crate) group: Group,
@@ -46,9 +47,9 @@ impl Cursor {
         BASE64URL_NOPAD.encode(&bytes)
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). Returns `None` for any other text.
     pub(crate) fn decode(text: &str) -> Option<Self> {
-        // A longer text is not even decoded.
+        // Reject oversized input before decoding it.
         if text.len() > 2 * LENGTH {
             return None;
         }
@@ -77,7 +78,7 @@ fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     Some(*taken)
 }
 
-/// What a query is recognised by: everything that its results depend on, as text.
+/// Hashes the text form of everything that a query's results depend on.
 pub(crate) fn fingerprint(query: &str) -> u32 {
     crc32c::crc32c(query.as_bytes())
 }

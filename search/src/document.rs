@@ -1,8 +1,8 @@
-//! What is put into the index: an event where it is shown, a venue, a person, a help article.
+//! Documents of the index: events, venues, people and help articles.
 //!
-//! An event stands in the index once for each venue where it is shown, as an *engagement*, so that its text, its place and
-//! its dates are in one document, and "jazz near 60601 this weekend" is answered exactly. An event that is shown nowhere
-//! yet has one document without a place. Documents with the same class and id are one result.
+//! An event has one document per venue, called an *engagement*. Its text, location and dates are therefore in
+//! one document, and "jazz near 60601 this weekend" is answered exactly. An event without performances has
+//! one document without a location. Documents with the same class and id form one result.
 
 use std::fmt;
 
@@ -10,31 +10,31 @@ use jiff::Timestamp;
 
 use crate::places::{Address, Point};
 
-/// The most starts of one document that are kept; the soonest are.
+/// Maximum number of start times per document. The earliest are kept.
 pub const STARTS_MAX: usize = 4_096;
 
-/// The most letters of a title or a name.
+/// Maximum length of a title or name, in characters.
 pub(crate) const NAME_CHARS_MAX: usize = 300;
 
-/// The most letters of a description.
+/// Maximum length of a description, in characters.
 pub(crate) const DESCRIPTION_CHARS_MAX: usize = 10_000;
 
-/// The most people, and the most genres, of one document.
+/// Maximum number of people, and of genres, per document.
 pub(crate) const LIST_MAX: usize = 64;
 
 macro_rules! kinds {
     ($($(#[$variant_doc:meta])* $variant:ident = $word:literal $class:ident),+ $(,)?) => {
-        /// What a document is, as visitors would say.
+        /// The user-facing type of a document.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Kind {
             $($(#[$variant_doc])* $variant),+
         }
 
         impl Kind {
-            /// All of them.
+            /// All kinds.
             pub const ALL: &'static [Self] = &[$(Self::$variant),+];
 
-            /// Its word in addresses and in the index.
+            /// Returns the name used in URLs and in the index.
             #[must_use]
             pub const fn word(self) -> &'static str {
                 match self {
@@ -42,7 +42,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// The class that it belongs to.
+            /// Returns the class of this kind.
             #[must_use]
             pub const fn class(self) -> Class {
                 match self {
@@ -50,7 +50,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// The kind with that word.
+            /// Parses a kind from its name.
             #[must_use]
             pub fn from_word(word: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|kind| kind.word() == word)
@@ -60,9 +60,9 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A film.
+    /// A movie.
     Movie = "movie" Event,
-    /// Music.
+    /// A concert.
     Concert = "concert" Event,
     /// A play.
     Theatre = "theatre" Event,
@@ -74,17 +74,17 @@ kinds! {
     Dance = "dance" Event,
     /// A match or a race.
     Sport = "sport" Event,
-    /// Stand-up and the like.
+    /// Stand-up and other comedy.
     Comedy = "comedy" Event,
-    /// For children and those who bring them.
+    /// An event for children and families.
     Family = "family" Event,
-    /// Several days or stages.
+    /// An event that spans several days or stages.
     Festival = "festival" Event,
     /// A lecture or a reading.
     Talk = "talk" Event,
     /// Any other event.
     Other = "other" Event,
-    /// A place where events are shown.
+    /// A venue.
     Venue = "venue" Venue,
     /// A performer.
     Person = "person" Person,
@@ -93,14 +93,14 @@ kinds! {
 }
 
 impl Kind {
-    /// The kinds of a class.
+    /// Returns the kinds of a class.
     pub fn of(class: Class) -> impl Iterator<Item = Self> + Clone {
         Self::ALL.iter().copied().filter(move |kind| kind.class() == class)
     }
 
-    /// Its number in the index.
+    /// Returns the numeric code stored in the index.
     pub(crate) fn code(self) -> u64 {
-        // There are a handful of kinds.
+        // The cast is safe: there are only a few kinds.
         Self::ALL.iter().position(|kind| *kind == self).unwrap_or_default() as u64
     }
 
@@ -115,7 +115,7 @@ impl fmt::Display for Kind {
     }
 }
 
-/// What an id names.
+/// The type of object that an id refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Class {
@@ -129,25 +129,25 @@ pub enum Class {
     Help = 4,
 }
 
-/// Names one document. What is put replaces what had its key.
+/// Unique key of a document. Indexing a document replaces any with the same key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key {
-    /// What `id` names.
+    /// The type of object that `id` refers to.
     pub class: Class,
-    /// Of the event, venue, person or article. Documents with the same class and id are one result.
+    /// Id of the event, venue, person or article. Documents with the same class and id form one result.
     pub id: u128,
-    /// Of the venue, if the document is an engagement; else 0.
+    /// Id of the venue for an engagement, otherwise 0.
     pub at: u128,
 }
 
 impl Key {
-    /// An event where it is shown.
+    /// Returns the key of an event at a venue.
     #[must_use]
     pub fn engagement(event: u128, venue: u128) -> Self {
         Self { class: Class::Event, id: event, at: venue }
     }
 
-    /// Something that is in the index once.
+    /// Returns the key of an object that has only one document.
     #[must_use]
     pub fn single(class: Class, id: u128) -> Self {
         Self { class, id, at: 0 }
@@ -175,20 +175,20 @@ impl Key {
     }
 }
 
-/// Where an event is shown, or where a venue is.
+/// Location of an engagement or a venue.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Place {
     /// The venue's name.
     pub venue: String,
-    /// As it is written.
+    /// City name, not folded.
     pub city: String,
-    /// The state or region, as in addresses: two letters in the United States.
+    /// State or region as in street addresses: a two-letter code in the United States.
     pub region: String,
-    /// Two letters, ISO 3166.
+    /// Two-letter ISO 3166 code.
     pub country: String,
     /// The postal code.
     pub zip: String,
-    /// Where it is on the earth.
+    /// Geographic coordinates.
     pub point: Option<Point>,
 }
 
@@ -198,7 +198,7 @@ impl Place {
     }
 }
 
-/// Three letters, ISO 4217.
+/// A three-letter ISO 4217 currency code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Currency([u8; 3]);
 
@@ -210,21 +210,21 @@ impl Currency {
     /// The pound sterling.
     pub const GBP: Self = Self(*b"GBP");
 
-    /// A code of three letters, whatever their case.
+    /// Parses a three-letter code, ignoring case.
     #[must_use]
     pub fn new(code: &str) -> Option<Self> {
         let letters: [u8; 3] = code.as_bytes().try_into().ok()?;
         letters.iter().all(u8::is_ascii_alphabetic).then(|| Self(letters.map(|b| b.to_ascii_uppercase())))
     }
 
-    /// Its three letters.
+    /// Returns the uppercase code.
     #[must_use]
     pub fn code(&self) -> &str {
-        // Only letters of ASCII are let in.
+        // The constructor accepts only ASCII letters.
         std::str::from_utf8(&self.0).unwrap_or_default()
     }
 
-    /// How many digits its minor unit has: 2 for cents, 0 for yen.
+    /// Returns the number of decimal places: 2 for cents, 0 for yen.
     #[must_use]
     pub fn minor_digits(self) -> u32 {
         match &self.0 {
@@ -251,25 +251,25 @@ impl fmt::Debug for Currency {
     }
 }
 
-/// From the cheapest to the dearest ticket, in minor units.
+/// Range of ticket prices, in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Prices {
-    /// Of both.
+    /// Currency of both prices.
     pub currency: Currency,
-    /// The cheapest.
+    /// The lowest price.
     pub min_minor: u64,
-    /// The dearest.
+    /// The highest price.
     pub max_minor: u64,
 }
 
-/// What is there for those who need it, as a set.
+/// A set of accessibility features.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Accessibility(u64);
 
 impl Accessibility {
-    /// Nothing.
+    /// The empty set.
     pub const NONE: Self = Self(0);
-    /// Places for wheelchairs.
+    /// Wheelchair spaces.
     pub const WHEELCHAIR: Self = Self(1);
     /// A hearing loop or headsets.
     pub const HEARING: Self = Self(1 << 1);
@@ -282,13 +282,13 @@ impl Accessibility {
     /// A relaxed performance.
     pub const RELAXED: Self = Self(1 << 5);
 
-    /// What is in either.
+    /// Returns the union of both sets.
     #[must_use]
     pub const fn with(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }
 
-    /// Whether all of `other` is there.
+    /// Returns whether this set contains all of `other`.
     #[must_use]
     pub const fn has(self, other: Self) -> bool {
         self.0 & other.0 == other.0
@@ -303,23 +303,23 @@ impl Accessibility {
     }
 }
 
-/// What visitors thought of it.
+/// Summary of user ratings.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Rating {
-    /// The plain mean of all ratings, 1 to 5; what it is does not count while there are none.
+    /// Arithmetic mean of all ratings, 1 to 5. Ignored if `count` is 0.
     pub mean: f64,
-    /// How many rated it.
+    /// Number of ratings.
     pub count: u64,
 }
 
 impl Rating {
-    /// What is believed of something that nobody rated.
+    /// The rating assumed for an unrated object.
     pub const PRIOR_MEAN: f64 = 3.5;
-    /// How many ratings that belief weighs.
+    /// Weight of the assumed rating, as a number of ratings.
     pub const PRIOR_COUNT: f64 = 10.0;
 
-    /// The mean that few ratings do not throw far: the Bayesian one, with [`PRIOR_COUNT`](Self::PRIOR_COUNT) ratings of
-    /// [`PRIOR_MEAN`](Self::PRIOR_MEAN) added.
+    /// Returns the mean after adding [`PRIOR_COUNT`](Self::PRIOR_COUNT) ratings of
+    /// [`PRIOR_MEAN`](Self::PRIOR_MEAN), which limits the influence of a few ratings.
     #[must_use]
     pub fn bayesian_mean(self) -> f64 {
         if self.count == 0 || !self.mean.is_finite() {
@@ -331,42 +331,42 @@ impl Rating {
     }
 }
 
-/// Something that can be found.
+/// A searchable document.
 ///
-/// Longer texts than a few hundred letters for names, or ten thousand for a description, are cut; a caller should refuse
-/// them before.
+/// Names are truncated to 300 characters and descriptions to 10,000. Callers should reject longer text
+/// beforehand.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Document {
-    /// Names it.
+    /// Unique key.
     pub key: Key,
-    /// What it is. Its class is the key's.
+    /// Type of the document. Its class must match the key's.
     pub kind: Kind,
     /// The event's title, the venue's or the person's name, the article's heading.
     pub title: String,
-    /// Who performs.
+    /// Names of the performers.
     pub people: Vec<String>,
-    /// As visitors would say: `jazz`, `science fiction`.
+    /// Genres in everyday words: `jazz`, `science fiction`.
     pub genres: Vec<String>,
-    /// Plain text.
+    /// Description as plain text.
     pub description: String,
-    /// Where.
+    /// Location, if any.
     pub place: Option<Place>,
-    /// When; in any order.
+    /// Start times, in any order.
     pub starts: Vec<Timestamp>,
-    /// What it costs.
+    /// Range of ticket prices.
     pub prices: Option<Prices>,
-    /// A BCP 47 tag such as `en` or `pt-BR`; empty if none is meant.
+    /// A BCP 47 tag such as `en` or `pt-BR`, or empty if not applicable.
     pub language: String,
-    /// What is there for those who need it.
+    /// Accessibility features.
     pub accessibility: Accessibility,
-    /// How much it is asked for, in any unit that is the same for all documents: tickets sold lately, say.
+    /// Popularity in any unit that is consistent across documents, such as recent ticket sales.
     pub popularity: u64,
-    /// What visitors thought of it.
+    /// User ratings.
     pub rating: Rating,
 }
 
 impl Document {
-    /// A document with a title and nothing else.
+    /// Creates a document that has only a title.
     #[must_use]
     pub fn new(key: Key, kind: Kind, title: impl Into<String>) -> Self {
         Self {

@@ -1,4 +1,4 @@
-//! The words that the index has for a word that may be misspelled or unfinished.
+//! Expands a misspelled or incomplete query word to words in the index.
 
 use std::collections::BTreeMap;
 
@@ -8,28 +8,29 @@ use tantivy::{TantivyError, Term};
 use crate::analysis::stem;
 use crate::index::Snapshot;
 
-/// The most words that stand for one.
+/// Maximum number of expansions per word.
 const EXPANSIONS_MAX: usize = 16;
 
-/// The most words of a segment that are looked at for one beginning.
+/// Maximum number of terms scanned per segment for one prefix.
 const BEGINNING_TERMS_MAX: usize = 4_000;
 
-/// A shorter beginning would be that of too many words.
+/// Minimum prefix length. Shorter prefixes match too many words.
 const BEGINNING_CHARS_MIN: usize = 2;
 
-/// A word of the index that may have been meant.
+/// An indexed word that the user may have meant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Expansion {
     pub(crate) word: String,
-    /// How many letters were wrong.
+    /// Edit distance from the typed word.
     pub(crate) typos: u8,
-    /// Whether it only begins with what was typed.
+    /// Whether the typed word is a prefix of this word.
     pub(crate) is_longer: bool,
-    /// How many documents have it.
+    /// Number of documents that contain it.
     pub(crate) documents: u64,
 }
 
-/// How many typos a word may have: none below four letters, since every short word is near another one.
+/// Returns the number of typos allowed in a word. Words under four letters allow none, because every short
+/// word is close to another one.
 pub(crate) fn typos_max(word: &str) -> u8 {
     match word.chars().count() {
         0..4 => 0,
@@ -38,7 +39,7 @@ pub(crate) fn typos_max(word: &str) -> u8 {
     }
 }
 
-/// In how many documents a folded word is, in a name or in running text.
+/// Returns the document frequency of a folded word in names or descriptions, whichever is higher.
 pub(crate) fn documents_with(snapshot: &Snapshot, word: &str) -> Result<u64, TantivyError> {
     let fields = &snapshot.fields;
     let plain = snapshot.searcher.doc_freq(&Term::from_field_text(fields.words, word))?;
@@ -46,7 +47,8 @@ pub(crate) fn documents_with(snapshot: &Snapshot, word: &str) -> Result<u64, Tan
     Ok(plain.max(prose))
 }
 
-/// The words of names that are at most some typos from `word`, or begin with it; the likeliest first.
+/// Returns words from names that are within the allowed typos of `word` or, if `is_unfinished`, begin with
+/// it. The most likely come first.
 pub(crate) fn expand(
     snapshot: &Snapshot,
     word: &str,
@@ -66,14 +68,14 @@ pub(crate) fn expand(
         }
     }
     let mut all: Vec<Expansion> = found.into_values().collect();
-    // Typing errors are rare in a word's first letter.
+    // Typos in the first letter are rare.
     let begins_alike = |expansion: &Expansion| expansion.word.chars().next() == word.chars().next();
     all.sort_by_key(|e| (e.typos, !begins_alike(e), std::cmp::Reverse(e.documents)));
     all.truncate(EXPANSIONS_MAX);
     Ok(all)
 }
 
-/// The words that begin with `beginning`, with how many documents have each; the most frequent ones.
+/// Returns the most frequent words with the prefix `beginning`, with their document counts.
 fn longer_words(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64)>, TantivyError> {
     let mut found: BTreeMap<String, u64> = BTreeMap::new();
     for segment in snapshot.searcher.segment_readers() {
@@ -96,7 +98,7 @@ fn longer_words(snapshot: &Snapshot, beginning: &str) -> Result<Vec<(String, u64
     Ok(found)
 }
 
-/// The words within some typos of `word`; a swap of neighbours is one typo.
+/// Returns the words within edit distance `typos` of `word`. A transposition counts as one edit.
 fn near_words(snapshot: &Snapshot, word: &str, typos: u8) -> Result<BTreeMap<String, u64>, TantivyError> {
     let field = snapshot.fields.words;
     let query = FuzzyTermQuery::new(Term::from_field_text(field, word), typos, true);

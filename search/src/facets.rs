@@ -1,4 +1,4 @@
-//! Counting results by what they are.
+//! Computes facet counts.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::BuildHasherDefault;
@@ -13,10 +13,10 @@ use crate::index::Snapshot;
 use crate::query::{Facets, PriceBand};
 use crate::schema::language_of_number;
 
-/// Which cities each result was seen in, while documents are gone through.
+/// Tracks the cities of each result during collection.
 #[derive(Default)]
 pub(crate) struct Cities {
-    /// By segment and the city's number there.
+    /// Results by segment and by the city's term ordinal in that segment.
     seen: HashMap<(usize, u64), HashSet<Group, BuildHasherDefault<IdHasher>>>,
 }
 
@@ -31,7 +31,7 @@ impl Cities {
     }
 }
 
-/// Counts `groups` by their best documents, and by the cities where they were seen.
+/// Counts each result by the values of its best document, and in every city where it matched.
 pub(crate) fn count(snapshot: &Snapshot, groups: &Groups, cities: Cities) -> Result<Facets, TantivyError> {
     let mut facets = Facets { cities: count_cities(snapshot, cities)?, ..Facets::default() };
     let mut languages: BTreeMap<u64, usize> = BTreeMap::new();

@@ -1,6 +1,7 @@
-//! Candidates for a feed: events that are asked for, soon, near, and like what somebody likes.
+//! Selects candidate events for a recommendation feed by popularity, start time, distance and the user's
+//! interests.
 //!
-//! Which of them are shown, and how varied that is, is the caller's to decide.
+//! The caller decides which candidates to show and how to diversify them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -19,64 +20,64 @@ use crate::query::{RADIUS_KM_MAX, Sort};
 use crate::schema::tag;
 use crate::whereabouts::cells;
 
-/// What a like adds to the score of what nobody likes, which is 1.
+/// Amounts that a matching interest adds to the base score of 1.
 const KIND_LIKE: f32 = 0.3;
 const GENRE_LIKE: f32 = 0.6;
 const VENUE_LIKE: f32 = 0.6;
 const PERSON_LIKE: f32 = 1.5;
 
-/// The most likes of each sort that count.
+/// Maximum number of interests considered per type.
 const LIKES_MAX: usize = 100;
 
-/// What somebody likes, and where and when.
+/// A user's interests, location and time range.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Interests {
-    /// Where they are.
+    /// The user's location.
     pub near: Option<Point>,
-    /// How far they would go; without a place it does not matter.
+    /// Maximum distance. Ignored without a location.
     pub radius_km: f64,
-    /// From when on.
+    /// Earliest start time.
     pub from: Timestamp,
-    /// Kinds that they like.
+    /// Preferred event kinds.
     pub kinds: BTreeSet<Kind>,
-    /// Genres that they like.
+    /// Preferred genres.
     pub genres: Vec<String>,
-    /// Performers that they follow, by name.
+    /// Names of followed performers.
     pub people: Vec<String>,
-    /// Venues that they follow.
+    /// Ids of followed venues.
     pub venues: Vec<u128>,
-    /// The most candidates.
+    /// Maximum number of candidates.
     pub limit: usize,
 }
 
 impl Interests {
-    /// Whether nothing is known of somebody but where they are.
+    /// Returns whether the user has no preferred kinds or genres and follows nothing.
     #[must_use]
     pub fn has_no_likes(&self) -> bool {
         self.kinds.is_empty() && self.genres.is_empty() && self.people.is_empty() && self.venues.is_empty()
     }
 }
 
-/// An event that could be shown to somebody.
+/// An event that could be recommended.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Candidate {
-    /// Of the engagement that fits best.
+    /// Key of the best matching engagement.
     pub key: Key,
-    /// What it is.
+    /// Kind of the event.
     pub kind: Kind,
-    /// Its first start that fits.
+    /// First matching start time.
     pub next_start: Option<Timestamp>,
-    /// How far it is.
+    /// Distance from the user.
     pub distance_km: Option<f64>,
-    /// The better, the higher; comparable within one answer only.
+    /// Higher is better. Comparable only within one response.
     pub score: f32,
 }
 
 impl Index {
-    /// The events that somebody may like best, in order.
+    /// Returns the events that best match `interests`, best first.
     ///
     /// # Errors
-    /// If the index failed: it should be rebuilt.
+    /// Fails on an index error, after which the index should be rebuilt.
     pub fn candidates(
         &self,
         interests: &Interests,
@@ -97,7 +98,8 @@ impl Index {
                 RADIUS_KM_MAX
             },
         });
-        // Numbers tell kinds as well, and quicker where the place leaves few documents.
+        // The exact filter also checks the kind, and is faster than kind tags when the area leaves few
+        // documents.
         let places = area.and_then(cells).map(|cells| any_tag(fields, cells));
         let tags = vec![places.unwrap_or_else(|| any_tag(fields, events.clone().map(tag::kind)))];
         let mut clauses = vec![(Occur::Must, filtered(None, tags))];

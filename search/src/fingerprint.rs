@@ -1,4 +1,4 @@
-//! Which documents an index holds, and as what: so that a caller can tell what it lacks without reading the texts.
+//! Document fingerprints, which let a caller find missing or stale documents without reading their text.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -9,8 +9,8 @@ use crate::document::{Document, Key};
 use crate::index::Index;
 
 impl Document {
-    /// Differs, for all practical purposes, if anything of the document does. Another version of this program may reckon
-    /// otherwise; documents are then put again, which does no harm.
+    /// Returns a hash of all fields. It is not stable across builds, but a mismatch only causes the document
+    /// to be reindexed.
     #[must_use]
     pub fn fingerprint(&self) -> u64 {
         let mut hasher = DefaultHasher::new();
@@ -44,10 +44,10 @@ impl Document {
 }
 
 impl Index {
-    /// The fingerprints of all documents, as of the last commit.
+    /// Returns the fingerprints of all documents as of the last commit.
     ///
     /// # Errors
-    /// If the index failed: it should be rebuilt.
+    /// Fails on an index error, after which the index should be rebuilt.
     pub fn fingerprints(&self) -> Result<HashMap<Key, u64>, TantivyError> {
         let snapshot = self.snapshot();
         let mut all = HashMap::new();

@@ -1,13 +1,13 @@
-//! Making text comparable: case, accents and punctuation do not count.
+//! Text folding: normalizes case, accents and punctuation for comparison.
 
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::canonical_combining_class;
 
-/// `text` in small letters without accents, its words parted by single blanks.
+/// Returns `text` in lowercase without accents, with words separated by single spaces.
 ///
-/// Compatibility forms are resolved (`ﬁ` is `fi`), letters that are no accented ones in Unicode but are typed as such are
-/// replaced (`ø` by `o`, `ß` by `ss`), apostrophes vanish (`O'Neill` is one word), and whatever else is neither letter nor
-/// digit parts words.
+/// Compatibility forms are decomposed (`ﬁ` becomes `fi`). Letters that Unicode does not decompose are
+/// replaced by their ASCII spelling (`ø` by `o`, `ß` by `ss`). Apostrophes are removed (`O'Neill` is one
+/// word). Any other non-alphanumeric character separates words.
 #[must_use]
 pub fn fold(text: &str) -> String {
     let mut folded = String::with_capacity(text.len());
@@ -31,7 +31,7 @@ pub fn fold(text: &str) -> String {
     folded
 }
 
-/// How a letter without a canonical decomposition is typed on a plain keyboard.
+/// Returns the ASCII spelling of a letter that has no canonical decomposition.
 fn plain_letters(c: char) -> Option<&'static str> {
     Some(match c {
         'ß' => "ss",

@@ -1,9 +1,9 @@
-//! The index on disk or in memory: opening, healing, and what readers see.
+//! The index on disk or in memory: opening, recovery from corruption, and reader snapshots.
 //!
-//! A folder holds *generations*, each a whole tantivy index in a folder of its own, and the file `current`, which names
-//! the one that serves. A rebuild fills another generation and then changes the file, so that it either happened or did
-//! not. A generation that is damaged, missing or of another schema is put aside for an empty one, and the caller is told:
-//! an index holds nothing that cannot be made again.
+//! The index folder contains *generations*, each a complete tantivy index in its own subfolder, and the file
+//! `current`, which names the active one. A rebuild fills a new generation and then replaces that file
+//! atomically. A generation that is corrupt, missing or has another schema is replaced by an empty one, and
+//! the caller is notified. No data is lost, because the index can always be rebuilt.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,13 +22,13 @@ use crate::columns::Columns;
 use crate::schema::{Fields, SCHEMA_VERSION, schema};
 use crate::writer::{Rebuild, Writer};
 
-/// The file that names the generation that serves.
+/// Name of the file that holds the number of the active generation.
 const CURRENT: &str = "current";
 
-/// What an index may take.
+/// Resource limits of an index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
-    /// How much memory a writer fills before it writes a segment; at least 15 MB.
+    /// Size of the writer's buffer, which is flushed as a segment when full. Must be at least 15 MB.
     pub writer_heap_bytes: usize,
 }
 
@@ -38,74 +38,74 @@ impl Default for Options {
     }
 }
 
-/// What was found where an index was opened.
+/// State of an index after opening it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Opened {
-    /// An index that can be used.
+    /// The index is intact.
     Whole {
-        /// What the caller gave with the last commit: where to go on from.
+        /// The caller's bytes from the last commit: the position from which to resume indexing.
         catalog: Vec<u8>,
     },
-    /// Nothing that can be used. The index is empty, and waits to be filled.
+    /// No usable index was found. The index is empty and must be filled.
     Empty {
-        /// What was the matter.
+        /// The reason.
         why: Emptied,
     },
 }
 
-/// Why an index is empty.
+/// The reason why an opened index is empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Emptied {
-    /// There was none.
+    /// No index existed.
     #[error("there was no index")]
     Missing,
-    /// It was made, but nothing was ever committed to it.
+    /// The index existed but had no commit.
     #[error("nothing was committed to the index")]
     NeverFilled,
-    /// It was of another version of this crate.
+    /// The index has a different schema version.
     #[error("the index is of another version")]
     OtherVersion,
-    /// It could not be read.
+    /// The index could not be read.
     #[error("the index is damaged: {0}")]
     Damaged(String),
 }
 
-/// Why an index cannot be opened or written. Nothing was changed.
+/// Error from opening or writing an index. The index is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
-    /// The folder cannot be used.
+    /// An I/O error occurred in the index folder.
     #[error("cannot use {path}", path = .path.display())]
     Folder {
-        /// Which file or folder.
+        /// The affected file or folder.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: io::Error,
     },
-    /// The index itself failed: it should be rebuilt.
+    /// Tantivy reported an error. The index should be rebuilt.
     #[error("the search index failed")]
     Index(#[from] TantivyError),
     /// Another writer is open.
     #[error("the search index has a writer already")]
     Busy,
-    /// A rebuild has taken this writer's index out of service: take the writer that the rebuild gave.
+    /// A rebuild replaced this writer's generation. Use the writer that the rebuild returned.
     #[error("this writer's index was rebuilt")]
     Superseded,
 }
 
-/// The index. Cheap to clone; all clones are the same index.
+/// A search index. Clones are cheap and share the same index.
 #[derive(Clone)]
 pub struct Index {
     house: Arc<House>,
 }
 
-/// Where generations live.
+/// State shared by all handles: the storage location and the active generation.
 pub(crate) struct House {
-    /// None for an index in memory.
+    /// `None` for an in-memory index.
     folder: Option<PathBuf>,
     options: Options,
     pub(crate) current: ArcSwap<Generation>,
-    /// The number of the youngest generation.
+    /// The highest generation number assigned so far.
     youngest: Mutex<u64>,
 }
 
@@ -118,19 +118,19 @@ pub(crate) struct Generation {
     snapshot: ArcSwap<Snapshot>,
 }
 
-/// What readers see until the next reload.
+/// The immutable view that readers use until the next reload.
 pub(crate) struct Snapshot {
     pub(crate) searcher: Searcher,
-    /// Of each segment of the searcher, in its order.
+    /// Columns of each segment, in the searcher's segment order.
     pub(crate) columns: Vec<Arc<Columns>>,
     pub(crate) fields: Fields,
 }
 
 impl Index {
-    /// Opens the index in a folder, or makes an empty one there. All its files are read once to see whether they are whole.
+    /// Opens the index in a folder, or creates an empty one. Reads all files once to verify their checksums.
     ///
     /// # Errors
-    /// [`IndexError::Folder`] if the folder cannot be used at all.
+    /// Returns [`IndexError::Folder`] if the folder is unusable.
     pub fn open(folder: &Path, options: Options) -> Result<(Self, Opened), IndexError> {
         let at = |path: &Path, source| IndexError::Folder { path: path.to_owned(), source };
         fs::create_dir_all(folder).map_err(|e| at(folder, e))?;
@@ -153,17 +153,17 @@ impl Index {
         };
         for other in generations(folder).map_err(|e| at(folder, e))? {
             if other != number {
-                // What stays takes room but harms nothing; it is tried again when next opened.
+                // A leftover generation only wastes space. Removal is retried at the next open.
                 let _removed = fs::remove_dir_all(generation_folder(folder, other));
             }
         }
         Ok((Self::new(Some(folder.to_owned()), options, generation), opened))
     }
 
-    /// An empty index in memory.
+    /// Creates an empty in-memory index.
     ///
     /// # Errors
-    /// [`IndexError::Index`] if there is no memory for it.
+    /// Returns [`IndexError::Index`] if it cannot be allocated.
     pub fn in_memory(options: Options) -> Result<Self, IndexError> {
         Ok(Self::new(None, options, Generation::create(None, 1)?))
     }
@@ -174,19 +174,19 @@ impl Index {
         Self { house: Arc::new(House { folder, options, current, youngest }) }
     }
 
-    /// The one writer.
+    /// Opens the index's only writer.
     ///
     /// # Errors
-    /// [`IndexError::Busy`] if there is one already.
+    /// Returns [`IndexError::Busy`] if a writer is already open.
     pub fn writer(&self) -> Result<Writer, IndexError> {
         Writer::new(Arc::clone(&self.house), self.house.current.load_full())
     }
 
-    /// Begins another generation beside the one that serves. `progress` is told how many documents were put, now and
-    /// then.
+    /// Starts building a new generation while the active one keeps serving. Calls `progress` periodically
+    /// with the number of documents added.
     ///
     /// # Errors
-    /// [`IndexError::Folder`] or [`IndexError::Index`] if it cannot be made.
+    /// Returns [`IndexError::Folder`] or [`IndexError::Index`] if the generation cannot be created.
     pub fn rebuild(&self, progress: impl FnMut(u64) + Send + 'static) -> Result<Rebuild, IndexError> {
         let number = {
             let mut youngest = self.house.youngest.lock();
@@ -197,16 +197,16 @@ impl Index {
         Rebuild::new(Arc::clone(&self.house), generation, Box::new(progress))
     }
 
-    /// How many documents it holds.
+    /// Returns the number of documents.
     #[must_use]
     pub fn documents(&self) -> u64 {
         self.snapshot().searcher.num_docs()
     }
 
-    /// How many bytes its files take.
+    /// Returns the total size of the index files, in bytes.
     ///
     /// # Errors
-    /// [`IndexError::Index`] if they cannot be read.
+    /// Returns [`IndexError::Index`] if they cannot be read.
     pub fn bytes(&self) -> Result<u64, IndexError> {
         Ok(self.snapshot().searcher.space_usage().map_err(TantivyError::from)?.total().get_bytes())
     }
@@ -230,28 +230,28 @@ impl House {
         self.options.writer_heap_bytes
     }
 
-    /// Lets `generation` serve, for good.
+    /// Durably makes `generation` the active one and removes its predecessor.
     pub(crate) fn install(&self, generation: &Arc<Generation>) -> Result<(), IndexError> {
         if let Some(folder) = &self.folder {
             write_current(folder, generation.number)?;
         }
-        // From here on nothing fails.
+        // Nothing below can fail.
         let before = self.current.swap(Arc::clone(generation));
         self.discard(before.number);
         Ok(())
     }
 
-    /// Removes a generation's files. Who still reads them has them open.
+    /// Removes a generation's files. Current readers are unaffected because they have the files open.
     pub(crate) fn discard(&self, number: u64) {
         if let Some(folder) = &self.folder {
-            // What stays takes room but harms nothing; it is tried again when next opened.
+            // A leftover generation only wastes space. Removal is retried at the next open.
             let _removed = fs::remove_dir_all(generation_folder(folder, number));
         }
     }
 }
 
 impl Generation {
-    /// Opens one and checks every file's checksum.
+    /// Opens a generation and verifies the checksum of every file.
     fn open(folder: &Path, number: u64) -> Result<(Self, Opened), Emptied> {
         let damaged = |error: TantivyError| Emptied::Damaged(error.to_string());
         let index = tantivy::Index::open_in_dir(generation_folder(folder, number)).map_err(damaged)?;
@@ -291,7 +291,7 @@ impl Generation {
         Ok(Self { number, index, fields, reader, snapshot: ArcSwap::from_pointee(snapshot) })
     }
 
-    /// Lets readers see the last commit.
+    /// Makes the last commit visible to readers.
     pub(crate) fn reload(&self) -> Result<(), TantivyError> {
         self.reader.reload()?;
         let snapshot = Snapshot::of(&self.reader, self.fields, Some(&self.snapshot.load()))?;
@@ -320,7 +320,7 @@ impl Snapshot {
     }
 }
 
-/// What is written with a commit: the schema's version and the caller's bytes.
+/// Encodes the commit payload: the schema version and the caller's bytes.
 pub(crate) fn payload(catalog: &[u8]) -> String {
     format!("{SCHEMA_VERSION} {}", HEXLOWER.encode(catalog))
 }
@@ -337,7 +337,7 @@ fn generation_folder(folder: &Path, number: u64) -> PathBuf {
     folder.join(format!("generation-{number}"))
 }
 
-/// The numbers of all generations, in order.
+/// Returns the numbers of all generations in the folder, sorted.
 fn generations(folder: &Path) -> io::Result<Vec<u64>> {
     let mut numbers = Vec::new();
     for entry in fs::read_dir(folder)? {
@@ -358,7 +358,7 @@ fn read_current(folder: &Path) -> io::Result<Option<u64>> {
     }
 }
 
-/// Writes the file beside and moves it over, so that there is always one that is whole.
+/// Replaces the `current` file atomically by writing a temporary file and renaming it.
 fn write_current(folder: &Path, number: u64) -> Result<(), IndexError> {
     let path = folder.join(CURRENT);
     let write = || {

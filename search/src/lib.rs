@@ -1,32 +1,34 @@
-//! Finding what a customer means: "jazz near 60601 this weekend".
+//! Full-text search over the catalog, for queries such as "jazz near 60601 this weekend".
 //!
-//! An [`Index`](index::Index) holds [`Document`](document::Document)s. An event stands in it once for each venue where it
-//! is shown, so that text, place and date are decided in one document; results are told once for each event. It lives in a
-//! folder or in memory, follows its caller's catalog by a [`Writer`](writer::Writer), and is made anew beside the one that
-//! serves by a [`Rebuild`](writer::Rebuild). A damaged index is put aside for an empty one, and the caller is told to fill
-//! it.
+//! An [`Index`](index::Index) holds [`Document`](document::Document)s, on disk or in memory. An event has one
+//! document per venue, so text, location and date are matched within a single document. Results are grouped
+//! by event. The caller applies catalog changes through a [`Writer`](writer::Writer). A
+//! [`Rebuild`](writer::Rebuild) builds a replacement while the current index keeps serving. A corrupt index
+//! is replaced by an empty one, which the caller must refill.
 //!
-//! A [`Query`](query::Query) has a text and filters. On the way to its [`Results`](query::Results):
+//! A [`Query`](query::Query) has text and filters. These steps produce its [`Results`](query::Results):
 //!
-//! 1. [`text`] parts what was typed into words and quoted phrases; any text is a query, up to its length.
-//! 2. `understand` reads places, days and prices out of it, unless they are a part of a name ("Midnight in Paris").
-//! 3. `plan` looks for each word in all fields at once, with synonyms. If that finds nothing, words are taken for misspelled
-//!    or unfinished ones, and at last only most of them must be there.
-//! 4. `collect` goes through what is found, checks dates, distance and price exactly, multiplies the score of the text by how
-//!    much an event is asked for, how soon and how near it is, and keeps the best document of each event.
-//! 5. `search` cuts out a page, and marks what was looked for.
+//! 1. [`text`] splits the input into words and quoted phrases. Any text within the length limit is valid.
+//! 2. `understand` extracts locations, dates and prices, unless they are part of a name ("Midnight in
+//!    Paris").
+//! 3. `plan` searches all fields for each word and its synonyms. If nothing matches, it tries spelling
+//!    corrections and prefixes, and finally requires only most of the words.
+//! 4. `collect` checks each match against the exact dates, distance and price. It multiplies the text score
+//!    by factors for popularity, start time and distance, and keeps the best document of each event.
+//! 5. `search` selects a page of results and highlights the matching words.
 //!
-//! [`suggest`] answers while somebody types, [`feed`] finds candidates for a feed. Beside the index stand:
+//! [`suggest`] provides autocompletion, and [`feed`] selects candidates for recommendations. These modules
+//! work without an index:
 //!
-//! - [`fold`] makes text comparable: `"Montréal"`, `"montreal"` and `"MONTRÉAL"` are one word.
-//! - [`matching`] answers whether a document has all words of a query, without an index.
-//! - [`places`] knows where a postal code or city is, and how far it is from there to a venue.
+//! - [`fold`] normalizes text, so that `"Montréal"`, `"montreal"` and `"MONTRÉAL"` are equal.
+//! - [`matching`] tests whether a document contains all words of a query.
+//! - [`places`] geocodes postal codes and cities, and computes distances.
 //!
-//! **Architecture invariant:** nothing here knows nodes, groups or the catalog's entities: the caller says what a document is
-//! made of, and keeps in the commit's `catalog` bytes up to where it has come.
+//! **Architecture invariant:** this crate knows nothing about nodes, groups or catalog entities. The caller
+//! builds the documents and stores its indexing position in each commit's `catalog` bytes.
 //!
-//! **Architecture invariant:** no text of a visitor is ever parsed as a query language. It is words, so there are no syntax
-//! errors.
+//! **Architecture invariant:** user input is never parsed as a query language. It is only split into words,
+//! so there are no syntax errors.
 
 pub mod fold;
 pub mod matching;

@@ -1,24 +1,24 @@
-//! Whether a document has what a query asks for: all its words, each as the beginning of a word of the document.
+//! Prefix matching without an index: a document matches if every query word is a prefix of one of its words.
 //!
-//! `"phil ny"` finds the Philharmonic in New York only if a word begins with `ny`; there are no synonyms, no ranking and
-//! no tolerance for typing errors. Documents are built once and kept; matching allocates nothing.
+//! `"phil ny"` finds the Philharmonic in New York only if a word begins with `ny`. There are no synonyms,
+//! ranking or typo tolerance. Documents are built once and reused, and matching does not allocate.
 
 use crate::analysis::parted;
 use crate::fold::fold;
 
-/// The most words of a query that count; what follows is ignored, so that a query's cost is bounded.
+/// Maximum number of query words. Further words are ignored to bound the cost of a query.
 pub const QUERY_WORDS_MAX: usize = 16;
 
-/// The words that something can be found by.
+/// The searchable words of an object.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Document {
-    /// The folded words, each after a blank, so that " phil" is found only where a word begins. Letters of scripts that put no
-    /// blanks between words are words.
+    /// The folded words, each preceded by a space so that " phil" matches only at the start of a word. In
+    /// scripts without spaces, each character is a word.
     words: Box<str>,
 }
 
 impl Document {
-    /// A document of some fields: a title, performers, a venue's name, a city.
+    /// Builds a document from fields such as title, performers, venue name and city.
     pub fn new<'a>(fields: impl IntoIterator<Item = &'a str>) -> Self {
         let mut words = String::new();
         for field in fields {
@@ -31,15 +31,15 @@ impl Document {
     }
 }
 
-/// What someone looks for.
+/// A parsed query.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Query {
-    /// The folded words, each after a blank.
+    /// The folded words, each preceded by a space.
     words: Vec<String>,
 }
 
 impl Query {
-    /// The query that `text` asks.
+    /// Parses a query.
     #[must_use]
     pub fn new(text: &str) -> Self {
         let folded = fold(text);
@@ -53,30 +53,30 @@ impl Query {
         }
     }
 
-    /// Whether it asks for nothing, and so finds everything.
+    /// Returns whether the query has no words, in which case it matches everything.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.words.is_empty()
     }
 
-    /// Whether `document` has all its words.
+    /// Returns whether `document` matches all words.
     #[must_use]
     pub fn matches(&self, document: &Document) -> bool {
         self.words.iter().all(|word| document.words.contains(word.as_str()))
     }
 
-    /// Which of its words `document` has, a bit for each: what two documents find together is the union of the bits,
-    /// and they match together if that is [`all_bits`](Self::all_bits).
+    /// Returns a bitmask of the words that `document` matches. Several documents match jointly if the union
+    /// of their masks equals [`all_bits`](Self::all_bits).
     #[must_use]
     pub fn bits_in(&self, document: &Document) -> u32 {
         let words = self.words.iter().enumerate();
         words.fold(0, |bits, (nth, word)| bits | (u32::from(document.words.contains(word.as_str())) << nth))
     }
 
-    /// The bits of all its words.
+    /// Returns the bitmask of all words.
     #[must_use]
     pub fn all_bits(&self) -> u32 {
-        // There are at most `QUERY_WORDS_MAX` words, fewer than a u32 has bits.
+        // Cannot overflow: `QUERY_WORDS_MAX` is less than 32.
         (1 << self.words.len()) - 1
     }
 }

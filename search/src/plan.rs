@@ -1,7 +1,7 @@
-//! From words to what tantivy is asked.
+//! Builds the tantivy query from the query words.
 //!
-//! Each word is looked for in every field at once, and the field where it weighs most counts. What is typed weighs more
-//! than synonyms, and they more than corrections. Filters by tags stand beside, without a weight.
+//! Each word is searched in all fields, and the best-scoring field determines its score. Typed words weigh
+//! more than synonyms, and synonyms more than spelling corrections. Tag filters do not affect the score.
 
 use std::collections::BTreeMap;
 
@@ -22,68 +22,69 @@ use crate::snippet::Wanted;
 use crate::synonyms;
 use crate::text::Chunk;
 
-/// What a word weighs by where it is.
+/// Weights of a match in each field.
 const TITLE_WEIGHT: f32 = 4.0;
 const PEOPLE_WEIGHT: f32 = 3.2;
 const VENUE_WEIGHT: f32 = 2.2;
 const CITY_WEIGHT: f32 = 1.6;
 const GENRES_WEIGHT: f32 = 1.8;
 const DESCRIPTION_WEIGHT: f32 = 0.8;
-/// For the word as it was typed, beside its stem.
+/// Weight of an exact match, in addition to the stemmed match.
 const EXACT_WEIGHT: f32 = 1.0;
 
-/// What fields with less than the best add.
+/// Share of the score contributed by fields other than the best one.
 const TIE_BREAKER: f32 = 0.15;
 
-/// For the whole query as a name.
+/// Weight of the whole query matching a complete name.
 const NAME_WEIGHT: f32 = 4.0;
-/// For the whole query as a phrase, beside its words.
+/// Weight of the whole query matching as a phrase, in addition to its words.
 const PHRASE_WEIGHT: f32 = 0.6;
-/// Of what is not typed.
+/// Weights of synonyms, prefix completions and spelling corrections.
 const SYNONYM_WEIGHT: f32 = 0.5;
 const LONGER_WEIGHT: f32 = 0.6;
 const TYPO_WEIGHT: f32 = 0.4;
-/// What a word that stands for another one scores in a title, however rare it is: else the rarest would win.
+/// Constant score of an expansion in a title. With frequency-based scoring, the rarest expansion would always
+/// win.
 const EXPANSION_SCORE: f32 = 5.0 * TITLE_WEIGHT;
-/// Of words that may be missing.
+/// Weight of optional words.
 const OPTIONAL_WEIGHT: f32 = 0.3;
-/// For being of the kind that was named.
+/// Bonus for documents of a kind that the query names.
 const KIND_SCORE: f32 = 10.0;
 
 type Clause = (Occur, Box<dyn TantivyQuery>);
 
-/// The words that are looked for.
+/// The words of a query, classified by role.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Words {
-    /// Each must be there, one way or another.
+    /// Units that must match, directly or through an expansion.
     pub(crate) required: Vec<Unit>,
-    /// Better if they are there.
+    /// Words that only raise the score.
     optional: Vec<String>,
-    /// Better if it is one of them.
+    /// Kinds that raise the score.
     pub(crate) kinds: Vec<Kind>,
-    /// Everything that was typed, in order.
+    /// All typed words, in order.
     pub(crate) all: Vec<String>,
-    /// Whether the last required unit may be unfinished.
+    /// Whether the last required unit may be an incomplete word.
     is_last_open: bool,
 }
 
-/// What must be there.
+/// A required part of a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Unit {
     Word(String),
-    /// Parted by punctuation only: `ac dc` or `acdc`.
+    /// Words separated only by punctuation. Matches `ac dc` or `acdc`.
     Compound(Vec<String>),
-    /// As quoted, or as written in a script without blanks.
+    /// A quoted phrase, or text in a script without spaces.
     Phrase(Vec<String>),
 }
 
-/// Whether a chunk's words are parted by nothing.
+/// Returns whether a chunk is in a script without spaces.
 fn is_without_blanks(words: &[String]) -> bool {
     words.iter().any(|word| word.starts_with(is_word_by_itself))
 }
 
 impl Words {
-    /// The words of chunks, some of which name kinds.
+    /// Classifies the words of chunks, some of which name an event kind.
     pub(crate) fn new(chunks: &[(Chunk, Option<Kind>)]) -> Self {
         let mut words = Self::default();
         let mut phrase: Option<usize> = None;
@@ -111,22 +112,22 @@ impl Words {
             (Some((chunk, None)), Some(Unit::Word(word))) if chunk.words.last() == Some(word)
         );
         if words.required.is_empty() && words.kinds.is_empty() {
-            // "The Who" has nothing else.
+            // A query such as "The Who" has only optional words, so require them.
             words.required.extend(words.optional.drain(..).map(Unit::Word));
         }
         words
     }
 
-    /// Whether there is nothing to look for.
+    /// Returns whether the query has no words.
     pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 }
 
-/// What the words become for one effort.
+/// The query for one effort level.
 pub(crate) struct Plan {
     pub(crate) query: Box<dyn TantivyQuery>,
-    /// For marking what was found.
+    /// The terms to highlight in results.
     pub(crate) wanted: Wanted,
 }
 
@@ -135,9 +136,9 @@ pub(crate) struct Planner<'a> {
     snapshot: &'a Snapshot,
     fields: Fields,
     words: &'a Words,
-    /// Of each required word, whether the index has it.
+    /// Whether each required word occurs in the index.
     known: BTreeMap<String, bool>,
-    /// Of words that were asked for, what they may mean.
+    /// Cache of the expansions of each word.
     expansions: BTreeMap<String, Vec<Expansion>>,
 }
 
@@ -152,12 +153,12 @@ impl<'a> Planner<'a> {
         Ok(Self { snapshot, fields: snapshot.fields, words, known, expansions: BTreeMap::new() })
     }
 
-    /// Whether a required word is nowhere in the index.
+    /// Returns whether any required word is missing from the index.
     pub(crate) fn has_unknown(&self) -> bool {
         self.known.values().any(|known| !known)
     }
 
-    /// The query with that effort; none if it finds no more than with less.
+    /// Builds the query for an effort level. Returns `None` if it cannot match more than a lower level.
     pub(crate) fn plan(&mut self, effort: Effort) -> Result<Option<Plan>, TantivyError> {
         let mut wanted = Wanted::default();
         let mut alone = self.words.all.clone();
@@ -213,7 +214,7 @@ impl<'a> Planner<'a> {
         Ok(Some(Plan { query: Box::new(BooleanQuery::new(clauses)), wanted }))
     }
 
-    /// The text with corrections in place of words that nothing has; none if there are none.
+    /// Returns the query text with unknown words corrected, or `None` if there are no corrections.
     pub(crate) fn did_you_mean(&self) -> Option<String> {
         let mut corrections: BTreeMap<&str, &str> = BTreeMap::new();
         for (word, known) in &self.known {
@@ -230,7 +231,8 @@ impl<'a> Planner<'a> {
         Some(self.words.all.iter().map(corrected).collect::<Vec<_>>().join(" "))
     }
 
-    /// What one unit is looked for by; none if it can be left out, as nothing is like it.
+    /// Builds the query for one unit. Returns `None` if a partial match can drop the unit because nothing
+    /// resembles it.
     fn unit(
         &mut self,
         unit: &Unit,
@@ -262,8 +264,8 @@ impl<'a> Planner<'a> {
                 self.expansions.insert(word.clone(), expand(self.snapshot, word, is_open)?);
             }
             for expansion in self.expansions.get(word).into_iter().flatten() {
-                // A word that the index has is only continued, as long as that finds something. One of a few words that
-                // must be there is not.
+                // `Tolerant` only completes a known word and does not correct it. `Partial` only corrects
+                // words and does not complete them.
                 let is_left_out = match effort {
                     Effort::Tolerant => is_known && !expansion.is_longer,
                     Effort::Partial => expansion.is_longer,
@@ -288,7 +290,7 @@ impl<'a> Planner<'a> {
         Ok(Some(any(queries)))
     }
 
-    /// One word and its synonyms in all fields.
+    /// Matches a word or its synonyms in any field.
     fn word(&self, word: &str) -> Box<dyn TantivyQuery> {
         let mut queries = self.in_all_fields(word, 1.0);
         queries.push(self.term(self.fields.words, word, EXACT_WEIGHT));
@@ -316,7 +318,7 @@ impl<'a> Planner<'a> {
             .collect()
     }
 
-    /// A phrase as it was quoted, in any field.
+    /// Matches a quoted phrase in any field.
     fn quoted(&self, words: &[String]) -> Box<dyn TantivyQuery> {
         match words {
             [word] => any(vec![
@@ -327,7 +329,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Words that follow each other, in each field.
+    /// Returns one phrase query per field.
     fn phrases(&self, words: &[String], weight: f32) -> Vec<Box<dyn TantivyQuery>> {
         let mut queries: Vec<Box<dyn TantivyQuery>> = Vec::new();
         for (field, by_field) in self.weights() {
@@ -338,7 +340,7 @@ impl<'a> Planner<'a> {
                 .map(|(at, word)| (at, Term::from_field_text(field, &stem(word))))
                 .collect();
             match &terms[..] {
-                // What is only stop words is not in running text.
+                // A phrase of only stop words cannot match a description.
                 [] => {}
                 [(_, term)] => queries.push(boosted(
                     Box::new(TermQuery::new(term.clone(), IndexRecordOption::WithFreqs)),
@@ -353,7 +355,7 @@ impl<'a> Planner<'a> {
         queries
     }
 
-    /// What makes a result better without being required.
+    /// Returns the optional clauses, which only raise the score.
     fn shoulds(&self) -> Vec<Clause> {
         let mut clauses: Vec<Clause> = Vec::new();
         let name = self.words.all.join(" ");
@@ -370,7 +372,8 @@ impl<'a> Planner<'a> {
         clauses
     }
 
-    /// For a text that has only kinds, and words that may be missing: those kinds, or what has all the words.
+    /// Builds the query for text with only kinds and optional words. It matches those kinds, or documents
+    /// with all the words.
     fn optional_alone(&self) -> Box<dyn TantivyQuery> {
         let mut queries: Vec<Box<dyn TantivyQuery>> =
             self.words.kinds.iter().map(|kind| self.of_kind(*kind)).collect();
@@ -400,7 +403,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Documents that have one of these tags, without a weight.
+/// Matches documents with any of these tags, without affecting the score.
 pub(crate) fn any_tag(fields: &Fields, tags: impl IntoIterator<Item = String>) -> Box<dyn TantivyQuery> {
     let terms = tags.into_iter().map(|tag| Term::from_field_text(fields.tags, &tag));
     let queries: Vec<Box<dyn TantivyQuery>> = terms
@@ -412,7 +415,7 @@ pub(crate) fn any_tag(fields: &Fields, tags: impl IntoIterator<Item = String>) -
     Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::union(queries)), 0.0))
 }
 
-/// What `text` finds, if there is one, among what has all of `tags`.
+/// Matches documents that match all of `tags`, and `text` if given.
 pub(crate) fn filtered(
     text: Option<Box<dyn TantivyQuery>>,
     tags: Vec<Box<dyn TantivyQuery>>,
@@ -425,7 +428,7 @@ pub(crate) fn filtered(
     }
 }
 
-/// The best of some ways to find a word.
+/// Matches any of the queries and scores by the best one.
 fn any(mut queries: Vec<Box<dyn TantivyQuery>>) -> Box<dyn TantivyQuery> {
     match queries.len() {
         0 => Box::new(EmptyQuery),

@@ -1,4 +1,4 @@
-//! What can be asked, and what is answered.
+//! Query and result types.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,50 +11,51 @@ use crate::places::{Country, Locality, Located, Point, Source, UnknownZip, Zip};
 use crate::text::TextRefused;
 pub use crate::understand::{Money, read_amount};
 
-/// The most results of a page.
+/// Maximum number of results per page.
 pub const LIMIT_MAX: usize = 100;
 
-/// How far away counts as near, unless said otherwise: some 25 miles.
+/// Default search radius, about 25 miles.
 pub const RADIUS_KM_DEFAULT: f64 = 40.0;
 
-/// The largest radius: half around the earth.
+/// Maximum search radius: half the Earth's circumference.
 pub const RADIUS_KM_MAX: f64 = 20_040.0;
 
-/// What is asked.
+/// A search request.
 #[derive(Debug, Clone)]
 pub struct Query {
-    /// What the visitor typed; empty for everything.
+    /// The user's input. Empty matches everything.
     pub text: String,
-    /// Whether places, days and prices in the text are understood; else they are words.
+    /// Whether to extract locations, dates and prices from the text. Otherwise they are plain words.
     pub understand: bool,
-    /// The time that "tonight" is meant at. What starts before is not found unless `filters.from` is earlier.
+    /// Reference time for words such as "tonight". Earlier starts are excluded unless `filters.from` is
+    /// earlier.
     pub now: Timestamp,
-    /// The time zone of "tonight".
+    /// Time zone for words such as "tonight".
     pub zone: TimeZone,
-    /// Where the visitor is: what is nearer ranks higher, and distances are told from there.
+    /// The user's location. Nearer results rank higher, and distances are measured from here.
     pub near: Option<Point>,
-    /// The currency of an amount without a sign.
+    /// Currency of an amount that has no symbol.
     pub currency: Currency,
-    /// Whether a place in the text has its own currency taken instead.
+    /// Whether a location in the text replaces `currency` with its local currency.
     pub currency_by_place: bool,
-    /// The visitor's country: it chooses among places of one code, and says which day `4/6` is.
+    /// The user's country. It disambiguates postal codes and dates such as `4/6`.
     pub country: Option<Country>,
-    /// How far around a place in the text; [`RADIUS_KM_DEFAULT`] if not said.
+    /// Radius around a location in the text. Defaults to [`RADIUS_KM_DEFAULT`].
     pub radius_km: Option<f64>,
-    /// What must be so. What is said here wins over what the text says.
+    /// Explicit filters. They override constraints extracted from the text.
     pub filters: Filters,
     /// The order of the results.
     pub sort: Sort,
-    /// Whether to count results by what they are.
+    /// Whether to compute facet counts.
     pub facets: bool,
-    /// The most results, up to [`LIMIT_MAX`].
+    /// Page size, up to [`LIMIT_MAX`].
     pub limit: usize,
-    /// Where to go on: [`Results::next`] of the same query.
+    /// Pagination cursor: [`Results::next`] from the same query.
     pub cursor: Option<String>,
 }
 
 impl Query {
-    /// A text, asked at a time, with no filters.
+    /// Creates a query with no filters.
     #[must_use]
     pub fn new(text: impl Into<String>, now: Timestamp) -> Self {
         Self {
@@ -76,46 +77,46 @@ impl Query {
     }
 }
 
-/// What must be so of every result. What is empty or none does not matter.
+/// Conditions that every result must meet. Empty or `None` fields are ignored.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Filters {
-    /// One of these kinds.
+    /// Matches any of these kinds.
     pub kinds: BTreeSet<Kind>,
-    /// One of these genres, whatever their case and accents.
+    /// Matches any of these genres, ignoring case and accents.
     pub genres: Vec<String>,
-    /// Starts then or later.
+    /// Earliest start time, inclusive.
     pub from: Option<Timestamp>,
-    /// Starts before.
+    /// Latest start time, exclusive.
     pub to: Option<Timestamp>,
-    /// The cheapest ticket costs at most so much. What costs another currency does not fit; 0 of any is free.
+    /// Maximum price of the cheapest ticket. Prices in other currencies do not match unless they are 0.
     pub price_max: Option<Money>,
-    /// In this language: `pt` and `pt-BR` are the same.
+    /// Language. Only the primary subtag is compared, so `pt` matches `pt-BR`.
     pub language: Option<String>,
-    /// All of this is there.
+    /// Accessibility features, all of which are required.
     pub accessibility: Accessibility,
-    /// Shown there.
+    /// Location of the venue.
     pub place: Option<Where>,
-    /// Shown in this venue.
+    /// Id of the venue.
     pub venue: Option<u128>,
 }
 
-/// A place to look in.
+/// A location filter.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Where {
-    /// Around a zip code.
+    /// Within a radius of a ZIP code.
     Zip {
-        /// The code.
+        /// The ZIP code.
         zip: Zip,
-        /// How far; [`RADIUS_KM_DEFAULT`] if not said.
+        /// The radius. Defaults to [`RADIUS_KM_DEFAULT`].
         radius_km: Option<f64>,
     },
-    /// In a city, as venues name it: `Chicago`, or `Portland, ME`.
+    /// In a city, as named by its venues: `Chicago` or `Portland, ME`.
     City(String),
-    /// Around a point.
+    /// Within a radius of a point.
     Point {
-        /// The middle.
+        /// The center.
         point: Point,
-        /// How far; [`RADIUS_KM_DEFAULT`] if not said.
+        /// The radius. Defaults to [`RADIUS_KM_DEFAULT`].
         radius_km: Option<f64>,
     },
 }
@@ -124,194 +125,194 @@ pub enum Where {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 #[repr(u8)]
 pub enum Sort {
-    /// What fits best, is most asked for, soonest and nearest.
+    /// By a combination of text score, popularity, start time and distance.
     #[default]
     Relevance = 1,
-    /// The soonest first; what has no date last.
+    /// Earliest first. Results without a start time come last.
     Date = 2,
-    /// The nearest first; what has no place last.
+    /// Nearest first. Results without a location come last.
     Distance = 3,
-    /// The cheapest first, by the number of minor units whatever their currency; what has no price last.
+    /// Cheapest first, comparing minor units regardless of currency. Results without a price come last.
     Price = 4,
-    /// The best rated first.
+    /// Highest rating first.
     Rating = 5,
 }
 
-/// A query that cannot be answered as it is asked. Asking it again is no use.
+/// Error for an invalid query. Retrying does not help.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum Refusal {
     /// The text is too long.
     #[error(transparent)]
     Text(#[from] TextRefused),
-    /// The filter's zip code does not exist.
+    /// The filter's ZIP code does not exist.
     #[error(transparent)]
     UnknownZip(#[from] UnknownZip),
-    /// The zip code is that of a military or other post office that is nowhere on the map.
+    /// The ZIP code has no coordinates, as for military post offices.
     #[error("the zip code {0} has no place on the map")]
     NowhereZip(Zip),
-    /// A radius that is no length.
+    /// The radius is out of range.
     #[error("the radius must be more than 0 and at most {RADIUS_KM_MAX} km")]
     Radius,
-    /// The dates are the wrong way round.
+    /// The date range is empty or reversed.
     #[error("the end of the dates must be after their beginning")]
     Dates,
-    /// The cursor is none, or of another query.
+    /// The cursor is malformed or belongs to another query.
     #[error("the cursor is not one of this query; begin without one")]
     Cursor,
-    /// Sorting by distance needs a place.
+    /// Sorting by distance was requested without a location.
     #[error("sorting by distance needs a place")]
     SortWithoutPlace,
 }
 
-/// Why a search has no results.
+/// Error from a search.
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
-    /// The query is at fault.
+    /// The query is invalid.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// The index is: it should be rebuilt.
+    /// The index failed and should be rebuilt.
     #[error("the search index failed")]
     Index(#[from] tantivy::TantivyError),
 }
 
-/// What is answered.
+/// A search response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Results {
-    /// One page.
+    /// The results on this page.
     pub hits: Vec<Hit>,
-    /// How many results there are on all pages.
+    /// Total number of results across all pages.
     pub total: usize,
-    /// How results divide, if that was asked.
+    /// Facet counts, if requested.
     pub facets: Option<Facets>,
-    /// What the text was taken to say.
+    /// The interpretation of the query text.
     pub understood: Understood,
-    /// How far the query had to be stretched.
+    /// How much the query was relaxed to find results.
     pub effort: Effort,
-    /// The text with words in place of those that nothing has.
+    /// The query text with unknown words corrected.
     pub did_you_mean: Option<String>,
     /// The cursor of the next page, if there is one.
     pub next: Option<String>,
 }
 
-/// One result: an event with the venue where it fits best, or something else.
+/// One result. For an event, this is its best matching venue.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Hit {
-    /// Its document's.
+    /// Key of the matching document.
     pub key: Key,
-    /// What it is.
+    /// Type of the result.
     pub kind: Kind,
-    /// The title or name, with what was looked for.
+    /// The title or name, with matches highlighted.
     pub title: Marked,
-    /// Who performs.
+    /// Names of the performers.
     pub people: Vec<String>,
-    /// Its genres.
+    /// Genres of the event.
     pub genres: Vec<String>,
-    /// Where.
+    /// Location, if any.
     pub place: Option<Place>,
-    /// Its first start that fits.
+    /// First matching start time.
     pub next_start: Option<Timestamp>,
-    /// How far it is from the place that was looked in, or else from the visitor.
+    /// Distance from the searched location, or else from the user.
     pub distance_km: Option<f64>,
-    /// What it costs.
+    /// Range of ticket prices.
     pub prices: Option<Prices>,
     /// The Bayesian mean of its ratings.
     pub rating: f64,
-    /// How well it fits; comparable within one answer only.
+    /// Relevance score. Comparable only within one response.
     pub score: f32,
-    /// The part of the description that has most of what was looked for.
+    /// The excerpt of the description that matches the most query words.
     pub snippet: Option<Marked>,
 }
 
-/// Text, and the parts of it that were looked for. It is plain text: a page must escape it.
+/// Text with highlighted ranges. It is plain text and must be escaped in HTML.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Marked {
     /// The text.
     pub text: String,
-    /// Ranges of its bytes, in order, apart from each other.
+    /// Byte ranges to highlight, sorted and non-overlapping.
     pub marks: Vec<Range<usize>>,
 }
 
-/// How many results there are of each.
+/// Result counts by attribute.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Facets {
     /// By kind.
     pub kinds: BTreeMap<Kind, usize>,
-    /// By genre, as it is written.
+    /// By genre, in its original spelling.
     pub genres: BTreeMap<String, usize>,
-    /// By city, as in `Chicago, IL`; an event counts in each city where it fits.
+    /// By city, such as `Chicago, IL`. An event counts in every city where it matches.
     pub cities: BTreeMap<String, usize>,
-    /// By the first part of the language's tag.
+    /// By primary language subtag.
     pub languages: BTreeMap<String, usize>,
-    /// By the cheapest ticket.
+    /// By the price of the cheapest ticket.
     pub prices: BTreeMap<(Currency, PriceBand), usize>,
 }
 
 /// A range of prices, in major units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PriceBand {
-    /// Nothing.
+    /// Free of charge.
     Free,
     /// Less than 25.
     Under25,
-    /// From 25 and less than 50.
+    /// At least 25 and less than 50.
     Under50,
-    /// From 50 and less than 100.
+    /// At least 50 and less than 100.
     Under100,
-    /// 100 and more.
+    /// 100 or more.
     From100,
 }
 
-/// How far a query had to be stretched to find something.
+/// How much a query was relaxed to find results.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Effort {
-    /// All words are there.
+    /// All words match.
     Strict,
-    /// Words that nothing has were taken for misspelled ones, and the last one for the beginning of one.
+    /// Unknown words were treated as misspelled, and the last word as a prefix.
     Tolerant,
-    /// All words were.
+    /// All words were treated as possibly misspelled.
     Fuzzy,
-    /// Only most words are there.
+    /// Only most of the words match.
     Partial,
 }
 
-/// What a text was taken to say.
+/// The interpretation of a query's text.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Understood {
-    /// The words that were looked for.
+    /// The words that remained for the full-text search.
     pub text: String,
-    /// Where.
+    /// The extracted location.
     pub place: Option<UnderstoodPlace>,
-    /// When: from, and until before.
+    /// The extracted time range. The end is exclusive.
     pub dates: Option<(Timestamp, Timestamp)>,
-    /// The time zone of the place, by which days were read instead of the query's.
+    /// The location's time zone, if it replaced the query's for interpreting dates.
     pub zone: Option<TimeZone>,
-    /// At most so much.
+    /// The extracted maximum price.
     pub price_max: Option<Money>,
-    /// Kinds that rank higher; only they are found if the text says nothing else.
+    /// Kinds that rank higher. If the text has no other words, they act as a filter.
     pub kinds: BTreeSet<Kind>,
-    /// A zip code that does not exist, with the nearest that do. It was looked for as a word.
+    /// A ZIP code that does not exist, with similar ones that do. It was searched as a plain word.
     pub unknown_zip: Option<UnknownZip>,
 }
 
-/// A place that a text named.
+/// A location extracted from the query text.
 #[derive(Debug, Clone, PartialEq)]
 pub struct UnderstoodPlace {
-    /// As in `Chicago, IL`; empty for the visitor's own place.
+    /// A label such as `Chicago, IL`. Empty for the user's own location.
     pub label: String,
-    /// Its middle.
+    /// The center.
     pub point: Point,
-    /// How far around it.
+    /// The search radius.
     pub radius_km: f64,
-    /// None for the visitor's own place.
+    /// `None` for the user's own location.
     pub country: Option<Country>,
-    /// Whether only the beginning of the postal code is known.
+    /// Whether only a prefix of the postal code was found.
     pub is_approximate: bool,
-    /// The labels of other places of that name or code.
+    /// Labels of other places with the same name or code.
     pub others: Vec<String>,
 }
 
 impl UnderstoodPlace {
-    /// None for a place that is not on the map.
+    /// Converts a resolved place. Returns `None` if it has no coordinates.
     #[must_use]
     pub fn new(Located { place, others }: &Located, radius_km: f64) -> Option<Self> {
         Some(Self {

@@ -1,11 +1,11 @@
-//! The fields of the index, and how a [`Document`] is laid into them.
+//! The index schema, and the mapping from a [`Document`] to its fields.
 //!
-//! - Searched: `title`, `people`, `venue`, `city`, `genres`, `description`, stemmed and with positions; `words`, the same
-//!   names unstemmed, which exactness, typing errors and "did you mean" are judged by; `name`, whole names as one term;
-//!   `beginnings`, the beginnings of a name's words, for what is suggested as one types.
-//! - Filtered by posting lists: `tags`, terms with a prefix (see [`tag`]).
-//! - Read by number (fast fields): the rest. What a filter has chosen by tags is checked exactly by them.
-//! - Given back: the stored texts.
+//! - Full-text fields: `title`, `people`, `venue`, `city`, `genres` and `description` are stemmed and have
+//!   positions. `words` has the same names unstemmed, for exact matches, typo correction and "did you mean".
+//!   `name` has whole names as single terms. `beginnings` has word prefixes for autocompletion.
+//! - Posting-list filters: `tags` has prefixed terms (see [`tag`]).
+//! - Fast fields: all others. They provide the exact check after tags have narrowed the candidates.
+//! - Stored fields: the texts returned in results.
 
 use jiff::Timestamp;
 use tantivy::TantivyDocument;
@@ -23,13 +23,13 @@ use crate::document::{
 use crate::fold::fold;
 use crate::places::{Point, PostalCode, state_name};
 
-/// Counts up with every change of the fields or the analysis; an index of another version is made anew.
+/// Increment this whenever the fields or the analysis change. An index with another version is rebuilt.
 pub(crate) const SCHEMA_VERSION: u32 = 3;
 
-/// A point's coordinates are kept in units of this many degrees, about a metre.
+/// Unit of stored coordinates, in degrees: about one meter.
 pub(crate) const COORDINATE_UNIT_DEG: f64 = 1e-5;
 
-/// The fields by name.
+/// Handles of all fields.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Fields {
     pub(crate) key: Field,
@@ -67,7 +67,7 @@ pub(crate) struct Fields {
     city_facet: Field,
 }
 
-/// The names of fast fields, as the readers of columns ask for them.
+/// Names of the fast fields, used to open their columns.
 pub(crate) mod fast {
     pub(crate) const GROUP_HIGH: &str = "group_high";
     pub(crate) const GROUP_LOW: &str = "group_low";
@@ -89,7 +89,7 @@ pub(crate) mod fast {
     pub(crate) const CITY_FACET: &str = "city_facet";
 }
 
-/// The schema and its fields.
+/// Builds the schema and its field handles.
 pub(crate) fn schema() -> (Schema, Fields) {
     let mut s = SchemaBuilder::new();
     let fields = Fields {
@@ -144,11 +144,11 @@ fn facet() -> TextOptions {
     TextOptions::default().set_fast(RAW_TOKENIZER_NAME)
 }
 
-/// The terms of `tags`.
+/// Builders for the terms of the `tags` field.
 pub(crate) mod tag {
     use super::{Accessibility, Kind, Place, Point, PostalCode, fold};
 
-    /// Degrees of latitude and longitude that a cell spans.
+    /// Size of a geographic grid cell, in degrees of latitude and longitude.
     pub(crate) const CELL_DEG: f64 = 0.5;
     const DAY_S: i64 = 86_400;
 
@@ -168,7 +168,7 @@ pub(crate) mod tag {
         format!("v:{id:032x}")
     }
 
-    /// A language without what follows its first part: `pt` for `pt-BR`.
+    /// Returns the tag for a language's primary subtag: `pt` for `pt-BR`.
     pub(crate) fn language(tag: &str) -> String {
         format!("l:{}", primary_language(tag))
     }
@@ -177,17 +177,17 @@ pub(crate) mod tag {
         tag.split(['-', '_']).next().unwrap_or_default().to_ascii_lowercase()
     }
 
-    /// A bit of the set.
+    /// Returns the tag for one accessibility bit.
     pub(crate) fn accessibility(bit: u32) -> String {
         format!("a:{bit}")
     }
 
-    /// The bits that are set.
+    /// Returns the positions of the set bits.
     pub(crate) fn accessibility_bits(set: Accessibility) -> impl Iterator<Item = u32> {
         (0..u64::BITS).filter(move |bit| set.bits() >> bit & 1 == 1)
     }
 
-    /// The day of UTC with that number since 1970.
+    /// Returns the tag for a UTC day, counted from the Unix epoch.
     pub(crate) fn day(number: i64) -> String {
         format!("d:{number}")
     }
@@ -196,25 +196,25 @@ pub(crate) mod tag {
         second.div_euclid(DAY_S)
     }
 
-    /// Columns go around the earth: the one beyond the last is the first.
+    /// Returns the tag for a grid cell. Columns wrap around at the antimeridian.
     pub(crate) fn cell(row: i64, column: i64) -> String {
         let around = (360.0 / CELL_DEG) as i64;
         let column = (column + around / 2).rem_euclid(around) - around / 2;
         format!("c:{row}:{column}")
     }
 
-    /// The row and the column of the cell around a point.
+    /// Returns the row and column of the cell that contains a point.
     pub(crate) fn cell_of(point: Point) -> (i64, i64) {
-        // Both are within ±360.
+        // The casts are safe: both values are within ±360.
         ((point.lat_deg() / CELL_DEG).floor() as i64, (point.lon_deg() / CELL_DEG).floor() as i64)
     }
 
-    /// A city: begins with [`cities_named`] of its name.
+    /// Returns the tag for a city. It starts with [`cities_named`] for the city's name.
     pub(crate) fn city(place: &Place) -> String {
         format!("{}{}|{}", cities_named(&fold(&place.city)), fold(&place.region), fold(&place.country))
     }
 
-    /// A city by its first name in the tables, where a venue writes another.
+    /// Returns the tag for a city's primary name, used if the venue spells it differently.
     pub(crate) fn city_known_as(first_name: &str, place: &Place) -> String {
         format!("{}{}|{}", cities_known_as(first_name), fold(&place.region), fold(&place.country))
     }
@@ -223,7 +223,7 @@ pub(crate) mod tag {
         format!("x:{first_name}|")
     }
 
-    /// Without a country, what the code's tags begin with.
+    /// Returns the tag for a postal code. An empty `country` gives the prefix of all tags for that code.
     pub(crate) fn postal_code(code: &PostalCode, country: &str) -> String {
         format!("z:{}|{country}", code.as_str())
     }
@@ -237,7 +237,7 @@ pub(crate) mod tag {
     }
 }
 
-/// A language tag of up to eight letters as a number, so that it needs no dictionary.
+/// Packs a primary language subtag of up to eight letters into a number, which avoids a term dictionary.
 pub(crate) fn language_number(tag: &str) -> u64 {
     let mut bytes = [0; 8];
     for (to, from) in bytes.iter_mut().zip(tag::primary_language(tag).bytes()) {
@@ -246,20 +246,20 @@ pub(crate) fn language_number(tag: &str) -> u64 {
     u64::from_be_bytes(bytes)
 }
 
-/// The language of a number.
+/// Reverses `language_number`.
 pub(crate) fn language_of_number(number: u64) -> String {
     let bytes = number.to_be_bytes();
     String::from_utf8_lossy(&bytes).trim_end_matches('\0').to_owned()
 }
 
-/// A city as facets tell it: `Chicago, IL`.
+/// Returns a city's facet label: `Chicago, IL`.
 pub(crate) fn city_label(place: &Place) -> String {
     let region = if place.region.is_empty() { &place.country } else { &place.region };
     if region.is_empty() { place.city.clone() } else { format!("{}, {region}", place.city) }
 }
 
 impl Fields {
-    /// `document` as tantivy takes it. Whatever is too long or too many is cut.
+    /// Converts `document` to a tantivy document, truncating long texts and lists.
     pub(crate) fn lay_out(&self, document: &Document) -> TantivyDocument {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
@@ -312,7 +312,7 @@ impl Fields {
             d.add_text(self.country, country);
             let zip = cut(&place.zip, NAME_CHARS_MAX);
             d.add_text(self.zip, zip);
-            // Postal codes abroad are words like others.
+            // Make postal codes searchable as plain words, which non-US codes rely on.
             d.add_text(self.city, zip);
             if !city.is_empty() {
                 d.add_text(self.city_facet, city_label(place));
@@ -379,11 +379,11 @@ impl Fields {
         }
         d.add_u64(self.accessibility, document.accessibility.bits());
         d.add_u64(self.popularity, document.popularity);
-        // Between 1 and 5.
+        // The mean is between 1 and 5, so the cast is safe.
         d.add_u64(self.rating, (document.rating.bayesian_mean() * 1_000.0).round() as u64);
     }
 
-    /// What a document was stored with.
+    /// Reads the stored fields of a document.
     pub(crate) fn read(&self, d: &TantivyDocument) -> Stored {
         let text = |field| d.get_first(field).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
         let texts = |field| d.get_all(field).filter_map(|value| value.as_str()).map(str::to_owned).collect();
@@ -406,18 +406,18 @@ impl Fields {
     }
 }
 
-/// What is stored of a document.
+/// The stored fields of a document.
 pub(crate) struct Stored {
     pub(crate) key: Option<Key>,
     pub(crate) title: String,
     pub(crate) people: Vec<String>,
     pub(crate) genres: Vec<String>,
     pub(crate) description: String,
-    /// Without its point, which the fast fields have.
+    /// The location without coordinates, which are in the fast fields.
     pub(crate) place: Option<Place>,
 }
 
-/// The seconds of the soonest starts, in order.
+/// Returns the earliest start times in Unix seconds, sorted.
 fn starts(document: &Document) -> Vec<i64> {
     let mut starts: Vec<i64> = document.starts.iter().copied().map(Timestamp::as_second).collect();
     starts.sort_unstable();
@@ -426,17 +426,17 @@ fn starts(document: &Document) -> Vec<i64> {
     starts
 }
 
-/// Degrees in the units that the index keeps.
+/// Converts degrees to the stored coordinate unit.
 pub(crate) fn to_units(deg: f64) -> i64 {
     (deg / COORDINATE_UNIT_DEG).round() as i64
 }
 
-/// The currency of a fast field's value.
+/// Decodes a currency from its fast-field value.
 pub(crate) fn currency(number: u64) -> Option<Currency> {
     Currency::from_number(number)
 }
 
-/// The first `chars_max` letters of `text`.
+/// Returns the first `chars_max` characters of `text`.
 pub(crate) fn cut(text: &str, chars_max: usize) -> &str {
     match text.char_indices().nth(chars_max) {
         Some((end, _)) => &text[..end],

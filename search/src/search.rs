@@ -1,4 +1,4 @@
-//! Searching: one page of the results of a query.
+//! Runs a query and returns one page of results.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -18,15 +18,15 @@ use crate::plan::{Planner, filtered};
 use crate::query::{Effort, Hit, LIMIT_MAX, Query, Refusal, Results, SearchError};
 use crate::snippet::Wanted;
 
-/// With fewer results than this, words that nothing has are taken for misspelled ones.
+/// With fewer results than this, unknown words are treated as misspelled.
 const FEW: usize = 3;
 
 impl Index {
-    /// Finds what `query` asks for, as of the last commit. `is_available` is asked of each start of each event that fits
-    /// otherwise, so it must be quick; without it everything is available.
+    /// Runs `query` against the last commit. `is_available` is called for the starts of every matching event,
+    /// so it must be fast. Without it, everything counts as available.
     ///
     /// # Errors
-    /// [`SearchError::Refused`] if the query is at fault; [`SearchError::Index`] if the index is.
+    /// Returns [`SearchError::Refused`] for an invalid query, and [`SearchError::Index`] if the index fails.
     pub fn search(
         &self,
         query: &Query,
@@ -48,7 +48,7 @@ impl Index {
         let mut asked = ask(&snapshot, query, now, query.understand)?;
         let mut found = find(&snapshot, query, &asked, is_available)?;
         if found.groups.is_empty() && asked.has_understood && query.text.contains(char::is_whitespace) {
-            // What was taken for a place or a day may be a word after all.
+            // An extracted location or date may have been meant literally, so retry with plain words.
             let literally = ask(&snapshot, query, now, false)?;
             let other = find(&snapshot, query, &literally, is_available)?;
             if !other.groups.is_empty() && other.effort == Effort::Strict {
@@ -77,7 +77,7 @@ impl Index {
     }
 }
 
-/// Everything that the results of a query depend on, except its time and where its page begins.
+/// Serializes everything that a query's results depend on, except its time and cursor.
 fn recognised_by(query: &Query) -> String {
     let Query {
         text,
@@ -100,17 +100,17 @@ fn recognised_by(query: &Query) -> String {
     format!("{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}")
 }
 
-/// All results.
+/// All results of a query, before pagination.
 struct Found {
     groups: Groups,
     effort: Effort,
     did_you_mean: Option<String>,
     wanted: Wanted,
-    /// If facets were asked for.
+    /// Present only if facets were requested.
     cities: Option<Cities>,
 }
 
-/// Stretches the words no further than it takes to find something.
+/// Runs the query at increasing effort levels until it finds enough results.
 fn find(
     snapshot: &Snapshot,
     query: &Query,
@@ -201,7 +201,7 @@ impl Page {
     }
 }
 
-/// A result with what is stored of it.
+/// Builds a hit from the document's stored fields and columns.
 fn hit(snapshot: &Snapshot, group: Group, best: &Best, wanted: &Wanted) -> Result<Hit, TantivyError> {
     let stored: TantivyDocument = snapshot.searcher.doc(DocAddress::new(best.segment, best.doc))?;
     let stored = snapshot.fields.read(&stored);

@@ -1,4 +1,4 @@
-//! The part of a text that has what was looked for, and where in it.
+//! Highlighting and snippet extraction.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,14 +6,14 @@ use std::ops::Range;
 use crate::analysis::{is_word_by_itself, stem, words};
 use crate::query::Marked;
 
-/// About as long is a snippet, in bytes.
+/// Approximate length of a snippet, in bytes.
 const SNIPPET_BYTES: usize = 200;
 
-/// What was looked for, as stems.
+/// The stems to highlight.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Wanted {
     pub(crate) stems: BTreeSet<String>,
-    /// Stems that count only together, one after the other.
+    /// Sequences of stems that match only consecutively.
     phrases: Vec<Vec<String>>,
 }
 
@@ -26,19 +26,19 @@ impl Wanted {
         self.phrases.push(words.iter().map(|word| stem(word)).collect());
     }
 
-    /// All of `text`, marked.
+    /// Returns all of `text` with matches highlighted.
     pub(crate) fn mark(&self, text: &str) -> Marked {
         Marked { text: text.to_owned(), marks: self.marks(text) }
     }
 
-    /// The stretch of `text` with the most different words that were looked for; none if it has none of them.
+    /// Returns the excerpt of `text` with the most distinct matching words, or `None` if nothing matches.
     pub(crate) fn snippet(&self, text: &str) -> Option<Marked> {
         let marks = self.marks(text);
         let best = (0..marks.len()).max_by_key(|first| {
             let until = marks[*first].start + SNIPPET_BYTES;
             let within = marks[*first..].iter().take_while(|mark| mark.end <= until);
             let different: BTreeSet<String> = within.map(|mark| stem_of(&text[mark.clone()])).collect();
-            // Of the same, the first.
+            // In a tie, prefer the earliest excerpt.
             (different.len(), std::cmp::Reverse(*first))
         })?;
         let start = stretch_start(text, marks[best].start);
@@ -72,7 +72,7 @@ impl Wanted {
     }
 }
 
-/// The stem of what is one word in the text; of what folding makes several words of, none.
+/// Returns the stem of a word, or an empty string if folding splits it into several words.
 fn stem_of(word: &str) -> String {
     match &words(word)[..] {
         [word] => stem(word),
@@ -80,8 +80,8 @@ fn stem_of(word: &str) -> String {
     }
 }
 
-/// Where the words are: letters and digits, with apostrophes and combining marks inside; single letters of scripts that put
-/// no blanks between words.
+/// Returns the byte ranges of the words. A word is a run of letters and digits with any apostrophes and
+/// combining marks, or one character of a script without spaces.
 fn word_ranges(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
     let is_inside = |c: char| c.is_alphanumeric() || matches!(c, '\'' | '’' | '\u{300}'..='\u{36f}');
     let mut rest = 0;
@@ -101,7 +101,7 @@ fn word_ranges(text: &str) -> impl Iterator<Item = Range<usize>> + '_ {
     })
 }
 
-/// The beginning of the sentence or at least of the words before `at`, some way back.
+/// Returns a snippet start shortly before `at`: a sentence boundary if possible, otherwise a word boundary.
 fn stretch_start(text: &str, at: usize) -> usize {
     let earliest = text.floor_char_boundary(at.saturating_sub(SNIPPET_BYTES / 3));
     let before = &text[earliest..at];
@@ -119,7 +119,7 @@ fn stretch_start(text: &str, at: usize) -> usize {
     }
 }
 
-/// The end of the word that `at` is in.
+/// Returns the end of the word that contains `at`.
 fn stretch_end(text: &str, at: usize) -> usize {
     let at = text.floor_char_boundary(at.min(text.len()));
     text[at..].find(char::is_whitespace).map_or(text.len(), |length| at + length)

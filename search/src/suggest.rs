@@ -1,8 +1,8 @@
-//! What may be meant while somebody types: names, cities and genres that begin so.
+//! Autocompletion for names, cities and genres.
 //!
-//! Every typed word is the beginning of a word of the name, in any order. Names are chosen by how much they are asked for
-//! and how near they are; a name that begins with what was typed comes first. With too few, words of four letters and more
-//! may have one typo.
+//! Every typed word must be a prefix of a word in the name, in any order. Names are ranked by popularity and
+//! distance, and those that start with the typed text come first. If there are too few, words of four or more
+//! letters may have one typo.
 
 use std::collections::BTreeMap;
 
@@ -21,37 +21,37 @@ use crate::places::{CityName, Listed as _, Point, PostalCode, cities};
 use crate::query::{Refusal, SearchError};
 use crate::text;
 
-/// The most suggestions.
+/// Maximum number of suggestions.
 pub const SUGGESTIONS_MAX: usize = 10;
 
-/// So many names are looked at closely.
+/// Number of top candidates that are loaded and rescored.
 const NAMES_MAX: usize = 24;
 
-/// The most cities, and the most genres, among the suggestions.
+/// Maximum number of cities, and of genres, among the suggestions.
 const TAGS_MAX: usize = 3;
 
-/// The most tags that begin alike and are looked at.
+/// Maximum number of tags scanned per segment for one prefix.
 const TAGS_SEEN_MAX: usize = 2_000;
 
-/// A shorter beginning is that of some name of every other city.
+/// Minimum prefix length for alternate city names. Shorter prefixes match too many cities.
 const OTHER_NAME_BYTES_MIN: usize = 4;
 
-/// With fewer names than this, words may be misspelled.
+/// With fewer names than this, typos are allowed.
 const FEW: usize = 3;
 
-/// The most beginnings that a misspelled one may stand for.
+/// Maximum number of corrections for one misspelled prefix.
 const NEAR_BEGINNINGS_MAX: usize = 24;
 
-/// Something that may be meant.
+/// An autocomplete suggestion.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Suggestion {
-    /// As it is written.
+    /// Display text.
     pub text: String,
-    /// What it is.
+    /// The type of the suggestion.
     pub what: Suggested,
 }
 
-/// What a suggestion is.
+/// The object that a suggestion refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Suggested {
     /// An event, a venue, a person or an article.
@@ -63,17 +63,18 @@ pub enum Suggested {
 }
 
 impl Index {
-    /// What may be meant by the beginning `typed`: at most [`SUGGESTIONS_MAX`], no name twice.
+    /// Returns up to [`SUGGESTIONS_MAX`] distinct completions for `typed`.
     ///
     /// # Errors
-    /// [`SearchError::Refused`] if the text is too long; [`SearchError::Index`] if the index is at fault.
+    /// Returns [`SearchError::Refused`] if the text is too long, and [`SearchError::Index`] if the index
+    /// fails.
     pub fn suggest(
         &self,
         typed: &str,
         near: Option<Point>,
         now: Timestamp,
     ) -> Result<Vec<Suggestion>, SearchError> {
-        // Its length is checked as that of a query.
+        // Apply the same length limits as for a query.
         text::parse(typed).map_err(Refusal::from)?;
         let beginnings = words(typed);
         if beginnings.is_empty() {
@@ -104,26 +105,26 @@ impl Index {
     }
 }
 
-/// As much of a word as the index keeps beginnings of.
+/// Truncates a word to the longest indexed prefix length.
 fn beginning(word: &str) -> String {
     word.chars().take(*BEGINNING_CHARS.end()).collect()
 }
 
-/// What a name scores where the visitor is.
+/// Returns a name's score before the distance factor.
 fn score(popularity: u64) -> f32 {
     1.0 + (1.0 + popularity as f32).ln()
 }
 
-/// The names with the best scores, each once.
+/// The top-scoring names, one per result group.
 struct BestNames {
-    /// The best first.
+    /// Sorted by descending score.
     names: Vec<Candidate>,
-    /// What is less asked for is not among them.
+    /// Documents with a lower popularity cannot enter the list.
     popularity_min: u64,
 }
 
 impl BestNames {
-    /// The score that must be exceeded.
+    /// Returns the score that a new candidate must exceed.
     fn least(&self) -> f32 {
         if self.names.len() < NAMES_MAX { 0.0 } else { self.names.last().map_or(0.0, |last| last.score) }
     }
@@ -141,7 +142,7 @@ impl BestNames {
         }
         let at = self.names.partition_point(|known| known.score >= candidate.score);
         self.names.insert(at, candidate);
-        // The inverse of the score, a little less for what rounding lost.
+        // Invert `score`, with a small margin for rounding errors.
         self.popularity_min = (((self.least() - 1.0).exp() - 1.0) * 0.999) as u64;
     }
 }
@@ -149,7 +150,7 @@ impl BestNames {
 struct Suggesting<'a> {
     snapshot: &'a Snapshot,
     near: Option<Point>,
-    /// Seconds.
+    /// Current time, in Unix seconds.
     now: i64,
 }
 
@@ -163,7 +164,7 @@ struct Candidate {
 }
 
 impl Suggesting<'_> {
-    /// Names that have, for each word, a word that begins with one of its beginnings.
+    /// Returns the names that match at least one prefix from each list in `beginnings`.
     fn names(
         &self,
         beginnings: &[Vec<String>],
@@ -188,7 +189,7 @@ impl Suggesting<'_> {
         Ok(names)
     }
 
-    /// The documents that are most asked for, each result once.
+    /// Returns the top-scoring documents, one per result group.
     fn best(&self, query: &dyn TantivyQuery) -> Result<Vec<Candidate>, TantivyError> {
         let weight = query.weight(EnableScoring::disabled_from_searcher(&self.snapshot.searcher))?;
         let mut best = BestNames { names: Vec::with_capacity(NAMES_MAX), popularity_min: 0 };
@@ -207,11 +208,11 @@ impl Suggesting<'_> {
         Ok(best.names)
     }
 
-    /// Keeps a document if it is among the best.
+    /// Adds a document to `best` if its score is high enough.
     fn consider(&self, columns: &Columns, address: DocAddress, best: &mut BestNames) {
         let doc = address.doc_id;
         let popularity = columns.popularity(doc);
-        // Distance can only lower a score, so most documents cost no more than this.
+        // Distance can only lower the score, so this cheap check rejects most documents.
         if popularity < best.popularity_min {
             return;
         }
@@ -236,7 +237,7 @@ impl Suggesting<'_> {
         columns.has_starts(doc) && columns.next_start(doc, self.now, i64::MAX).is_none()
     }
 
-    /// The beginnings in the index that are at most one typo from `word`, and its own.
+    /// Returns the prefix of `word` itself and the indexed prefixes within one typo of it.
     fn near_beginnings(&self, word: &str) -> Result<Vec<String>, TantivyError> {
         let word = beginning(word);
         let mut found: BTreeMap<String, u32> = BTreeMap::new();
@@ -259,7 +260,8 @@ impl Suggesting<'_> {
         Ok(std::iter::once(word).chain(near.into_iter().map(|(near, _)| near)).collect())
     }
 
-    /// Cities and genres that begin with `typed`, with a score that lets them stand among well known names.
+    /// Returns the cities and genres that start with `typed`, with scores comparable to those of popular
+    /// names.
     fn tagged(&self, typed: &str) -> Result<Vec<(f32, Suggestion)>, TantivyError> {
         let mut tagged = Vec::new();
         for (prefix, what) in [("w:", Suggested::City), ("g:", Suggested::Genre)] {
@@ -275,7 +277,7 @@ impl Suggesting<'_> {
         Ok(tagged)
     }
 
-    /// Places with venues, by their postal code or by the beginning of a name that the venues do not use.
+    /// Returns places with venues that match by postal code, or by a prefix of an alternate city name.
     fn places(&self, typed: &str) -> Result<Vec<(f32, Suggestion)>, TantivyError> {
         let coded = PostalCode::new(typed).map(|code| self.snapshot.with_code(&code)).unwrap_or_default();
         let mut labels: Vec<String> = coded.iter().map(|place| place.label()).collect();
@@ -290,7 +292,7 @@ impl Suggesting<'_> {
         Ok(labels.into_iter().map(|text| (score(0), Suggestion { text, what: Suggested::City })).collect())
     }
 
-    /// The tags that begin so and that most documents have, with how many have them.
+    /// Returns the most frequent tags with this prefix, with their document counts.
     fn busiest_tags(&self, beginning: &str) -> Result<Vec<(String, u64)>, TantivyError> {
         let mut found: BTreeMap<Vec<u8>, u64> = BTreeMap::new();
         for segment in self.snapshot.searcher.segment_readers() {
@@ -308,7 +310,7 @@ impl Suggesting<'_> {
         Ok(found.into_iter().filter_map(|(tag, count)| Some((String::from_utf8(tag).ok()?, count))).collect())
     }
 
-    /// The city as a document with its tag writes it.
+    /// Returns the city label of a document that has this tag.
     fn city_of(&self, tag: &str) -> Result<String, TantivyError> {
         let term = Term::from_field_text(self.snapshot.fields.tags, tag);
         let mut label = String::new();
@@ -328,7 +330,7 @@ impl Suggesting<'_> {
     }
 }
 
-/// How well a folded name fits what was typed: whole, from its beginning, or somewhere inside.
+/// Returns a score multiplier for an exact, prefix or substring match of a folded name.
 fn fit(name: &str, typed: &str) -> f32 {
     if name == typed {
         3.0
@@ -346,7 +348,7 @@ fn term(field: Field, text: &str) -> Box<dyn TantivyQuery> {
 }
 
 impl Suggested {
-    /// The class of what is named; none for cities and genres.
+    /// Returns the class of a named object, or `None` for cities and genres.
     #[must_use]
     pub fn class(self) -> Option<Class> {
         match self {

@@ -1,11 +1,11 @@
-//! Words that mean the same to somebody who looks for a ticket.
+//! Synonyms for ticket searches.
 //!
-//! They are added to a query, not to the index, so that the table can change without a rebuild. What is typed always weighs
-//! more than what it may also mean.
+//! Synonyms are added to the query rather than the index, so the table can change without a rebuild. The
+//! typed word always weighs more than its synonyms.
 
 use crate::document::Kind;
 
-/// Each line's words stand for each other, folded; a blank within one parts words that follow each other.
+/// Groups of folded synonyms. An entry with spaces is a phrase.
 const GROUPS: &[&[&str]] = &[
     &["theatre", "theater", "theatres", "theaters", "playhouse", "cinema", "cinemas", "multiplex"],
     &["movie", "film", "movies", "films"],
@@ -98,7 +98,7 @@ const KIND_WORDS: &[(&str, Kind)] = &[
     ("festivales", Kind::Festival),
 ];
 
-/// What a folded word may also mean; a meaning of several words has them parted by blanks.
+/// Returns the synonyms of a folded word. Phrases contain spaces.
 pub(crate) fn of(word: &str) -> impl Iterator<Item = &'static str> + '_ {
     GROUPS
         .iter()
@@ -106,7 +106,7 @@ pub(crate) fn of(word: &str) -> impl Iterator<Item = &'static str> + '_ {
         .flat_map(move |group| group.iter().copied().filter(move |other| *other != word))
 }
 
-/// The kind of event that a folded word names.
+/// Returns the event kind that a folded word names.
 pub(crate) fn kind(word: &str) -> Option<Kind> {
     KIND_WORDS.iter().find(|(name, _)| *name == word).map(|(_, kind)| *kind)
 }

@@ -1,61 +1,62 @@
-//! What somebody typed, as words and phrases.
+//! Splits query text into words and phrases.
 //!
-//! Every text is a query: quotes around words make a phrase, an odd quote is a blank, and whatever else there is, is text
-//! too. Only its length is bounded.
+//! Any text is a valid query, subject only to length limits. Quotes form a phrase, an unmatched quote counts
+//! as a space, and no other character has special meaning.
 
 use crate::analysis::words;
 use crate::fold::fold;
 
-/// The most letters of a query.
+/// Maximum length of a query, in characters.
 pub const TEXT_CHARS_MAX: usize = 256;
 
-/// The most words of a query.
+/// Maximum number of words in a query.
 pub const TEXT_WORDS_MAX: usize = 16;
 
-/// A query that is too long.
+/// Error for a query that is too long.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TextRefused {
-    /// More than [`TEXT_CHARS_MAX`] letters.
+    /// The query has more than [`TEXT_CHARS_MAX`] characters.
     #[error("the query has {chars} letters; write at most {TEXT_CHARS_MAX}")]
     TooManyLetters {
-        /// How many it has.
+        /// The actual number of characters.
         chars: usize,
     },
-    /// More than [`TEXT_WORDS_MAX`] words.
+    /// The query has more than [`TEXT_WORDS_MAX`] words.
     #[error("the query has {words} words; write at most {TEXT_WORDS_MAX}")]
     TooManyWords {
-        /// How many it has.
+        /// The actual number of words.
         words: usize,
     },
 }
 
-/// What stands between two blanks.
+/// A whitespace-delimited piece of the query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Chunk {
-    /// As it was typed.
+    /// The text as typed.
     pub(crate) raw: String,
-    /// Folded: `AC/DC` has two.
+    /// The folded words. `AC/DC` has two.
     pub(crate) words: Vec<String>,
-    /// The number of the quoted phrase that it belongs to.
+    /// Index of the quoted phrase that contains this chunk.
     pub(crate) phrase: Option<usize>,
 }
 
 impl Chunk {
-    /// Its words with blanks between them; nothing if it is quoted, since what is quoted means itself.
+    /// Returns the words joined by spaces. Returns an empty string for a quoted chunk, so that it is never
+    /// interpreted.
     pub(crate) fn plain(&self) -> String {
         if self.phrase.is_some() { String::new() } else { self.words.join(" ") }
     }
 }
 
-/// Parts a text into chunks. Those without a letter or digit are left out unless there are no others.
+/// Splits text into chunks. Chunks without a letter or digit are dropped unless there are no others.
 ///
 /// # Errors
-/// [`TextRefused`] if it is too long.
+/// Returns [`TextRefused`] if the text is too long.
 pub(crate) fn parse(text: &str) -> Result<Vec<Chunk>, TextRefused> {
     parse_with_signs(text, |_signs| false)
 }
 
-/// As [`parse`], but signs among words stay if they are a name, as in "!!! tomorrow".
+/// Like [`parse`], but keeps symbol-only chunks that are a name, as in "!!! tomorrow".
 pub(crate) fn parse_with_signs(
     text: &str,
     is_name: impl Fn(&str) -> bool,
@@ -68,17 +69,17 @@ pub(crate) fn parse_with_signs(
     let mut chunks: Vec<Chunk> = Vec::new();
     let mut words_typed = 0;
     for (nth, part) in parts.iter().enumerate() {
-        // What stands after an odd quote is the last part, which no other quote closes.
+        // Text after an unmatched quote is the last part and is not a phrase.
         let is_quoted = !nth.is_multiple_of(2) && nth + 1 < parts.len();
         let phrase = is_quoted.then_some(nth / 2);
         for raw in part.split_whitespace() {
-            // A currency's sign behind a blank belongs to its amount.
+            // A currency symbol after a space belongs to the preceding amount.
             if let ("€" | "$" | "£" | "¥", Some(amount)) = (raw, chunks.last_mut()) {
                 amount.raw.push_str(raw);
                 continue;
             }
             let typed = fold(raw).split(' ').filter(|word| !word.is_empty()).count();
-            // One sign alone is punctuation, whatever is called so.
+            // A single symbol is always punctuation, even if it is also a name.
             if typed > 0 || raw.chars().count() > 1 && is_name(&words(raw).concat()) {
                 words_typed += typed.max(1);
                 chunks.push(Chunk { raw: raw.to_owned(), words: words(raw), phrase });
@@ -103,7 +104,7 @@ fn is_quote(c: char) -> bool {
 mod tests {
     use super::*;
 
-    /// Phrases in brackets, chunks parted by blanks, a chunk's words by `+`.
+    /// Renders phrases in brackets, with chunks separated by spaces and a chunk's words by `+`.
     fn shape(text: &str) -> String {
         let chunks = parse(text).unwrap();
         let mut shape = Vec::new();

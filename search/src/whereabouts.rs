@@ -1,4 +1,4 @@
-//! Where the index's own venues are, for the [reader of places](Reader); and the cells of an area.
+//! Provides the indexed venues' locations to the [place resolver](Reader), and maps areas to grid cells.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,20 +13,21 @@ use crate::places::{CityName, Country, Listed, Locality, PostalCode, Reader, Sou
 use crate::schema::tag;
 use crate::understand::Gazetteer;
 
-/// The most cells that are asked for one by one; a larger area is only checked document by document.
+/// Maximum number of grid cells in a tag filter. Larger areas use only the exact per-document check.
 const CELLS_MAX: i64 = 150;
 
-/// The most tags that begin alike: more than there are countries, or cities of one name.
+/// Maximum number of tags read for one prefix. It exceeds the number of countries, and of cities with one
+/// name.
 const TAGS_MAX: usize = 300;
 
-/// A reader knows the villages so far around.
+/// Users are assumed to know the villages within this distance.
 const FAMILIAR_KM: f64 = 100.0;
 
-/// Seasons and languages, folded: they follow "in" more often than the towns of their names do.
+/// Folded seasons and languages. After "in", they are more common than the towns with the same names.
 const RATHER_WORDS: &str = "spring summer fall autumn winter fruhling sommer herbst primavera verano otono invierno \
     english german spanish french italian englisch deutsch spanisch ingles espanol aleman castellano frances";
 
-/// As of the last commit.
+/// Lists venues as of the last commit.
 impl Listed for Index {
     fn with_code(&self, code: &PostalCode) -> Vec<Locality> {
         self.snapshot().with_code(code)
@@ -41,7 +42,7 @@ impl Listed for Index {
     }
 }
 
-/// An index that cannot be read lists nothing; the search that follows says why.
+/// Index errors yield an empty list. The search that follows reports them.
 impl Listed for Snapshot {
     fn with_code(&self, code: &PostalCode) -> Vec<Locality> {
         let tagged = self.tagged(&tag::postal_code(code, "")).unwrap_or_default();
@@ -63,7 +64,7 @@ impl Listed for Snapshot {
 }
 
 impl Snapshot {
-    /// The tags of a city's documents, each with one of those.
+    /// Returns the tags for a city, each with one document that has it.
     pub(crate) fn city_tags(&self, city: &CityName) -> Result<BTreeMap<String, DocAddress>, TantivyError> {
         let mut names: BTreeSet<&str> = city.known_as.iter().map(|(name, _)| name.as_str()).collect();
         names.insert(&city.name);
@@ -79,7 +80,7 @@ impl Snapshot {
         Ok(found)
     }
 
-    /// The tags that begin so, each with a document that is not removed.
+    /// Returns the tags with this prefix, each with one live document that has it.
     fn tagged(&self, head: &str) -> Result<BTreeMap<String, DocAddress>, TantivyError> {
         let mut found = BTreeMap::new();
         for (nth, segment) in (0..).zip(self.searcher.segment_readers()) {
@@ -110,16 +111,17 @@ impl Snapshot {
     }
 }
 
-/// The places that words in a text are taken for.
+/// Decides which words in a query are place names.
 pub(crate) struct InText<'a> {
     pub(crate) snapshot: &'a Snapshot,
     pub(crate) reader: Reader,
-    /// How far around a place is searched.
+    /// The search radius around a place.
     pub(crate) radius_km: f64,
 }
 
 impl InText<'_> {
-    /// Whether a name without a region means this town. Nearly every word is a village somewhere.
+    /// Returns whether a name without a region refers to this town. Almost every word is the name of a
+    /// village somewhere.
     fn is_meant(&self, name: &str, town: &Locality) -> bool {
         if town.source == Source::Venues {
             return true;
@@ -140,7 +142,8 @@ impl InText<'_> {
                     || town.is_counted() && self.has_unknown_word(name))
     }
 
-    /// By the cells of the area, so that venues somewhat further away count as well.
+    /// Returns whether there are venues near a town. The check uses grid cells, so slightly more distant
+    /// venues count too.
     fn has_venues_around(&self, town: &Locality) -> bool {
         let has_venues = |cell: &String| {
             let term = Term::from_field_text(self.snapshot.fields.tags, cell);
@@ -150,7 +153,7 @@ impl InText<'_> {
         town.point.is_some_and(|middle| around(middle).is_none_or(|cells| cells.iter().any(has_venues)))
     }
 
-    /// Whether a name would find nothing as words.
+    /// Returns whether the name contains a word that is not in the index.
     fn has_unknown_word(&self, name: &str) -> bool {
         words(name).iter().any(|word| documents_with(self.snapshot, word).is_ok_and(|count| count == 0))
     }
@@ -176,11 +179,11 @@ impl Gazetteer for InText<'_> {
     }
 }
 
-/// The cells that an area touches; none if they are too many to ask for.
+/// Returns the tags of the grid cells that an area touches, or `None` if there are too many.
 pub(crate) fn cells(area: Area) -> Option<Vec<String>> {
     let lat_deg = area.radius_km / 110.5;
     let widest_lat = (area.middle.lat_deg().abs() + lat_deg).min(90.0);
-    // Where meridians meet an area has no width in degrees.
+    // Near the poles, the area's width cannot be expressed in degrees of longitude.
     let lon_deg = Some(lat_deg / widest_lat.to_radians().cos()).filter(|deg| (0.0..180.0).contains(deg))?;
     let row = |deg: f64| (deg / tag::CELL_DEG).floor() as i64;
     let rows = row(area.middle.lat_deg() - lat_deg)..=row(area.middle.lat_deg() + lat_deg);
@@ -201,7 +204,7 @@ mod tests {
         let chicago = cells(area(41.88, -87.63, 40.0)).unwrap();
         assert!(chicago.contains(&"c:83:-176".to_owned()), "{chicago:?}");
         assert!((4..=9).contains(&chicago.len()), "{chicago:?}");
-        // Around the date line both sides are meant.
+        // An area on the antimeridian includes cells on both sides.
         let (row, column) = tag::cell_of(Point::new(-17.7, 179.9).unwrap());
         let fiji = cells(area(-17.7, -179.9, 60.0)).unwrap();
         assert!(fiji.contains(&tag::cell(row, column)), "{fiji:?}");

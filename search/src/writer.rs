@@ -1,4 +1,4 @@
-//! Filling an index: change by change, or anew beside the one that serves.
+//! Writes to an index, either incrementally or by rebuilding it while the active generation keeps serving.
 
 use std::sync::Arc;
 
@@ -9,16 +9,17 @@ use tantivy::{IndexWriter, TantivyError, Term};
 use crate::document::{Class, Document, Key};
 use crate::index::{Generation, House, IndexError, payload};
 
-/// After so many documents a rebuild tells its progress.
+/// A rebuild reports progress at this interval, in documents.
 const PROGRESS_EVERY: u64 = 1_000;
 
-/// The share of removed documents at which a segment is written anew.
+/// Share of deleted documents at which a segment is rewritten.
 const REMOVED_SHARE_MAX: f32 = 0.3;
 
-/// Changes an index. There is one at a time; its work is done by one thread beside the caller's and one that merges.
+/// Applies incremental changes to an index. Only one writer can be open. It uses one indexing thread and one
+/// merge thread.
 ///
-/// What was put or removed is found after the next [`commit`](Self::commit). A commit costs some milliseconds: a caller that
-/// follows a log commits a few times a second, not for every change.
+/// Changes become visible after the next [`commit`](Self::commit). A commit takes several milliseconds, so a
+/// caller that follows a log should commit a few times per second rather than after every change.
 pub struct Writer {
     house: Arc<House>,
     generation: Arc<Generation>,
@@ -43,30 +44,30 @@ impl Writer {
         Ok(Self { house, generation, inner })
     }
 
-    /// Puts a document in place of what had its key.
+    /// Adds a document, replacing any with the same key.
     ///
     /// # Errors
-    /// [`IndexError::Superseded`] after a rebuild; [`IndexError::Index`] if the index failed.
+    /// Returns [`IndexError::Superseded`] after a rebuild, and [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
         self.remove(document.key)?;
         self.inner.add_document(self.generation.fields.lay_out(document))?;
         Ok(())
     }
 
-    /// Removes the document with that key, if there is one.
+    /// Removes the document with this key, if there is one.
     ///
     /// # Errors
-    /// [`IndexError::Superseded`] after a rebuild.
+    /// Returns [`IndexError::Superseded`] after a rebuild.
     pub fn remove(&mut self, key: Key) -> Result<(), IndexError> {
         self.check_serves()?;
         self.inner.delete_term(Term::from_field_bytes(self.generation.fields.key, &key.to_bytes()));
         Ok(())
     }
 
-    /// Removes all documents of an id: an event wherever it is shown.
+    /// Removes all documents with an id, such as an event at all its venues.
     ///
     /// # Errors
-    /// [`IndexError::Superseded`] after a rebuild.
+    /// Returns [`IndexError::Superseded`] after a rebuild.
     pub fn remove_all_of(&mut self, class: Class, id: u128) -> Result<(), IndexError> {
         self.check_serves()?;
         let group = Key::single(class, id).to_bytes();
@@ -74,12 +75,12 @@ impl Writer {
         Ok(())
     }
 
-    /// Makes everything since the last commit durable and found. `catalog` is given back when the index is next opened:
-    /// write there up to where the catalog is indexed.
+    /// Makes all changes since the last commit durable and visible. `catalog` is returned when the index is
+    /// next opened, so use it to store the indexing position.
     ///
     /// # Errors
-    /// [`IndexError::Superseded`] after a rebuild; [`IndexError::Index`] if the index failed, which then has what the last
-    /// commit gave it.
+    /// Returns [`IndexError::Superseded`] after a rebuild. Returns [`IndexError::Index`] if the index fails,
+    /// in which case it keeps the contents of the last commit.
     pub fn commit(&mut self, catalog: &[u8]) -> Result<(), IndexError> {
         self.check_serves()?;
         commit(&mut self.inner, catalog)?;
@@ -99,11 +100,12 @@ impl std::fmt::Debug for Writer {
     }
 }
 
-/// Fills a generation while another one serves. It is dropped without a trace unless it is finished.
+/// Fills a new generation while the active one keeps serving. Dropping it before it is finished deletes the
+/// new generation.
 pub struct Rebuild {
     house: Arc<House>,
     generation: Arc<Generation>,
-    /// Taken when finished.
+    /// `None` once `finish` has taken it.
     inner: Option<IndexWriter>,
     progress: Box<dyn FnMut(u64) + Send>,
     documents: u64,
@@ -116,15 +118,15 @@ impl Rebuild {
         progress: Box<dyn FnMut(u64) + Send>,
     ) -> Result<Self, IndexError> {
         let inner = Writer::new(Arc::clone(&house), Arc::clone(&generation))?.inner;
-        // All segments are merged at the end, so merging some of them before would be for nothing.
+        // All segments are merged at the end, so earlier merges would be wasted work.
         inner.set_merge_policy(Box::new(NoMergePolicy));
         Ok(Self { house, generation, inner: Some(inner), progress, documents: 0 })
     }
 
-    /// Puts a document, which must not have been put before.
+    /// Adds a document. Its key must not have been added before.
     ///
     /// # Errors
-    /// [`IndexError::Index`] if the index failed.
+    /// Returns [`IndexError::Index`] if the index fails.
     pub fn put(&mut self, document: &Document) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
         inner.add_document(self.generation.fields.lay_out(document))?;
@@ -135,15 +137,15 @@ impl Rebuild {
         Ok(())
     }
 
-    /// Lets what was put serve instead of what served, and gives the writer that goes on from there. `catalog` is where
-    /// the catalog stood when the rebuild began: what changed since must be put again.
+    /// Activates the new generation and returns its writer. `catalog` is the indexing position at the start
+    /// of the rebuild, so the caller must reapply later changes.
     ///
     /// # Errors
-    /// [`IndexError::Folder`] or [`IndexError::Index`]; what served then goes on serving.
+    /// Returns [`IndexError::Folder`] or [`IndexError::Index`]. The previous generation then stays active.
     pub fn finish(mut self, catalog: &[u8]) -> Result<Writer, IndexError> {
         let mut inner = self.inner.take().ok_or(IndexError::Superseded)?;
         commit(&mut inner, catalog)?;
-        // A query looks each of its words up in each segment, so one is best.
+        // A query looks up each word in every segment, so a single segment is fastest.
         let segments = self.generation.index.searchable_segment_ids()?;
         if segments.len() > 1 {
             inner.merge(&segments).wait()?;
@@ -160,7 +162,7 @@ impl Rebuild {
 impl Drop for Rebuild {
     fn drop(&mut self) {
         if self.house.current.load().number != self.generation.number {
-            // Its files are closed before they go.
+            // Close the files before deleting them.
             drop(self.inner.take());
             self.house.discard(self.generation.number);
         }

@@ -1,4 +1,4 @@
-//! Amounts as programs write them: `1234.50`, with the digits of their currency.
+//! Machine-readable amounts such as `1234.50`, with the number of decimal places of their currency.
 
 use marquee_ledger::Currency;
 use marquee_state::quoted::Quoted;
@@ -6,7 +6,7 @@ use marquee_texts::currency::exponent;
 
 use crate::forms::amount::{NotAnAmount, units};
 
-/// `4500` of USD is `45.00`.
+/// Formats minor units as a decimal number: `4500` in USD is `45.00`.
 pub fn decimal(amount: i64, currency: Currency) -> String {
     let digits = exponent(currency.code());
     let (unit, sign) = (10_u64.pow(digits), if amount < 0 { "-" } else { "" });
@@ -17,14 +17,15 @@ pub fn decimal(amount: i64, currency: Currency) -> String {
     }
 }
 
-/// Minor units of a currency, by its code, of an amount as people and programs write it.
+/// Parses an amount into minor units of the currency with the given code.
 ///
 /// # Errors
-/// In words, when it is no amount or has more digits than the currency.
+/// Returns a message if the text is not an amount or has more decimal places than the currency.
 pub(super) fn minor(text: &str, currency: &str) -> Result<i64, String> {
     let example = example(exponent(currency));
     units(text, currency).map_err(|wrong| match (wrong, text.split_once(['.', ','])) {
-        // Three digits where the currency has fewer are thousands, as half the world writes them.
+        // If the currency has fewer than three decimal places, three digits after the separator may be a
+        // thousands group.
         (NotAnAmount::Thousands, Some((whole, part))) => format!(
             "{} may be {whole}{part} or {whole}: write an amount of {currency} without a point between thousands, such as {example}",
             Quoted(text)

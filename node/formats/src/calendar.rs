@@ -1,10 +1,12 @@
-//! Performances as iCalendar (RFC 5545).
+//! Import and export of performances as iCalendar (RFC 5545).
 //!
-//! Each `VEVENT` of a file that is read becomes a performance of one event in one hall. `DTSTART` is an instant (with `Z`), a
-//! time in the zone of its `TZID`, by whatever name programs call it, or else a time by the clock of the venue. An entry is known again by
-//! its `UID`, so that one with another time is moved. What is cancelled, and what has another title than the event while others have
-//! its own, is left out and told. An entry that repeats is a performance on each of its dates (`repeats`); it needs an end, and a
-//! date that the file has by itself counts as it stands there.
+//! On import, each `VEVENT` becomes a performance of one event in one hall. `DTSTART` is in UTC (with `Z`),
+//! in the time zone of its `TZID` (common non-IANA names are accepted), or otherwise in the venue's time
+//! zone. Entries are identified by `UID`, so importing one with a new time reschedules its performance.
+//!
+//! Cancelled entries are skipped with a note. If some entries have the event's title, entries with other
+//! titles are skipped in the same way. A recurring entry must have an end, and yields one performance per
+//! occurrence (`repeats`). An occurrence that has its own entry uses that entry instead.
 
 mod repeats;
 mod zone;
@@ -28,36 +30,36 @@ use crate::import::{Checked, Mistake};
 use crate::status::NotSold;
 use crate::zones;
 
-/// The longest key that a performance can have.
+/// Maximum length of a performance key, in characters.
 const KEY_CHARS_MAX: usize = 200;
-/// How long an event lasts that does not say so, in minutes.
+/// Default duration of an event, in minutes.
 const DURATION_MIN: u32 = 120;
 
-/// What a calendar leaves to who imports it.
+/// Import parameters that an iCalendar file does not contain.
 #[derive(Debug, Clone, Default)]
 pub struct Given {
     /// Key or id of the event.
     pub event: String,
     /// Key or id of the hall.
     pub hall: String,
-    /// On which terms; as the event was last sold in the hall unless it is said.
+    /// Sale terms. Defaults to the terms of the event's last performance in the hall.
     pub terms: Option<TermsForm>,
 }
 
-/// A line of a calendar, put together again if it was folded.
+/// An unfolded iCalendar content line.
 #[derive(Debug)]
 struct Line {
-    /// Where it begins, from 1.
+    /// Number of its first line in the file, starting at 1.
     number: usize,
     name: String,
     parameters: Vec<(String, String)>,
     value: String,
 }
 
-/// Reads the performances of an event.
+/// Parses a calendar into performances of one event.
 ///
 /// # Errors
-/// Everything that is wrong, each with its line and the name of its property.
+/// Returns all errors, each with its line number and property name.
 pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result<Checked, Vec<Mistake>> {
     let mut intake = Intake::new(reader, file);
     let spot = |line: usize, field: &str| Spot { line, column: 1, field: field.to_owned() };
@@ -84,8 +86,8 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let titles: Vec<&str> =
         lines.iter().filter(|line| line.name == "SUMMARY").map(|line| &*line.value).collect();
     let title = intake.facts(event).title.clone();
-    // A calendar of one show may call it something else; one of a whole house has the show's own dates among others, and perhaps
-    // another show whose title contains this one's.
+    // A calendar for a single show may use a different title. A venue's full calendar mixes this show with
+    // others, and another title may contain this one, so prefer exact matches.
     let is_it: fn(&str, &str) -> bool = match titles.iter().any(|other| is_same(&title, other)) {
         true => is_same,
         false => is_alike,
@@ -128,7 +130,7 @@ fn entries(lines: &[Line]) -> Vec<Entry<'_>> {
                 entries.push(Entry { start, lines: std::mem::take(&mut open) });
                 start = 0;
             }
-            // What is within an entry's alarm is not the entry's.
+            // Skip the delimiters of nested components, such as alarms.
             ("BEGIN" | "END", _inner) => {}
             (_property, _value) if start > 0 => open.push(line),
             (_property, _value) => {}
@@ -148,7 +150,7 @@ fn lines(text: &str) -> Vec<Line> {
     whole.into_iter().filter_map(|(number, line)| parse(number, &line)).collect()
 }
 
-/// `NAME;PARAMETER="value":value`; none for an empty line.
+/// Parses `NAME;PARAMETER="value":value`. Returns `None` for a line without a colon, such as an empty one.
 fn parse(number: usize, line: &str) -> Option<Line> {
     let mut is_quoted = false;
     let colon = line.char_indices().find(|(_at, letter)| {
@@ -165,27 +167,27 @@ fn parse(number: usize, line: &str) -> Option<Line> {
     Some(Line { number, name, parameters: parameters.collect(), value: value[1..].trim().to_owned() })
 }
 
-/// Whose performances the entries are, and by which clocks.
+/// Context shared by all entries: event, hall, sale terms and time zones.
 struct Programme {
     event: usize,
-    /// The event's title, if there are entries of others.
+    /// The event's title, if entries are filtered by title.
     title: Option<String>,
-    /// Whether an entry's title is that.
+    /// Compares the event's title with an entry's title.
     is_it: fn(&str, &str) -> bool,
     hall: usize,
     terms: TermsForm,
     clocks: Clocks,
-    /// Dates of entries that repeat which have an entry of their own: the `UID` and the instant.
+    /// `UID` and timestamp of each occurrence that is overridden by its own entry.
     apart: BTreeSet<(String, u64)>,
 }
 
-/// Dates that take place, and those that do not.
+/// Included and excluded occurrences of a recurring entry.
 type Dates = (Vec<String>, Vec<String>);
 
-/// By which clocks a calendar's times are.
+/// Time zones used to interpret the calendar's times.
 struct Clocks {
     venue: TimeZone,
-    /// What the file says of zones that only it knows.
+    /// Time zones that the file defines in `VTIMEZONE` components.
     own: BTreeMap<String, TimeZone>,
 }
 
@@ -200,7 +202,7 @@ impl Entry<'_> {
         let spot = |line: usize, field: &str| Spot { line, column: 1, field: field.to_owned() };
         let summary = self.line("SUMMARY").map_or("", |line| &*line.value);
         let title = Quoted(summary);
-        // Calendars have no status for what is postponed: people write it into the title.
+        // iCalendar has no "postponed" status, so people put the word in the title.
         let own = &intake.facts(programme.event).title;
         let marked = NotSold::in_title(summary).filter(|_why| NotSold::in_title(own).is_none());
         let is_it = if marked.is_some() { is_alike } else { programme.is_it };
@@ -257,7 +259,8 @@ impl Entry<'_> {
         }
     }
 
-    /// Every date of an entry that repeats, as `DTSTART` would have it, and those that are left out; none if it does not.
+    /// Returns the included and excluded occurrences in the format of `DTSTART`, or `None` if the entry does
+    /// not recur.
     fn dates(&self, start: &Line, clocks: &Clocks) -> Result<Option<Dates>, (&Line, String)> {
         let rule = self.line("RRULE");
         let Some(first) = rule.or_else(|| self.line("RDATE")) else { return Ok(None) };
@@ -269,7 +272,7 @@ impl Entry<'_> {
         };
         let mut dates = match rule {
             Some(rule) => {
-                // The end is an instant, or a day by the clock of the entry.
+                // `UNTIL` is either a date-time or a date in the entry's time zone.
                 let is_until = |date: civil::DateTime, until: &str| match time_of(until) {
                     Some(_time) => at_of(start, &written(date)) <= at_of(start, until),
                     None => date.strftime("%Y%m%d").to_string().as_str() <= until,
@@ -287,7 +290,7 @@ impl Entry<'_> {
                 if dates.len() < repeats::DATES_MAX
                     && !dates.iter().any(|date| at_of(start, date) == Some(at_ms))
                 {
-                    // By the clock of the entry, as the others are.
+                    // Convert to the entry's time zone, like the other occurrences.
                     let zone = clock(start, &start.value, clocks).map_err(|words| (first, words))?;
                     let ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
                     let stamp = jiff::Timestamp::from_millisecond(ms).unwrap_or(jiff::Timestamp::MAX);
@@ -312,20 +315,20 @@ impl Entry<'_> {
         Ok(Some((dates, left_out)))
     }
 
-    /// Whether a date has an entry of its own.
+    /// Returns whether an occurrence is overridden by its own entry.
     fn is_apart(&self, start: &Line, date: &str, programme: &Programme) -> bool {
         let uid = self.line("UID").map(|line| line.value.clone());
         let at_ms = at(start, date, &programme.clocks).ok();
         uid.zip(at_ms).is_some_and(|date| programme.apart.contains(&date))
     }
 
-    /// Which date of an entry that repeats this one stands for.
+    /// Returns the `UID` and timestamp of the occurrence that this entry overrides.
     fn replaced(&self, clocks: &Clocks) -> Option<(String, u64)> {
         let line = self.line("RECURRENCE-ID")?;
         Some((self.line("UID")?.value.clone(), at(line, &line.value, clocks).ok()?))
     }
 
-    /// What an entry is known by: its `UID`, and of a series its own date.
+    /// Returns the performance key: the `UID`, followed by the `RECURRENCE-ID` if there is one.
     fn key(&self) -> Option<String> {
         self.key_of(self.line("RECURRENCE-ID").map(|line| line.value.as_str()))
     }
@@ -345,7 +348,7 @@ fn is_same(title: &str, other: &str) -> bool {
     fold(title) == fold(other)
 }
 
-/// Whether two titles are of one event: one may say more than the other.
+/// Returns whether one title contains the other, ignoring case and accents.
 fn is_alike(title: &str, other: &str) -> bool {
     let (title, other) = (fold(title), fold(other));
     !other.is_empty() && (title.contains(&other) || other.contains(&title))
@@ -355,7 +358,7 @@ fn time_of(text: &str) -> Option<civil::DateTime> {
     civil::DateTime::strptime("%Y%m%dT%H%M%S", text.trim_end_matches(['Z', 'z'])).ok()
 }
 
-/// The clock by which a time of a line is.
+/// Returns the time zone of a time value in `line`.
 fn clock(line: &Line, text: &str, clocks: &Clocks) -> Result<TimeZone, String> {
     let named = line.parameters.iter().find(|(name, _value)| name == "TZID").map(|(_name, value)| value);
     match named {
@@ -367,14 +370,14 @@ fn clock(line: &Line, text: &str, clocks: &Clocks) -> Result<TimeZone, String> {
     }
 }
 
-/// The instant of a time of a line.
+/// Converts a time value in `line` to Unix milliseconds.
 fn at(line: &Line, text: &str, clocks: &Clocks) -> Result<u64, String> {
     let time = time_of(text).ok_or_else(|| match civil::Date::strptime("%Y%m%d", text) {
         Ok(_date) => format!("{text} is a date: a performance needs a time of day"),
         Err(_) => format!("{} is no time such as 20261205T193000", Quoted(text)),
     })?;
     let zone = clock(line, text, clocks)?;
-    // Where the clock shows a time twice, a calendar means the first.
+    // In iCalendar, an ambiguous local time means its first occurrence.
     let there = zone.to_ambiguous_timestamp(time);
     if matches!(there.offset(), AmbiguousOffset::Fold { .. }) {
         let first = there.earlier().map_err(|error| error.to_string())?;
@@ -384,19 +387,19 @@ fn at(line: &Line, text: &str, clocks: &Clocks) -> Result<u64, String> {
     checks::instant(&time.to_string(), &zone)
 }
 
-/// When an entry begins, as [`checks::instant`] reads it by the clock of the venue.
+/// Returns an entry's start in the venue's local time, in the format that [`checks::instant`] parses.
 fn start_of(line: &Line, text: &str, clocks: &Clocks) -> Result<String, String> {
     Ok(local(at(line, text, clocks)?, &clocks.venue))
 }
 
-/// A calendar without entries.
+/// Creates an empty calendar.
 pub fn begin(name: &str) -> Calendar {
     let mut calendar = Calendar::new();
     calendar.name(name);
     calendar
 }
 
-/// A performance as an entry.
+/// Converts a performance to a calendar entry.
 pub fn entry(
     catalog: &CatalogIndex,
     event: &Event,
@@ -428,7 +431,7 @@ pub fn entry(
     entry.done()
 }
 
-/// A venue's address in a line.
+/// Formats a venue's street address on one line.
 pub fn address(facts: &VenueFacts) -> String {
     let parts = [&facts.address, &facts.city, &facts.region, &facts.zip];
     let parts: Vec<&str> = parts.into_iter().map(String::as_str).filter(|part| !part.is_empty()).collect();

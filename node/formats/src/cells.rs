@@ -1,7 +1,7 @@
-//! People's text in tables that spreadsheets open.
+//! Escapes user text in CSV exports to prevent formula injection.
 
-/// A text of somebody's that a spreadsheet would take for a formula gets an apostrophe, which makes it a text there: also behind what
-/// parts cells in other countries.
+/// Inserts an apostrophe wherever a spreadsheet would start a formula, so that it treats the cell as text.
+/// This also applies after characters that separate cells in other locales.
 #[must_use]
 pub fn harmless(text: &str) -> String {
     let mut written = String::with_capacity(text.len());

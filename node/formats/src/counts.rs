@@ -1,10 +1,10 @@
-//! Whole numbers, and yes or no, as people and spreadsheets write them.
+//! Lenient parsing of integers and booleans from typed input and spreadsheets.
 
 use std::str::FromStr;
 
 use marquee_state::visible::plain;
 
-/// A part of a field's name, and the words that people put behind a number of that unit.
+/// Unit suffixes accepted after a number, by the part of the field name that identifies the unit.
 const UNITS: [(&str, &str); 5] = [
     ("minutes", MINUTES),
     ("min", MINUTES),
@@ -14,7 +14,8 @@ const UNITS: [(&str, &str); 5] = [
 ];
 const MINUTES: &str = "min mins minute minutes minuten minutos";
 
-/// The whole number in a field: `30`, `30.0`, and `30 min` if the field's name has that unit, as `doors_minutes` does.
+/// Parses an integer such as `30` or `30.0`. Accepts `30 min` if the field name contains that unit, as
+/// `doors_minutes` does.
 #[must_use]
 pub fn whole<T: FromStr>(text: &str, field: &str) -> Option<T> {
     let text = plain(text).to_lowercase();
@@ -28,13 +29,13 @@ pub fn whole<T: FromStr>(text: &str, field: &str) -> Option<T> {
     }
     match number.split_once(['.', ',']) {
         None => number.parse().ok(),
-        // Three zeros may be thousands.
+        // Three zeros are rejected because they could be a thousands group.
         Some((whole, "0" | "00")) => whole.parse().ok(),
         Some(_fraction) => None,
     }
 }
 
-/// Whether a cell says yes; an empty one says no.
+/// Parses a yes/no cell. An empty cell means no.
 pub(crate) fn yes(text: &str) -> Option<bool> {
     match plain(text).to_lowercase().as_str() {
         "yes" | "y" | "true" | "1" | "x" | "ja" | "wahr" | "sí" | "si" | "verdadero" => Some(true),

@@ -1,18 +1,18 @@
-//! What organizers write down, what others do, and how we write for them.
+//! Input forms, seat map drawings, and import and export formats for the catalog.
 //!
-//! | format | read | written |
+//! | format | import | export |
 //! |---|---|---|
-//! | seating plans of pretix ([`pretix`]) | halls | halls |
-//! | JSON-LD in the words of schema.org ([`jsonld`]) | events and performances | events with their performances |
+//! | pretix seating plans ([`pretix`]) | halls | halls |
+//! | schema.org JSON-LD ([`jsonld`]) | events and performances | events with their performances |
 //! | CSV ([`table`]) | performances | performances |
-//! | iCalendar ([`calendar`]) | performances of an event | performances |
+//! | iCalendar ([`calendar`]) | performances of one event | performances |
 //!
-//! Reading gives what the catalog understands, or everything that is wrong, each with its place. Nothing of that writes to the
-//! catalog: documents go through [`import`], for the command line, and single things through the HTTP API. Both are made of
-//! [`forms`] of events, venues and terms, and of [`drawing`]s of halls.
+//! Each parser returns either validated catalog data or all errors with their positions. Parsers never write
+//! to the catalog: the command line applies whole documents through [`import`], and the HTTP API applies
+//! single objects. Both use the [`forms`] for events, venues and sale terms, and [`drawing`]s for halls.
 //!
-//! What people type is read in one place for files, pages and the API: days and times in [`moments`], money in [`forms::amount`],
-//! whole numbers in [`counts`].
+//! Files, web pages and the API share the parsers for typed input: [`moments`] for dates and times,
+//! [`forms::amount`] for money and [`counts`] for integers.
 
 pub mod amount;
 pub mod calendar;

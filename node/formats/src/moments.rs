@@ -1,10 +1,11 @@
-//! Days and times as people and spreadsheets write them: the one reader of imports, forms and the API.
+//! Lenient date and time parsing, shared by imports, forms and the API.
 //!
-//! `06.02.2027 19.30 Uhr`, `Feb 6, 2027 at 7:30 PM` and `2027-02-06 7:30 pm` are `2027-02-06T19:30`. What may mean two things is
-//! [`Unclear`], which names both: `7:30` and `2/6/2027`, unless the writer's [`Habits`] are known.
+//! `06.02.2027 19.30 Uhr`, `Feb 6, 2027 at 7:30 PM` and `2027-02-06 7:30 pm` all parse as `2027-02-06T19:30`.
+//! Ambiguous input such as `7:30` or `2/6/2027` returns an [`Unclear`] error with both interpretations,
+//! unless the author's [`Habits`] are known.
 //!
-//! The functions called `read_…` say what is unclear. [`moment`], [`day`], [`days()`] and [`times`] rewrite a text as ISO 8601 and
-//! leave what is unclear as it is, to be told where it is checked.
+//! The `read_…` functions return such errors. [`moment`], [`day`], [`days()`] and [`times`] normalize text to
+//! ISO 8601 and leave unparsable text unchanged for later validation to report.
 
 mod clock;
 mod days;
@@ -19,29 +20,29 @@ use marquee_texts::Language;
 use self::clock::{Clock, WrittenTime};
 use self::days::WrittenDay;
 
-/// What parts the items of a list.
+/// Separators between list items.
 const BETWEEN_ITEMS: [char; 5] = [',', ';', ' ', '、', '&'];
 const AND: [&str; 3] = ["and", "und", "y"];
-/// What may stand between a day and its time.
+/// Words allowed between a date and its time.
 const BEFORE_TIME: [&str; 10] = ["", "t", "at", "um", "ab", "a las", "a la", "@", "-", "·"];
-/// How much of a text is repeated in a message.
+/// Maximum number of input characters quoted in an error message.
 const EXCERPT_CHARS_MAX: usize = 60;
 /// Countries that write the month first.
 const MONTH_FIRST: [&str; 11] = ["AS", "FM", "GU", "MH", "MP", "PH", "PR", "PW", "UM", "US", "VI"];
-/// Countries that write it both ways.
+/// Countries that use both orders.
 const BOTH_WAYS: [&str; 3] = ["CA", "KE", "ZA"];
 
-/// Which number of `2/6/2027` is the month.
+/// Order of day and month in a date such as `2/6/2027`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Order {
-    /// The second, as in most countries.
+    /// Day first, as in most countries.
     DayFirst,
-    /// The first, as in the United States.
+    /// Month first, as in the United States.
     MonthFirst,
 }
 
 impl Order {
-    /// As a country writes; none if it writes both ways.
+    /// Returns the order used in a country, or `None` if it uses both.
     #[must_use]
     pub fn of_country(country: &str) -> Option<Self> {
         match country {
@@ -51,11 +52,11 @@ impl Order {
         }
     }
 
-    /// As somebody writes who reads a language, of a place in a country; none if the two differ.
+    /// Returns the order if the user's language and the venue's country agree on it.
     #[must_use]
     pub fn of_reader(language: Language, country: &str) -> Option<Self> {
         let own = match language {
-            // Our English is that of the United States.
+            // The English pages use US conventions.
             Language::English => Self::MonthFirst,
             Language::German | Language::Spanish => Self::DayFirst,
         };
@@ -63,59 +64,60 @@ impl Order {
     }
 }
 
-/// Why a text is no day or time, or more than one.
+/// Error for an invalid or ambiguous date or time.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unclear {
-    /// It has no form of a day, or lacks the year.
+    /// The text is not a date, or has no year.
     #[error("{0} is not a day: write days such as 2026-12-24")]
     NoDay(String),
-    /// It has no form of a time.
+    /// The text is not a time.
     #[error("{0} is not a time: write times such as 19:30")]
     NoTime(String),
-    /// Such as the 30th of February.
+    /// The date does not exist, such as February 30.
     #[error("{0} is not in the calendar")]
     NoSuchDay(String),
-    /// Weekday and date contradict each other.
+    /// The weekday does not match the date.
     #[error("{0} falls on another day of the week")]
     OtherWeekday(String),
     /// Either number may be the month.
     #[error("{text} may be {day_first} or {month_first}: write the one that is meant")]
     DayOrMonth {
-        /// `1/10/2027`
+        /// The input, such as `1/10/2027`.
         text: String,
-        /// 1 October.
+        /// The day-first interpretation: 1 October.
         day_first: Date,
-        /// 10 January.
+        /// The month-first interpretation: 10 January.
         month_first: Date,
     },
-    /// An hour of one digit, or among times with AM and PM, and no word of the half of the day.
+    /// The time has no AM or PM, and either has a one-digit hour or appears among times that use AM and PM.
     #[error("{text} may be {morning} or {evening}: write the one that is meant")]
     MorningOrEvening {
-        /// `7:30`
+        /// The input, such as `7:30`.
         text: String,
-        /// `07:30`
+        /// The morning interpretation: `07:30`.
         morning: String,
-        /// `19:30`
+        /// The evening interpretation: `19:30`.
         evening: String,
     },
-    /// `19:30-21:30`, whose end ISO 8601 would take for an offset from UTC.
+    /// A time range such as `19:30-21:30`. ISO 8601 would misread its end as a UTC offset.
     #[error("{0} reads as two times: write only the first")]
     Span(String),
-    /// Days since 1900, or since 1904: the file does not say which.
+    /// A spreadsheet's serial date. It counts days since either 1900 or 1904, and the file does not specify
+    /// which.
     #[error("{0} is a spreadsheet's number for a day: format the column as dates, and save it again")]
     Serial(String),
 }
 
-/// What is known of how somebody writes.
+/// The date and time conventions of the input's author.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Habits {
-    /// Which number is the month.
+    /// Order of day and month, if known.
     pub order: Option<Order>,
-    /// Whether `7:30` is in the morning.
+    /// Whether the author uses the 24-hour clock, so that `7:30` is in the morning.
     pub counts_to_24: bool,
 }
 
-/// What days and times that one hand wrote show of its habits.
+/// Infers an author's [`Habits`] from sample dates and times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Hand {
     has_day_first: bool,
@@ -125,7 +127,7 @@ pub struct Hand {
 }
 
 impl Hand {
-    /// Looks at another day, time, or both.
+    /// Adds a sample: a date, a time or both.
     pub fn look_at(&mut self, text: &str) {
         let text = plain(text);
         let (day, rest) = WrittenDay::leading(&text).unzip();
@@ -140,7 +142,8 @@ impl Hand {
         }
     }
 
-    /// What is unclear of a day with its time only because this hand writes AM and PM elsewhere: `07:30`.
+    /// Returns an error for a date with a time such as `07:30`, which is ambiguous only because the author
+    /// uses AM and PM elsewhere.
     pub(crate) fn doubt(self, text: &str) -> Option<Unclear> {
         let text = plain(text);
         let (_day, rest) = WrittenDay::leading(&text)?;
@@ -148,13 +151,14 @@ impl Hand {
         time?.in_either_half()
     }
 
-    /// Its habits, for a place in a country.
+    /// Returns the inferred conventions. `country` supplies the default date order.
     #[must_use]
     pub fn habits(self, country: &str) -> Habits {
         Habits { order: self.order(country), counts_to_24: self.has_24_hours && !self.has_12_hours }
     }
 
-    /// The order that one of them has for sure, else that of a country; none if both are there.
+    /// Returns the order that the samples prove, or else the country's order. Returns `None` if the samples
+    /// contain both orders.
     #[must_use]
     pub fn order(self, country: &str) -> Option<Order> {
         match (self.has_day_first, self.has_month_first) {
@@ -166,26 +170,27 @@ impl Hand {
     }
 }
 
-/// Milliseconds since 1970 of a time with its offset, or by the clock of `zone`. A day alone is its beginning.
+/// Parses a time with a UTC offset, or a local time in `zone`, to Unix milliseconds. A date alone means the
+/// start of that day.
 ///
 /// # Errors
-/// In words: what is [`Unclear`], and what [`checks::instant`] refuses.
+/// Returns a message if the text is [`Unclear`] or [`checks::instant`] rejects it.
 pub fn instant(text: &str, zone: &TimeZone) -> Result<u64, String> {
     checks::instant(&for_checks(text, zone)?, zone)
 }
 
-/// The same of when something begins.
+/// Like [`instant`], but requires a time of day.
 ///
 /// # Errors
-/// Also for a day alone.
+/// Also fails for a date without a time.
 pub fn start(text: &str, zone: &TimeZone) -> Result<u64, String> {
     checks::time_of_day(&for_checks(text, zone)?, zone)
 }
 
-/// A day, with its time and offset if it has them, as ISO 8601.
+/// Parses a date with an optional time and offset, and returns it as ISO 8601.
 ///
 /// # Errors
-/// The first thing that is unclear, from the left.
+/// Returns the leftmost error.
 pub fn read_moment(text: &str, habits: Habits) -> Result<String, Unclear> {
     let text = plain(text);
     let is_iso = text.parse::<DateTime>().is_ok() || text.parse::<Timestamp>().is_ok();
@@ -198,10 +203,10 @@ pub fn read_moment(text: &str, habits: Habits) -> Result<String, Unclear> {
     }
 }
 
-/// A day without a time.
+/// Parses a date without a time.
 ///
 /// # Errors
-/// [`Unclear::NoDay`] also if anything follows it.
+/// Fails if the date is invalid or ambiguous. Trailing text causes [`Unclear::NoDay`].
 pub fn read_day(text: &str, order: Option<Order>) -> Result<Date, Unclear> {
     let text = plain(text);
     match WrittenDay::leading(&text) {
@@ -210,28 +215,29 @@ pub fn read_day(text: &str, order: Option<Order>) -> Result<Date, Unclear> {
     }
 }
 
-/// A time of day: `19:30`, `7:30 PM`, `7pm`, `7:30 p. m.`, `19.30 Uhr`, `19h30`.
+/// Parses a time of day: `19:30`, `7:30 PM`, `7pm`, `7:30 p. m.`, `19.30 Uhr`, `19h30`.
 ///
 /// # Errors
-/// [`Unclear::NoTime`] or [`Unclear::MorningOrEvening`].
+/// Returns [`Unclear::NoTime`] or [`Unclear::MorningOrEvening`].
 pub fn read_time(text: &str) -> Result<Time, Unclear> {
     let text = plain(text);
     WrittenTime::of(&text).ok_or_else(|| Unclear::NoTime(excerpt(&text)))?.time(false)
 }
 
-/// Each day of a list.
+/// Parses a list of dates.
 #[must_use]
 pub fn read_days(text: &str, order: Option<Order>) -> Vec<Result<Date, Unclear>> {
     listed_days(&plain(text)).into_iter().map(|item| read_day(item, order)).collect()
 }
 
-/// Each time of a list.
+/// Parses a list of times.
 #[must_use]
 pub fn read_times(text: &str) -> Vec<Result<Time, Unclear>> {
     listed_times(&plain(text)).iter().map(|item| read_time(item)).collect()
 }
 
-/// A day and a time, rewritten. If only the time is unclear, a day that needs `order` is rewritten still, so that the time is asked about.
+/// Normalizes a date and time. If only the time is invalid, a date that needs `order` is still normalized, so
+/// that validation reports the time.
 #[must_use]
 pub fn moment(text: &str, order: Option<Order>) -> String {
     let day_only = || {
@@ -243,58 +249,59 @@ pub fn moment(text: &str, order: Option<Order>) -> String {
     read.ok().or_else(day_only).unwrap_or_else(|| text.trim().to_owned())
 }
 
-/// A day, rewritten.
+/// Normalizes a date.
 #[must_use]
 pub fn day(text: &str, order: Option<Order>) -> String {
     read_day(text, order).map_or_else(|_unclear| text.trim().to_owned(), |day| day.to_string())
 }
 
-/// A list of days, rewritten with commas between them.
+/// Normalizes a list of dates and joins them with commas.
 #[must_use]
 pub fn days(text: &str, order: Option<Order>) -> String {
     listed_days(&plain(text)).into_iter().map(|item| day(item, order)).collect::<Vec<_>>().join(", ")
 }
 
-/// A list of times, rewritten: `3 PM, 7:30 PM` becomes `15:00, 19:30`.
+/// Normalizes a list of times: `3 PM, 7:30 PM` becomes `15:00, 19:30`.
 #[must_use]
 pub fn times(text: &str) -> String {
     let rewritten = |item: String| time(&item).map_or(item, written);
     listed_times(&plain(text)).into_iter().map(rewritten).collect::<Vec<_>>().join(", ")
 }
 
-/// A time of day, if it is clear.
+/// Parses a time of day. Returns `None` if it is invalid or ambiguous.
 #[must_use]
 pub fn time(text: &str) -> Option<Time> {
     read_time(text).ok()
 }
 
-/// A day of the week by its name, whole or short.
+/// Parses a full or abbreviated weekday name.
 #[must_use]
 pub fn weekday(text: &str) -> Option<Weekday> {
     Weekday::from_monday_zero_offset(days::weekday(plain(text).trim_end_matches('.'))?).ok()
 }
 
-/// Whether a day stands there that only its order makes a day.
+/// Returns whether the date is ambiguous without an [`Order`].
 #[must_use]
 pub fn needs_order(text: &str) -> bool {
     matches!(read_moment(text, Habits::default()), Err(Unclear::DayOrMonth { .. }))
 }
 
-/// The day with which a text begins, as it is written, and whether a time other than midnight follows.
+/// Returns the date at the start of the text as written, and whether a time other than midnight follows it.
 pub(crate) fn leading_day(text: &str) -> Option<(String, bool)> {
     let text = plain(text);
     let (day, rest) = WrittenDay::leading(&text)?;
     Some((day.text.to_owned(), !rest.is_empty() && time(time_in(rest)) != Some(Time::midnight())))
 }
 
-/// Refuses what is no time, with or without an offset, although ISO 8601 may read it behind a day: `1930`, `20:00+12`.
+/// Returns an error if the text is not a time with an optional offset. This catches input that ISO 8601 would
+/// accept after a date, such as `1930` or `20:00+12`.
 pub(crate) fn no_time(text: &str) -> Option<Unclear> {
     spelled_time(&plain(text), Habits::default())
         .err()
         .filter(|unclear| matches!(unclear, Unclear::NoTime(_)))
 }
 
-/// ISO 8601 as nobody misreads it: `Friday, 7 May 2027, 19:30`.
+/// Formats an ISO 8601 time unambiguously for people: `Friday, 7 May 2027, 19:30`.
 pub(crate) fn in_words(iso: &str) -> String {
     let words = |at: DateTime| at.strftime("%A, %-d %B %Y, %H:%M").to_string();
     iso.parse().map_or_else(|_instant| iso.to_owned(), words)
@@ -306,9 +313,10 @@ fn for_checks(text: &str, zone: &TimeZone) -> Result<String, String> {
     };
     match read_moment(text, Habits::default()) {
         Ok(iso) => Ok(iso),
-        // The checks say what a day with its time looks like.
+        // Let validation report it: its message shows the expected format.
         Err(Unclear::NoDay(_)) => Ok(text.to_owned()),
-        // Then it begins at the same instant, whether an end or an offset is meant.
+        // The suffix equals the zone's own offset, so the start is the same whether it is an end time or an
+        // offset.
         Err(Unclear::Span(_)) if has_own_offset() => Ok(text.to_owned()),
         Err(unclear) => Err(unclear.to_string()),
     }
@@ -323,9 +331,9 @@ fn spelled_moment(text: &str, habits: Habits) -> Result<String, Unclear> {
     Ok(format!("{day}T{}", spelled_time(rest, habits)?))
 }
 
-/// What follows a day as ISO 8601, with its offset if it has one.
+/// Converts the text after a date to an ISO 8601 time, with its offset if it has one.
 fn spelled_time(rest: &str, habits: Habits) -> Result<String, Unclear> {
-    // Only programs write a T, and they count to 24 and mean offsets.
+    // A `T` separator implies machine-generated input, with a 24-hour clock and real offsets.
     let (is_of_program, rest) = (rest.starts_with('T'), time_in(rest));
     if !is_of_program && clock::is_span(rest) {
         return Err(Unclear::Span(excerpt(rest)));
@@ -335,7 +343,7 @@ fn spelled_time(rest: &str, habits: Habits) -> Result<String, Unclear> {
     Ok(format!("{}{offset}", written(time.time(habits.counts_to_24 || is_of_program)?)))
 }
 
-/// What follows a day, without the words that lead to its time.
+/// Strips connecting words such as "at" from the text after a date.
 fn time_in(rest: &str) -> &str {
     let rest = rest.trim_start_matches([',', ' ']);
     let (before, time) = rest.split_at(rest.find(|letter: char| letter.is_ascii_digit()).unwrap_or(0));
@@ -344,13 +352,14 @@ fn time_in(rest: &str) -> &str {
 
 fn no_day(text: &str) -> Unclear {
     let first = text.split(' ').next().unwrap_or_default();
-    // The years 2009 to 2091.
+    // This range covers the years 2009 to 2091.
     let is_serial =
         first.replace(',', ".").parse::<f64>().is_ok_and(|days| (40_000.0..70_000.0).contains(&days));
     if is_serial { Unclear::Serial(excerpt(first)) } else { Unclear::NoDay(excerpt(text)) }
 }
 
-/// A day may have commas and blanks within; whatever else stands there ends at the next one.
+/// Splits a list of dates. A valid date may contain commas and spaces. Any other item ends at the next
+/// separator.
 fn listed_days(text: &str) -> Vec<&str> {
     let mut items = Vec::new();
     let mut rest = text.trim_start_matches(BETWEEN_ITEMS);
@@ -369,7 +378,7 @@ fn listed_times(text: &str) -> Vec<String> {
     let mut items: Vec<String> = Vec::new();
     let words = text.split(BETWEEN_ITEMS).flat_map(|word| word.split('/'));
     for word in words.filter(|word| !word.is_empty() && !AND.contains(word)) {
-        // `PM`, `Uhr` and both halves of `p. m.` belong to the time before them.
+        // `PM`, `Uhr` and both parts of `p. m.` belong to the preceding time.
         let is_suffix = |before: &str| {
             word.starts_with(char::is_alphabetic)
                 && (time(word).is_none() || before == "12")
@@ -383,7 +392,7 @@ fn listed_times(text: &str) -> Vec<String> {
     items
 }
 
-/// `19:30`, and with seconds if there are any.
+/// Formats a time as `19:30`, adding seconds if they are not zero.
 fn written(time: Time) -> String {
     time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
 }

@@ -1,9 +1,9 @@
-//! A JSON value that knows where it stands, read leniently: what is wrong is noted, and reading goes on.
+//! Lenient access to JSON values that tracks their position. Errors are recorded and parsing continues.
 
 use marquee_state::catalog::checks::Faults;
 use serde_json::Value;
 
-/// A value with its place.
+/// A JSON value with its pointer.
 #[derive(Clone)]
 pub(super) struct Node<'v> {
     pub(super) value: &'v Value,
@@ -11,12 +11,12 @@ pub(super) struct Node<'v> {
 }
 
 impl<'v> Node<'v> {
-    /// The whole document.
+    /// Returns the root of a document.
     pub(super) const fn root(value: &'v Value) -> Self {
         Self { value, pointer: String::new() }
     }
 
-    /// A member, if there is one that is not null.
+    /// Returns a member, unless it is missing or null.
     pub(super) fn get(&self, name: &str) -> Option<Self> {
         let value = self.value.get(name).filter(|value| !value.is_null())?;
         Some(Self {
@@ -25,7 +25,7 @@ impl<'v> Node<'v> {
         })
     }
 
-    /// A member that must be there.
+    /// Returns a required member, recording an error if it is missing.
     pub(super) fn need(&self, name: &str, faults: &mut Faults) -> Option<Self> {
         let found = self.get(name);
         if found.is_none() {
@@ -34,7 +34,7 @@ impl<'v> Node<'v> {
         found
     }
 
-    /// The items of a list; nothing if it is something else, which is noted.
+    /// Returns the items of an array. For any other value, records an error and returns nothing.
     pub(super) fn items(&self, faults: &mut Faults) -> Vec<Self> {
         match self.value {
             Value::Array(items) => {
@@ -48,7 +48,7 @@ impl<'v> Node<'v> {
         }
     }
 
-    /// The items of a list, or the value itself.
+    /// Returns the items of an array, or else the value itself.
     pub(super) fn each(&self) -> Vec<Self> {
         match self.value {
             Value::Array(_) => self.items(&mut Faults::default()),
@@ -58,7 +58,7 @@ impl<'v> Node<'v> {
         }
     }
 
-    /// The text. Numbers are texts to those who write row 1 without quotes.
+    /// Returns a string. Numbers are accepted too, because people write row 1 without quotes.
     pub(super) fn text(&self, faults: &mut Faults) -> Option<String> {
         match self.value {
             Value::String(text) => Some(text.clone()),
@@ -70,7 +70,7 @@ impl<'v> Node<'v> {
         }
     }
 
-    /// The number.
+    /// Returns a finite number, or records an error.
     pub(super) fn number(&self, faults: &mut Faults) -> Option<f64> {
         let number = self.value.as_f64().filter(|number| number.is_finite());
         if number.is_none() {

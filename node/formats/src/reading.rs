@@ -1,4 +1,4 @@
-//! A file in one of the formats, whichever it is.
+//! Detects a file's format and dispatches to its parser.
 
 use std::path::Path;
 use std::str::FromStr;
@@ -11,22 +11,22 @@ use crate::forms::TermsForm;
 use crate::import::intake::{Intake, Reader, Spot};
 use crate::import::{Checked, Mistake, Source, check, place_of};
 
-/// A format.
+/// An import format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
-    /// Our own documents.
+    /// Native catalog documents.
     Catalog,
-    /// A seating plan of pretix.
+    /// A pretix seating plan.
     Pretix,
-    /// Events in the words of schema.org.
+    /// Events as schema.org JSON-LD.
     JsonLd,
-    /// A table of performances.
+    /// Performances as CSV.
     Csv,
-    /// A calendar with the performances of an event.
+    /// Performances of one event as iCalendar.
     Calendar,
 }
 
-/// A word that is no format.
+/// Error for an unknown format name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("write one of: catalog pretix jsonld csv ics")]
 pub struct UnknownFormat;
@@ -47,7 +47,8 @@ impl FromStr for Format {
 }
 
 impl Format {
-    /// What a file is by the end of its name, or else by what it begins with; JSON by what it says of itself.
+    /// Detects the format from the file extension, or else from the start of the text. JSON formats are
+    /// distinguished by their top-level members.
     #[must_use]
     pub fn of(source: &Source) -> Self {
         let extension = Path::new(&source.name).extension().and_then(|extension| extension.to_str());
@@ -67,7 +68,7 @@ impl Format {
         if !text.starts_with(['{', '[']) && table::is_table(text) {
             return Self::Csv;
         }
-        // What is no JSON, or says nothing, is told so as a catalog document.
+        // Invalid or unrecognized JSON is treated as a catalog document, whose parser reports the error.
         let value: Value = serde_json::from_str(&source.text).unwrap_or_default();
         let first = value.get(0).unwrap_or(&value);
         let has = |name: &str| first.get(name).is_some();
@@ -80,25 +81,26 @@ impl Format {
     }
 }
 
-/// What files leave to who imports them.
+/// Import parameters that supplement the files.
 #[derive(Debug, Clone, Default)]
 pub struct Given {
-    /// Key or id of the venue that a plan's hall is in.
+    /// Key or id of the venue that a seating plan's hall belongs to.
     pub venue: Option<String>,
-    /// The name of a plan's hall; key or id of the hall of performances.
+    /// For a seating plan, the name of the hall. For performances, the key or id of their hall.
     pub hall: Option<String>,
-    /// Key or id of the event of a calendar, or of a table that does not name one of yours.
+    /// Key or id of the event for a calendar, or for a CSV file that does not name an existing event.
     pub event: Option<String>,
-    /// The currency of prices that have none.
+    /// Default currency for prices that specify none.
     pub currency: Option<String>,
-    /// The terms of performances of which a file does not say any.
+    /// Sale terms for performances that have none in the file.
     pub terms: Option<TermsForm>,
 }
 
-/// Reads some files, all in the format of the first unless one is named.
+/// Parses files in the given format. Only catalog documents can be split across several files.
 ///
 /// # Errors
-/// Everything that is wrong, each with its place; a mistake of the whole file is that something must be given.
+/// Returns all errors with their positions. A missing import parameter is reported as an error of the whole
+/// file.
 pub fn read(
     sources: &[Source],
     format: Format,
@@ -139,7 +141,7 @@ pub fn read(
     }
 }
 
-/// A hall of a seating plan. Its key is the venue's and its name, so that importing it again finds it.
+/// Imports a seating plan as a hall. The hall's key is `venue/name`, so a repeated import finds it.
 fn plan(
     source: &Source,
     venue: &str,

@@ -1,10 +1,10 @@
-//! Dates that a file lists although they are not to be sold.
+//! Recognizes performances that a file lists but that must not go on sale.
 
 use marquee_ledger::PerformanceId;
 use marquee_search::fold::fold;
 use marquee_state::quoted::Quoted;
 
-/// What files say, folded: in schema.org's words, in English, German and Spanish.
+/// Folded status words from schema.org, English, German and Spanish.
 const WORDS: [(NotSold, &str); 3] = [
     (
         NotSold::Cancelled,
@@ -14,10 +14,11 @@ const WORDS: [(NotSold, &str); 3] = [
     (NotSold::SoldOut, "sold out,soldout,ausverkauft,agotado,agotada,agotadas"),
 ];
 
-/// What sets a word off from the rest of a title.
+/// Punctuation that separates a status marker from the rest of a title.
 const SETS_OFF: [char; 11] = [':', '(', ')', '[', ']', '-', '–', '—', '*', '!', '|'];
 
-/// Why a date is left out. An import never calls off what is on sale: that pays people back.
+/// The reason why a performance is skipped. An import never cancels an existing performance, because that
+/// would trigger refunds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NotSold {
     Cancelled,
@@ -26,9 +27,9 @@ pub(crate) enum NotSold {
 }
 
 impl NotSold {
-    /// What a status says: `Postponed`, `https://schema.org/EventCancelled`, `abgesagt (Krankheit)`.
+    /// Parses a status such as `Postponed`, `https://schema.org/EventCancelled` or `abgesagt (Krankheit)`.
     pub(crate) fn of(status: &str) -> Option<Self> {
-        // "Show cancelled" is not sold, "almost sold out" is.
+        // Match suffixes too ("Show cancelled"), except for sold out: "almost sold out" is still on sale.
         let mut parts = status.split(['/', ':']).map(fold);
         parts.find_map(|part| {
             let at_end = Self::find(|word| part.ends_with(word)).filter(|why| *why != Self::SoldOut);
@@ -36,12 +37,12 @@ impl NotSold {
         })
     }
 
-    /// What a title says apart from its words: `POSTPONED: Hamlet`, `Hamlet (abgesagt)`.
+    /// Finds a status marker in a title: `POSTPONED: Hamlet`, `Hamlet (abgesagt)`.
     pub(crate) fn in_title(title: &str) -> Option<Self> {
         title.split(SETS_OFF).find_map(Self::of_part)
     }
 
-    /// The title without what [`Self::in_title`] finds in it.
+    /// Returns the title without the marker that [`Self::in_title`] finds.
     pub(crate) fn bare_title(title: &str) -> String {
         if Self::in_title(title).is_none() {
             return title.to_owned();
@@ -51,7 +52,7 @@ impl NotSold {
         rest.trim_matches(|letter: char| letter.is_whitespace() || SETS_OFF.contains(&letter)).to_owned()
     }
 
-    /// The note for whoever imports the file.
+    /// Returns the note to show for the skipped performance.
     pub(crate) fn note(self, title: &str, on_sale: Option<PerformanceId>) -> String {
         let title = Quoted(title);
         let (state, remedy) = match self {

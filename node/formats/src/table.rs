@@ -1,32 +1,36 @@
-//! Performances as CSV (RFC 4180): a line each, below a line with the names of the columns.
+//! Import and export of performances as CSV (RFC 4180): a header row, then one row per performance.
 //!
-//! | column | what | needed |
+//! | column | contents | required |
 //! |---|---|---|
-//! | `event` | an event of yours: its key, id or title | yes |
-//! | `hall` | a hall of yours: its key, id or name, or that of a venue with one hall | yes |
-//! | `starts_at` | by the clock of the venue: `2026-12-05T19:30`; where that comes twice with its offset | yes |
-//! | `date`, `time` | the same in two columns | |
-//! | `status` | a date that is `cancelled`, `postponed` or `sold out` is left out | |
+//! | `event` | key, id or title of one of your events | yes |
+//! | `hall` | key, id or name of one of your halls, or the name of a venue with one hall | yes |
+//! | `starts_at` | local time at the venue: `2026-12-05T19:30`; add the UTC offset if it is ambiguous | yes |
+//! | `date`, `time` | the start in two columns | |
+//! | `status` | rows marked `cancelled`, `postponed` or `sold out` are skipped | |
 //! | `currency` | ISO 4217 code | |
-//! | `prices` | `stalls=45.00; stalls/child=20.00; floor=30.00`: price category, concession if it is not `adult`, amount; or one amount for all | |
-//! | `key` | your own name for the performance; made of event, hall and start unless it is said | |
-//! | `id` | its id, where it was exported: nothing is made twice | |
-//! | `doors_minutes` | the doors open so many minutes before the start | |
-//! | `on_sale_days` | the sale begins so many days before the start; at once unless it is said | |
-//! | `ticket_limit` | the most tickets of one customer; 0 for no limit | |
-//! | `refund_until_hours`, `refund_percent` | until how long before the start how much comes back | |
-//! | `accessibility` | what there is for those who need it: `captions; sign_language` | |
-//! | `formats` | in which version it is shown: `3D; original; subtitled` | |
-//! | `image` | the web address of the event's picture | |
-//! | `shares_hall` | `yes` if it is meant to have its hall at the same time as others: else that is refused | |
-//! | `on_sale_from` | when the sale begins, by the clock of the venue; counts more than `on_sale_days` | |
+//! | `prices` | `stalls=45.00; stalls/child=20.00; floor=30.00`: price category, concession unless `adult`, amount; or one amount for all seats | |
+//! | `key` | your own identifier for the performance; defaults to a combination of event, hall and start | |
+//! | `id` | the performance id from an export; prevents duplicates | |
+//! | `doors_minutes` | minutes before the start at which the doors open | |
+//! | `on_sale_days` | days before the start at which the sale begins; by default it begins immediately | |
+//! | `ticket_limit` | maximum tickets per customer; 0 for no limit | |
+//! | `refund_until_hours`, `refund_percent` | cancellation deadline in hours before the start, and the percentage refunded | |
+//! | `accessibility` | accessibility services: `captions; sign_language` | |
+//! | `formats` | screening formats: `3D; original; subtitled` | |
+//! | `image` | URL of the event's image | |
+//! | `shares_hall` | `yes` to allow an overlap with other performances in the hall, which is otherwise rejected | |
+//! | `on_sale_from` | start of the sale, as local time at the venue; overrides `on_sale_days` | |
 //!
-//! Columns stand in any order, under names of whatever case; some go by other names as well ([`ALIASES`]), and the rest is left out,
-//! which is told. Fields are parted by commas, or by semicolons, tabs or bars if the line with the names has more of them. That line may
-//! stand below a title, and empty lines anywhere, as spreadsheets write them. Times are read as people write them
-//! ([`moments`]): which number of `2/6/2027` is the month is known from another line, else from the country of the venue, and told.
+//! Columns may be in any order. Their names are case-insensitive, and some have aliases ([`ALIASES`]).
+//! Unknown columns are ignored with a note. The delimiter is a comma, or a semicolon, tab or pipe if the
+//! header row has more of those. As in spreadsheet exports, title lines may precede the header and empty
+//! lines may appear anywhere.
 //!
-//! What the table has no column for is what who imports it gives; without prices it is sold as the event was sold last in the hall.
+//! Times are parsed leniently ([`moments`]). The order of day and month in `2/6/2027` is inferred from other
+//! rows or else from the venue's country, and is reported in a note.
+//!
+//! Values without a column come from the import parameters. Without prices, the terms of the event's last
+//! performance in the hall apply.
 
 mod header;
 mod start;
@@ -56,7 +60,7 @@ use crate::moments::{self, Habits, Hand};
 use crate::reading::Given;
 use crate::status::NotSold;
 
-/// The names of the columns, in the order in which they are written.
+/// Column names in export order.
 pub const COLUMNS: [&str; 16] = [
     "id",
     "key",
@@ -75,15 +79,15 @@ pub const COLUMNS: [&str; 16] = [
     "on_sale_from",
     "formats",
 ];
-/// The concession of a price that names none.
+/// Default concession of a price.
 const USUAL: &str = "adult";
-/// What a line of sums begins with, folded.
+/// Folded words that start a totals row.
 const SUMS: [&str; 6] = ["total", "totals", "sum", "summe", "gesamt", "suma"];
 
-/// Reads performances.
+/// Parses a CSV file of performances.
 ///
 /// # Errors
-/// Everything that is wrong, each with its line and its column's name.
+/// Returns all errors, each with its line number and column name.
 pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result<Checked, Vec<Mistake>> {
     let mut intake = Intake::new(reader, file);
     let (skipped, separator) = begins(text);
@@ -106,7 +110,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     }
     let prices = names.iter().zip(&header).find(|(_name, ours)| *ours == "prices");
     let unit = prices.and_then(|(name, _ours)| priced_in(name)).map(|(_name, unit)| unit);
-    // Long tables repeat their names on every page.
+    // Long tables repeat the header row on every page.
     let is_performance = |record: &StringRecord| !record.iter().all(str::is_empty) && *record != names;
     let mut table = Table {
         given,
@@ -139,7 +143,8 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     intake.finish()
 }
 
-/// The line on which a record begins. Its position is where the one before ended, which is before any empty lines.
+/// Returns the line on which a record starts. The reported position is the end of the previous record, so
+/// empty lines after it must be added.
 fn line_of(record: &StringRecord, text: &str) -> u64 {
     let Some(position) = record.position() else { return 1 };
     let rest = usize::try_from(position.byte()).ok().and_then(|at| text.get(at..)).unwrap_or_default();
@@ -151,19 +156,19 @@ fn spot(line: u64, field: &str) -> Spot {
     Spot { line: usize::try_from(line).unwrap_or(usize::MAX), column: 1, field: field.to_owned() }
 }
 
-/// A table, and what its lines tell of each other.
+/// Parser state, including the information inferred across rows.
 struct Table<'t> {
     given: &'t Given,
     header: Vec<String>,
-    /// The code or sign of a currency in the name of the column of prices.
+    /// The currency code or symbol in the header of the price column.
     unit: Option<String>,
-    /// How its days are written.
+    /// The date and time conventions seen in the file.
     hand: Hand,
-    /// The only event and the only hall that it names, if all lines name the same.
+    /// The event name and the hall name, each set only if all rows agree on it.
     only: [Option<String>; 2],
-    /// What was told, and is not told of every line.
+    /// Topics already reported, so that they are not repeated for every row.
     told: BTreeSet<&'static str>,
-    /// The statuses that were told to be imported, folded: no more than there are notes.
+    /// Folded status values already reported as imported. The note limit bounds its size.
     statuses: BTreeSet<String>,
 }
 
@@ -177,13 +182,14 @@ impl Table<'_> {
             for (names, column) in named.iter_mut().zip(["event", "hall"]) {
                 let name = self.field(&record, column);
                 let name = if column == "event" { NotSold::bare_title(name) } else { name.to_owned() };
-                // Whether there is more than one is enough to know.
+                // Two names are enough to know that there is more than one.
                 if !name.is_empty() && names.len() < 2 {
                     names.insert(name);
                 }
             }
             self.hand.look_at(&self.start(&record).text());
-            // Only its day: a sale from 00:00 does not make a morning of a show at 7:30.
+            // Sample only the date: a sale starting at 00:00 does not prove that a show at 7:30 is in the
+            // morning.
             if let Some((day, _has_time)) = moments::leading_day(self.field(&record, "on_sale_from")) {
                 self.hand.look_at(&day);
             }
@@ -222,7 +228,7 @@ impl Table<'_> {
         SUMS.contains(&fold(first).as_str()) && moments::leading_day(&self.start(record).text()).is_none()
     }
 
-    /// What the title of a line says of its date, unless the event itself is called so.
+    /// Returns the status marker in a row's title, unless it is part of the event's real title.
     fn marked(&self, record: &StringRecord, intake: &mut Intake<'_>) -> Option<NotSold> {
         let title = self.field(record, "event");
         let why = NotSold::in_title(title).filter(|_why| intake.event_called(title).is_err())?;
@@ -254,7 +260,7 @@ impl Table<'_> {
         StartCells { start, date, time: self.has(TIME).then_some(time) }
     }
 
-    /// The start of a line as [`Self::moment`] gives it, or what is wrong with its cells.
+    /// Returns a row's start as normalized by [`Self::moment`], or an error message.
     fn starts_at(
         &mut self,
         record: &StringRecord,
@@ -309,7 +315,7 @@ impl Table<'_> {
             };
             if let Err(faults) = intake.performance(wanted) {
                 for fault in faults {
-                    // What could not be read is not also told to be missing.
+                    // Do not also report an unparsable value as missing.
                     let column = column_of(&fault);
                     if !wrong.iter().any(|(name, _words)| *name == column) {
                         wrong.push((column, fault.detail));
@@ -321,14 +327,15 @@ impl Table<'_> {
         wrong.into_iter().for_each(|(name, words)| intake.mistake(&spot(at, name), words));
     }
 
-    /// Tells something once of the whole table.
+    /// Adds a note only once per file.
     fn note(&mut self, what: &'static str, at: u64, words: impl FnOnce() -> String, intake: &mut Intake<'_>) {
         if self.told.insert(what) {
             intake.note(&spot(at, what), words());
         }
     }
 
-    /// The event of a line. One that the catalog does not have is the one that was given, if it is the only one of the table.
+    /// Resolves a row's event. An unknown name falls back to the caller's event if it is the only event name
+    /// in the file.
     fn event(&mut self, word: &str, at: u64, intake: &mut Intake<'_>) -> Result<usize, String> {
         let given = self.given.event.as_deref();
         match given {
@@ -345,7 +352,7 @@ impl Table<'_> {
         intake.event(given)
     }
 
-    /// The hall of a line, in the same way.
+    /// Resolves a row's hall, with the same fallback as for events.
     fn hall(&mut self, record: &StringRecord, at: u64, intake: &mut Intake<'_>) -> Result<usize, String> {
         let word = self.field(record, "hall").to_owned();
         let given = self.given.hall.as_deref();
@@ -363,7 +370,8 @@ impl Table<'_> {
         intake.hall(given)
     }
 
-    /// A time of a line as ISO 8601, or as it stands if it is unclear. The first that only the table's habits make clear is told.
+    /// Normalizes a time to ISO 8601, or leaves it for validation if it is ambiguous. Adds a note the first
+    /// time that the result depends on inferred conventions.
     fn moment(&mut self, text: &str, hall: usize, at: u64, intake: &mut Intake<'_>) -> String {
         let text = text.trim();
         if let Ok(read) = moments::read_moment(text, Habits::default()) {
@@ -419,7 +427,8 @@ impl Table<'_> {
         number
     }
 
-    /// The code of the currency of a line's prices. `usual` is the one in which its event was last sold.
+    /// Returns the currency code for a row's prices. `usual` returns the currency of the event's last
+    /// performance.
     fn currency(
         &self,
         record: &StringRecord,
@@ -443,7 +452,7 @@ impl Table<'_> {
         }
     }
 
-    /// The terms of a line; none if it has no prices and nobody knows any.
+    /// Returns a row's sale terms, or `None` if its prices or their currency cannot be determined.
     fn terms(
         &mut self,
         (record, at): (&StringRecord, u64),
@@ -463,7 +472,7 @@ impl Table<'_> {
             };
             let text = self.field(record, "prices");
             let read = match (minor(text, &currency), of) {
-                // One amount is what every place costs.
+                // A single amount applies to all price categories.
                 (Ok(amount), Some((_event, hall))) => {
                     let categories = &intake.map(hall).categories;
                     let keys: Vec<String> = categories.iter().map(|category| category.key.clone()).collect();
@@ -484,7 +493,7 @@ impl Table<'_> {
         } else if let Some(known) = self.given.terms.clone().or_else(usual) {
             terms = known;
         } else {
-            // Told of the first line: the others lack the same.
+            // Report this only for the first row: all rows have the same problem.
             if of.is_some() && self.told.insert("no prices") {
                 let words = "there are no prices: add the columns currency and prices, or give --currency and --prices";
                 wrong.push(("prices", words.to_owned()));
@@ -514,12 +523,12 @@ impl Table<'_> {
     }
 }
 
-/// Reads `captions; sign_language`.
+/// Splits a list such as `captions; sign_language`.
 fn words(text: &str) -> Vec<String> {
     text.split([';', ',', '\n']).map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
-/// In which column something is wrong.
+/// Maps a validation error to its column name.
 fn column_of(fault: &Fault) -> &'static str {
     let first = fault.pointer.trim_start_matches('/').split('/').next().unwrap_or_default();
     match first {
@@ -533,7 +542,7 @@ fn column_of(fault: &Fault) -> &'static str {
         "accessibility" => "accessibility",
         "formats" => "formats",
         "id" => "id",
-        // The whole line.
+        // The error applies to the whole row.
         "" => "",
         _prices => "prices",
     }
@@ -542,10 +551,10 @@ fn column_of(fault: &Fault) -> &'static str {
 /// Concessions, the default one first, and prices.
 type Prices = (Vec<String>, Vec<PriceForm>);
 
-/// Reads `stalls=45.00; stalls/child=20.00`.
+/// Parses prices such as `stalls=45.00; stalls/child=20.00`.
 ///
 /// # Errors
-/// In words, when it is something else.
+/// Returns a message if the syntax or an amount is invalid.
 pub fn prices(text: &str, currency: &str) -> Result<Prices, String> {
     let mut concessions: Vec<String> = Vec::new();
     let mut prices = Vec::new();
@@ -569,32 +578,32 @@ pub fn prices(text: &str, currency: &str) -> Result<Prices, String> {
     Ok((concessions, prices))
 }
 
-/// The first concession is what somebody gets who chooses none: a grown-up's, wherever it stands.
+/// Moves `adult` to the front, because the first concession is the default.
 pub fn usual_first(concessions: &mut [String]) {
     if let Some(usual) = concessions.iter().position(|concession| concession.eq_ignore_ascii_case(USUAL)) {
         concessions[..=usual].rotate_right(1);
     }
 }
 
-/// Writes performances below the names of the columns; those whose hall is not known are left out.
+/// Exports performances with a header row. Performances whose hall is unknown are omitted.
 #[must_use]
 pub fn write(catalog: &CatalogIndex, performances: &[std::sync::Arc<Performance>]) -> String {
     head() + &lines(catalog, performances)
 }
 
-/// The names of the columns.
+/// Returns the header row.
 #[must_use]
 pub fn head() -> String {
     written([COLUMNS.map(str::to_owned)])
 }
 
-/// Performances, a line each.
+/// Returns one row per performance.
 #[must_use]
 pub fn lines(catalog: &CatalogIndex, performances: &[std::sync::Arc<Performance>]) -> String {
     written(performances.iter().filter_map(|performance| record(catalog, performance)))
 }
 
-/// Lines of a table.
+/// Serializes records as CSV rows.
 #[must_use]
 pub fn written<const COLUMNS: usize>(records: impl IntoIterator<Item = [String; COLUMNS]>) -> String {
     let mut lines = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
@@ -636,7 +645,7 @@ fn record(catalog: &CatalogIndex, performance: &Performance) -> Option<[String; 
         number(refund.map(|refund| u64::from(refund.share_percent))),
         terms.accessibility.join("; "),
         if terms.shares_hall { "yes" } else { "" }.to_owned(),
-        // A sale that began when the performance was made began at once.
+        // Leave the cell empty if the sale began when the performance was created.
         Some(schedule.on_sale_from_ms)
             .filter(|from_ms| from_ms % 60_000 == 0 && *from_ms > performance.stamp.created_ms)
             .map_or_else(String::new, |from_ms| local(from_ms, &catalog.zone(performance.venue))),

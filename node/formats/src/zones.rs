@@ -1,8 +1,8 @@
-//! Time zones by the names that calendar programs give them.
+//! Resolves the time zone names that calendar applications use.
 
 use jiff::tz::TimeZone;
 
-/// Zones as Windows calls them, with the place that has most people in each.
+/// Windows time zone names, each with the IANA zone of its most populous location.
 const WINDOWS: &[(&str, &str)] = &[
     ("AUS Eastern Standard Time", "Australia/Sydney"),
     ("Alaskan Standard Time", "America/Anchorage"),
@@ -48,8 +48,8 @@ const WINDOWS: &[(&str, &str)] = &[
     ("W. Europe Standard Time", "Europe/Berlin"),
 ];
 
-/// The zone of a name: of the IANA database, of Windows, or a path that ends in the former, as some programs write. A file's `own`
-/// zone of that name counts if the name is no place, as `GMT` for the clock of London.
+/// Resolves an IANA name, a Windows name, or a path that ends in an IANA name. The file's `own` definition
+/// takes precedence if the name is not a location, such as `GMT` used for London time.
 pub(crate) fn named(name: &str, own: Option<&TimeZone>) -> Option<TimeZone> {
     let name = name.trim();
     let windows = WINDOWS.iter().find(|(windows, _place)| windows.eq_ignore_ascii_case(name));

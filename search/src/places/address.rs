@@ -1,4 +1,4 @@
-//! What follows from a venue's address: country, time zone, and a place on the map.
+//! Derives the country, time zone and coordinates from a venue's street address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,45 +7,47 @@ use parking_lot::Mutex;
 use super::{Country, Locality, Point, PostalCode, Source, cities, codes, regions};
 use crate::fold::fold;
 
-/// A city is taken without asking if it has more than ten times the people of its namesakes.
+/// Lead in logarithmic size that makes a city unambiguous: more than ten times the population of other cities
+/// with its name.
 const SURE_LEAD: u8 = 10;
-/// How far from the middle of its city a venue may be.
+/// Maximum distance between a venue and the center of its city.
 const REACH_KM: f64 = 100.0;
-/// The most places that a question names.
+/// Maximum number of candidates listed in an ambiguity error.
 const RIVALS_MAX: usize = 4;
-/// Of so many addresses the place is remembered, some 10 MB: the index and the feed ask for each event.
+/// Capacity of the address cache, about 10 MB. The index and the feed look up an address for every event.
 const REMEMBERED_MAX: usize = 32_768;
 
-/// An address as far as it was said; the rest is empty.
+/// A possibly incomplete street address. Unknown fields are empty.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Address<'a> {
-    /// In any language.
+    /// City name, in any language.
     pub city: &'a str,
     /// State or region.
     pub region: &'a str,
-    /// Two letters, ISO 3166.
+    /// Two-letter ISO 3166 code.
     pub country: &'a str,
     /// Postal code.
     pub zip: &'a str,
 }
 
-/// Why nothing follows from an address.
+/// Error for an address whose country or time zone cannot be determined.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unsure {
-    /// The tables have neither city nor code, or not together.
+    /// The city and postal code are unknown or do not match each other.
     #[error("must be said: it does not follow from this city and postal code")]
     Unknown,
-    /// The labels of places that differ in country or time zone.
+    /// The address matches places with different countries or time zones. Holds their labels.
     #[error("must be said, as the place may be {}", .0.join(" / "))]
     Several(Vec<String>),
 }
 
 impl Address<'_> {
-    /// The place, if all that it may be agree in country and time zone. A point or a zone that was said rules others out. Where
-    /// only the country is known, and has one zone, the place has no name.
+    /// Resolves the address if all candidates agree on country and time zone. A given point or time zone
+    /// narrows the candidates. If only the country is known and it has a single time zone, the result has no
+    /// city name.
     ///
     /// # Errors
-    /// [`Unsure`]: a wrong zone would print wrong times on tickets, so nothing is guessed.
+    /// Returns [`Unsure`] instead of guessing, because a wrong time zone would print wrong times on tickets.
     pub fn complete(&self, point: Option<Point>, zone: &str) -> Result<Locality, Unsure> {
         let mut places = self.places();
         places.retain(|place| point.zip(place.point).is_none_or(|(a, b)| a.distance_km(b) <= REACH_KM));
@@ -55,13 +57,14 @@ impl Address<'_> {
             let zone = country.only_zone().ok_or(Unsure::Unknown)?.to_owned();
             return Ok(Locality { zone: Some(zone), ..Locality::new("", "", country, None) });
         };
-        // Size does not outweigh a code or a region that may be a namesake's: Perth, Scotland.
+        // Population must not override a postal code or region that may belong to a smaller city, such as
+        // Perth, Scotland.
         if self.zip.is_empty() {
             let region = fold(self.region);
             let is_first = region.is_empty() || first.is_in(&region) || region == fold(self.city);
             let is_open = !regions::may_hold(&region, &first);
             let is_possible = |place: &Locality| {
-                // Parys goes by the name Paris, but not in its addresses.
+                // Paris is an alternate name of Parys, but addresses there do not use it.
                 let is_called_so = fold(&place.city) == fold(self.city) || place.is_in(&region);
                 !is_first && (is_open || is_called_so && regions::may_hold(&region, place))
             };
@@ -77,20 +80,21 @@ impl Address<'_> {
         Err(Unsure::Several(places.iter().take(RIVALS_MAX).map(Locality::label).collect()))
     }
 
-    /// The middle of the postal code, else of the city.
+    /// Returns the center of the postal code area, or else of the city.
     #[must_use]
     pub fn point(&self) -> Option<Point> {
         let zip = self.zip.parse().ok().filter(|_| self.country.eq_ignore_ascii_case("US"));
         zip.and_then(|zip| super::by_zip(zip).ok()?.point).or_else(|| self.remembered().1)
     }
 
-    /// The city's first name in the tables, folded: `munich` for München. As it is written, if they lack it.
+    /// Returns the city's folded primary name from the tables: `munich` for München. An unknown city keeps
+    /// its own name, folded.
     #[must_use]
     pub fn first_name(&self) -> String {
         Self { zip: "", ..*self }.remembered().0
     }
 
-    /// As the place of a listed venue; none without a country.
+    /// Converts the address to the locality of a catalog venue. Returns `None` without a country.
     #[must_use]
     pub fn listed(&self, point: Option<Point>) -> Option<Locality> {
         let country = Country::new(self.country)?;
@@ -117,7 +121,8 @@ impl Address<'_> {
         found
     }
 
-    /// The postal code and the countries that may have it: only one, if that stands before it as in `CH-8001`.
+    /// Returns the postal code and the countries whose format it matches. A prefix, as in `CH-8001`, selects
+    /// one country.
     fn code(&self) -> Option<(PostalCode, BTreeSet<Country>)> {
         let prefixed = codes::prefixed(self.zip).and_then(|(country, code)| {
             let (country, code) = (Country::new(country)?, PostalCode::new(code)?);
@@ -130,13 +135,13 @@ impl Address<'_> {
         })
     }
 
-    /// Where it may be, the likeliest first.
+    /// Returns the candidate localities, most likely first.
     fn places(&self) -> Vec<Locality> {
         let (country, region) = (Country::new(self.country), fold(self.region));
         let is_possible = |other: Country| country.is_none_or(|country| country == other);
         let (_, mut cities) = cities::CityName::with_cities(self.city);
         cities.retain(|city| is_possible(city.country));
-        // Only the states of the United States are written in one way.
+        // Filter strictly only by US state: other regions have no standard spelling.
         cities.retain(|city| {
             city.country != Country::US || super::state_code(&region).is_none() || city.is_in(&region)
         });
@@ -157,12 +162,13 @@ impl Address<'_> {
             return both;
         }
         prefer(&mut coded, |place| !region.is_empty() && place.is_in(&region));
-        // A village that the tables lack may have a namesake far away. The code knows better, once its country is known.
+        // A village missing from the tables may share its name with a distant place, so prefer the postal
+        // code if the country is known.
         match (cities.is_empty() || country.is_some(), coded.is_empty()) {
             (true, false) => {
                 prefer(&mut coded, |place| place.source == Source::Table);
                 coded.sort_by_key(|place| place.country != Country::US);
-                // Or the code is mistyped.
+                // Keep well-known cities as candidates in case the postal code is mistyped.
                 coded.extend(cities.into_iter().filter(Locality::is_well_known));
                 coded
             }
@@ -172,7 +178,7 @@ impl Address<'_> {
     }
 }
 
-/// Keeps those that fit, if any does.
+/// Keeps only the matching places, unless none match.
 fn prefer(places: &mut Vec<Locality>, fits: impl Fn(&Locality) -> bool) {
     if places.iter().any(&fits) {
         places.retain(fits);

@@ -1,4 +1,4 @@
-//! Cities by their names, in any language that the tables have.
+//! Looks up cities by name, in any language in the tables.
 
 use std::cmp::Reverse;
 
@@ -8,31 +8,31 @@ use jiff::tz::TimeZone;
 use super::{Country, Locality, regions, state_code, table, us};
 use crate::fold::fold;
 
-/// A city counts for a third of its people under a name that is not its first.
+/// Size penalty for a match on an alternate name: the city counts with a third of its population.
 const OTHER_NAME_LOSS: u8 = 5;
 
-/// A January and a July, at which the clocks of two zones are compared.
+/// Timestamps in January and July at which the offsets of two time zones are compared.
 const SEASONS_MS: [i64; 2] = [1_800_000_000_000, 1_815_000_000_000];
 
-/// A city as somebody names it: `Portland, ME`, `Londres`, `Paris, France`.
+/// A city name as entered by a user: `Portland, ME`, `Londres`, `Paris, France`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CityName {
-    /// Folded.
+    /// The folded name.
     pub(crate) name: String,
-    /// Of the state, region or country, if one was said; folded.
+    /// The folded state, region or country, if given.
     region: Option<String>,
-    /// The largest city that goes by the name, by its first name, folded.
+    /// Folded primary name and country of the largest city with this name.
     pub(crate) known_as: Option<(String, Country)>,
 }
 
 impl CityName {
-    /// Reads a name, and a state, region or country behind a comma.
+    /// Parses a city name, optionally followed by a comma and a state, region or country.
     #[must_use]
     pub fn new(text: &str) -> Self {
         Self::with_cities(text).0
     }
 
-    /// With the cities of the tables that may be meant, the largest first.
+    /// Parses a name and also returns the matching cities, largest first.
     pub(super) fn with_cities(text: &str) -> (Self, Vec<Locality>) {
         let mut parts = text.split(',').map(fold);
         let (name, region) = (parts.next().unwrap_or_default(), parts.find(|part| !part.is_empty()));
@@ -42,20 +42,21 @@ impl CityName {
         (Self { name, region, known_as }, cities)
     }
 
-    /// Whether a venue is there. `names` are folded: its city as it writes it, and [as the tables do](super::Address::first_name).
+    /// Returns whether a venue is in this city. `names` are the folded names of the venue's city: its own
+    /// spelling and [the primary name](super::Address::first_name).
     #[must_use]
     pub fn fits(&self, names: &[&str], region: &str, country: &str) -> bool {
         let country = Country::new(country);
         let is_known =
             |(name, of): &(String, Country)| names.contains(&name.as_str()) && country == Some(*of);
         let is_known = self.known_as.as_ref().is_some_and(is_known);
-        // A venue need not name its region.
+        // A venue's region is optional.
         let is_there = |said: &String| is_in(said, region, country) || is_known && region.is_empty();
         (is_known || names.contains(&self.name.as_str())) && self.region.as_ref().is_none_or(is_there)
     }
 }
 
-/// The cities that go by a folded name, the largest first.
+/// Returns the cities with a folded name, largest first.
 pub(crate) fn named(name: &str) -> Vec<Locality> {
     let mut cities: Vec<Locality> = Vec::new();
     let spellings = spellings(name);
@@ -79,7 +80,8 @@ pub(crate) fn named(name: &str) -> Vec<Locality> {
     distinct
 }
 
-/// Whether the tables give a town of the United States different clocks. Near the edge of a zone each of them has errors.
+/// Returns whether the tables disagree on the time zone of a US town. Each table has errors near zone
+/// boundaries.
 pub(super) fn is_zone_disputed(place: &Locality) -> bool {
     let clocks = |town: &Locality| {
         let zone = TimeZone::get(town.zone.as_ref()?).ok()?;
@@ -94,7 +96,7 @@ pub(super) fn is_zone_disputed(place: &Locality) -> bool {
     same.filter_map(|town| clocks(&town)).any(|other| Some(other) != own)
 }
 
-/// The largest cities with a name that begins so, each under that name.
+/// Returns the largest cities that have a name with this prefix, labeled with that name.
 pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
     let mut found: Vec<_> = table::all().flat_map(|table| table.beginning_with(folded)).collect();
     found.retain(|(_, city)| city.is_well_known());
@@ -103,7 +105,7 @@ pub(crate) fn beginning_with(folded: &str, most: usize) -> Vec<String> {
     found.into_iter().take(most).map(|(name, city)| format!("{name}, {}", city.country)).collect()
 }
 
-/// Whether what was said, folded, names this region or country.
+/// Returns whether the folded text `said` names this region or country.
 pub(super) fn is_in(said: &str, region: &str, country: Option<Country>) -> bool {
     fold(region) == said
         || state_code(said).is_some_and(|state| state_code(region) == Some(state))

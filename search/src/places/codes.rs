@@ -1,4 +1,4 @@
-//! Postal codes of any country, and where the tables have them.
+//! Parses and looks up international postal codes.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -7,15 +7,16 @@ use super::table::{self, Table};
 use super::{Country, Locality, Source, Zip, us};
 use crate::fold::fold;
 
-/// One character names a tenth of a country, which is no place.
+/// Minimum length of a usable prefix. One character covers a tenth of a country, which is too imprecise.
 const PREFIX_CHARS_MIN: usize = 2;
 
-/// A postal code without what people write differently: case, blanks, hyphens, `〒`, wide digits.
+/// A normalized postal code: uppercase ASCII without spaces, hyphens or `〒`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PostalCode(String);
 
 impl PostalCode {
-    /// None unless the text has two to ten letters and digits, at least one digit, and no word.
+    /// Parses a postal code. Requires two to ten letters and digits, at least one digit, and no run of five
+    /// letters.
     #[must_use]
     pub fn new(text: &str) -> Option<Self> {
         let mut code = fold(text).replace([' ', 'ー'], "").to_ascii_uppercase();
@@ -31,19 +32,19 @@ impl PostalCode {
             // ZIP+4.
             code.truncate(5);
         } else if shape.starts_with('A') && shape.ends_with("9AA") && matches!(code.len(), 5..=7) {
-            // The blank of British codes counts: `W1 1AA` is not in `W11`.
+            // The space in British codes is significant: `W1 1AA` is not in `W11`.
             code.insert(code.len() - 3, ' ');
         }
         Some(Self(code))
     }
 
-    /// As it is compared.
+    /// Returns the normalized code.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// With `9` for each digit and `A` for each letter.
+    /// Returns the code's pattern, with `9` for each digit and `A` for each letter.
     pub(super) fn shape(&self) -> String {
         shape(&self.0)
     }
@@ -52,7 +53,7 @@ impl PostalCode {
         self.0.parse().ok()
     }
 
-    /// The countries whose codes look like this one.
+    /// Returns the countries that use this code's pattern.
     pub(super) fn countries(&self) -> BTreeSet<Country> {
         let shape = self.shape();
         table::all()
@@ -61,8 +62,9 @@ impl PostalCode {
             .collect()
     }
 
-    /// Where it is in one of [its countries](Self::countries); else where the code is that shares most of its beginning. The table of the United States is
-    /// complete, so that what it lacks is a typing error.
+    /// Looks up the code in one of [its countries](Self::countries), falling back to the code with the
+    /// longest common prefix. There is no fallback for the United States: its table is complete, so an
+    /// unknown code is a typo.
     pub(super) fn place_in(&self, country: Country) -> Option<Locality> {
         let is_us = country == Country::US;
         if is_us && let Some(place) = self.zip().and_then(us::locality) {
@@ -73,13 +75,13 @@ impl PostalCode {
         Some(place).filter(|place| !is_us || place.source == Source::Table)
     }
 
-    /// With how many characters are shared.
+    /// Returns the closest row of a table and the length of the common prefix.
     fn closest(&self, table: &Table, country: Country) -> Option<(usize, Locality)> {
         let head = format!("#{country} ");
         let neighbours = table.around(&format!("{head}{}", self.0)).filter_map(|(key, place)| {
             let code = key.strip_prefix(&head)?;
             let shared = code.bytes().zip(self.0.bytes()).take_while(|(a, b)| a == b).count();
-            // Where codes are dense, as in Mexico, one row stands for ten.
+            // Where codes are dense, as in Mexico, one row covers ten codes.
             let is_among = shared == code.len() && shared >= 4 && shared + 1 == self.0.len();
             let source = if code == self.0 || is_among { Source::Table } else { Source::Prefix };
             (shared >= PREFIX_CHARS_MIN).then_some((shared, Locality { source, ..place }))
@@ -88,7 +90,7 @@ impl PostalCode {
     }
 }
 
-/// The country before a code, and the rest: `DE-10115`, and `D-10115` as it was written for decades.
+/// Splits a country prefix from a code: `DE-10115`, or the traditional `D-10115`.
 pub(super) fn prefixed(text: &str) -> Option<(&str, &str)> {
     const PLATES: [(&str, &str); 7] =
         [("d", "DE"), ("a", "AT"), ("f", "FR"), ("i", "IT"), ("e", "ES"), ("b", "BE"), ("l", "LU")];

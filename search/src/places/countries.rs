@@ -1,5 +1,5 @@
-//! Countries, from `data/countries.tsv`. A line has, between tabs: the code, the currency, the time zone of most cities,
-//! whether that is the only `one`, the names in English, German and Spanish, and other names.
+//! Country data from `data/countries.tsv`. The columns are: code, currency, the time zone of most cities,
+//! `one` if that is the only zone, the names in English, German and Spanish, and alternate names.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use crate::document::Currency;
 use crate::fold::fold;
 
-/// The column of the first name.
+/// Index of the first name column.
 const NAMES: usize = 4;
 
 static ROWS: LazyLock<BTreeMap<Country, Vec<&str>>> = LazyLock::new(|| {
@@ -24,7 +24,7 @@ static BY_NAME: LazyLock<BTreeMap<String, Country>> = LazyLock::new(|| {
     named.collect()
 });
 
-/// A country, by its two letters of ISO 3166.
+/// A two-letter ISO 3166 country code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Country([u8; 2]);
 
@@ -32,39 +32,39 @@ impl Country {
     /// The United States.
     pub const US: Self = Self(*b"US");
 
-    /// Two letters, whatever their case, assigned or not.
+    /// Parses two letters, ignoring case. The code need not be assigned.
     #[must_use]
     pub fn new(code: &str) -> Option<Self> {
         let letters: [u8; 2] = code.as_bytes().try_into().ok()?;
         letters.iter().all(u8::is_ascii_alphabetic).then(|| Self(letters.map(|b| b.to_ascii_uppercase())))
     }
 
-    /// By its code or a name: `de`, `Germany`, `Alemania`, `UK`.
+    /// Looks up a country by code or name: `de`, `Germany`, `Alemania`, `UK`.
     #[must_use]
     pub fn named(text: &str) -> Option<Self> {
         BY_NAME.get(&fold(text)).copied()
     }
 
-    /// All that have a town, by their codes.
+    /// Returns all countries that have a town in the tables, ordered by code.
     pub fn all() -> impl Iterator<Item = Self> {
         ROWS.keys().copied()
     }
 
-    /// In capitals.
+    /// Returns the uppercase code.
     #[must_use]
     pub fn code(&self) -> &str {
-        // Only letters of ASCII are let in.
+        // The constructor accepts only ASCII letters.
         std::str::from_utf8(&self.0).unwrap_or_default()
     }
 
-    /// Its name in `de` or `es`, else in English; its code if it has none.
+    /// Returns the name in `de` or `es`, or in English for other languages. Falls back to the code.
     #[must_use]
     pub fn name(&self, language: &str) -> &str {
         let nth = ["en", "de", "es"].iter().position(|known| *known == language).unwrap_or(0);
         self.column(NAMES + nth).unwrap_or(self.code())
     }
 
-    /// What people pay with there.
+    /// Returns the country's currency.
     #[must_use]
     pub fn currency(self) -> Option<Currency> {
         Currency::new(self.column(1)?)

@@ -1,5 +1,6 @@
-//! Files of `GeoNames` that an operator imports: postal codes (12 columns) and gazetteers (19), as text or zipped. They become
-//! one table in the node's data folder, which is believed before the shipped one.
+//! Imports `GeoNames` files: postal codes (12 columns) and gazetteers (19 columns), as plain text or ZIP
+//! archives. They are combined into one table in the node's data folder, which takes precedence over the
+//! built-in table.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -13,27 +14,27 @@ use super::table::{IMPORTED, Table};
 use super::{Country, Point, PostalCode};
 use crate::fold::fold;
 
-/// The table's name in a data folder.
+/// File name of the table in the data folder.
 pub const FILE: &str = "places.bin";
-/// The most codes and names of an import. They are sorted in memory, some 100 bytes each.
+/// Maximum number of codes and names per import. They are sorted in memory and take about 100 bytes each.
 pub const ROWS_MAX: usize = 8_000_000;
-/// The longest column, that of other names, has 10,000 characters.
+/// Maximum line length. The longest column, alternate names, has up to 10,000 characters.
 const LINE_BYTES_MAX: u64 = 64 << 10;
-/// Smaller towns go by one name.
+/// Minimum population for which alternate names are imported.
 const OTHER_NAMES_FROM: f64 = 15_000.0;
 
-/// What was imported.
+/// Line counts of an import.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Imported {
     /// Lines with a postal code.
     pub codes: usize,
     /// Lines with a populated place.
     pub cities: usize,
-    /// Lines without a point or a code, and those of rivers, mountains and the like.
+    /// Skipped lines: those without coordinates or a code, and features such as rivers and mountains.
     pub skipped: usize,
 }
 
-/// A file cannot be read or written. The table is as it was.
+/// Error from reading or writing a file. The existing table is unchanged.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use {}", .path.display())]
 pub struct Unusable {
@@ -41,10 +42,10 @@ pub struct Unusable {
     source: io::Error,
 }
 
-/// Makes the table of a data folder from files, in place of the one before.
+/// Builds the table from `files` and replaces the previous one in the data folder.
 ///
 /// # Errors
-/// [`Unusable`] names the file, and the line that is of neither format.
+/// Returns [`Unusable`] with the file's path and, for a format error, the line number.
 pub fn import(files: &[PathBuf], folder: &Path) -> Result<Imported, Unusable> {
     let mut rows = Rows::default();
     for path in files {
@@ -62,10 +63,11 @@ pub fn import(files: &[PathBuf], folder: &Path) -> Result<Imported, Unusable> {
     written.map(|()| counts).map_err(|source| Unusable { path, source })
 }
 
-/// Has this process use the table of a data folder, if there is one and it uses none yet.
+/// Loads the imported table from a data folder, if there is one. Only the first table loaded in a process is
+/// used.
 ///
 /// # Errors
-/// [`Unusable`]; the shipped table serves alone then.
+/// Returns [`Unusable`] if the table cannot be read. Only the built-in table is used in that case.
 pub fn load(folder: &Path) -> Result<(), Unusable> {
     let path = folder.join(FILE);
     let open = |bytes: Vec<u8>| {
@@ -154,11 +156,11 @@ impl Rows {
         let &[country, code, name, _, region, _, _, _, _, lat, lon, ..] = columns else { return None };
         let place = place(name, region, country, lat, lon)?;
         let country = Country::new(country)?;
-        // `75008 CEDEX 08`, `LV-1050`.
+        // Strip the extra parts of codes such as `75008 CEDEX 08` and `LV-1050`.
         let code =
             code.split(" CEDEX").next()?.trim_start_matches(&format!("{country}-")).trim_start_matches("L-");
         let code = PostalCode::new(code)?;
-        // These files know no time zones.
+        // Postal code files have no time zones.
         self.lines.push(format!("#{country} {}\t{place}\t\t?", code.as_str()));
         self.shapes.insert(format!("%\t{}\t{country}", code.shape()));
         self.counts.codes += 1;
@@ -174,7 +176,7 @@ impl Rows {
         let place = place(name, region, country, lat, lon)?;
         let people = people.parse().unwrap_or(0.0_f64).clamp(10.0, 1e8);
         let zone = if zone.is_empty() { "?" } else { zone };
-        // Names in capitals are those of airports.
+        // All-uppercase names are airport codes.
         let others = others
             .split(',')
             .filter(|other| people >= OTHER_NAMES_FROM && !other.bytes().all(|b| b.is_ascii_uppercase()));
@@ -187,10 +189,10 @@ impl Rows {
     }
 }
 
-/// The columns of a row from its name to its longitude.
+/// Formats the table columns from name to longitude.
 fn place(name: &str, region: &str, country: &str, lat: &str, lon: &str) -> Option<String> {
     let (country, point) = (Country::new(country)?, Point::new(lat.parse().ok()?, lon.parse().ok()?)?);
-    // Elsewhere regions are numbers that no address has.
+    // Outside the US, regions are numeric codes that street addresses do not use.
     let region = if country == Country::US { region } else { "" };
     (!name.is_empty())
         .then(|| format!("{name}\t{region}\t{country}\t{:.3}\t{:.3}", point.lat_deg(), point.lon_deg()))

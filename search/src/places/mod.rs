@@ -1,11 +1,12 @@
-//! Where places are: postal codes and cities of the world, points and distances.
+//! Geocoding for postal codes and cities worldwide, with points and distances.
 //!
-//! A [`Reader`] says what somebody means by a text: a code finds the [`Listed`] venues that carry it, then the tables, then
-//! its longest known prefix. An [`Address`] says what follows for a venue. The tables are part of the binary (`data/README.md`
-//! credits them), are searched without being loaded, and are added to by [`geonames`].
+//! A [`Reader`] resolves user input to a place. A postal code is matched against [`Listed`] venues first,
+//! then the tables, then its longest known prefix. An [`Address`] derives a venue's country, time zone and
+//! coordinates. The tables are embedded in the binary (credits are in `data/README.md`), are searched in
+//! place, and can be extended with [`geonames`].
 //!
-//! **Architecture invariant:** the tables differ between versions and nodes, so no rule of the replicated state asks them. What
-//! follows from an address is found before the command is written.
+//! **Architecture invariant:** the tables differ between versions and nodes, so the replicated state machine
+//! never reads them. Values derived from a street address are computed before the command is proposed.
 
 mod address;
 pub(crate) mod cities;
@@ -24,17 +25,18 @@ pub use countries::Country;
 pub use reader::{Listed, Located, Reader, UnknownPlace, home};
 pub use us::{City, NotAZip, Place, UnknownZip, Zip, all, by_city, by_zip, nearest, state_code, state_name};
 
-/// The mean radius of the earth, in kilometres (IUGG).
+/// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;
 
-/// The sizes of a town whose people are not counted (2,000), and of one that is known abroad (50,000).
+/// Logarithmic sizes of a town with unknown population (2,000) and of an internationally known city (50,000).
 const TOWN_SIZE: u8 = 33;
 const WELL_KNOWN_SIZE: u8 = 47;
 
-/// So far apart may two tables, or a city and its codes, have the same place.
+/// Maximum distance at which two entries, such as a city and one of its postal codes, count as the same
+/// place.
 const BESIDE_KM: f64 = 50.0;
 
-/// A point on the earth.
+/// Geographic coordinates.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Point {
     lat_deg: f64,
@@ -42,67 +44,68 @@ pub struct Point {
 }
 
 impl Point {
-    /// The point at a latitude (−90 to 90) and longitude (−180 to 180), in degrees; `None` if they are no such.
+    /// Creates a point from a latitude (−90 to 90) and longitude (−180 to 180) in degrees. Returns `None` if
+    /// either is out of range.
     #[must_use]
     pub fn new(lat_deg: f64, lon_deg: f64) -> Option<Self> {
         let valid = (-90.0..=90.0).contains(&lat_deg) && (-180.0..=180.0).contains(&lon_deg);
         valid.then_some(Self { lat_deg, lon_deg })
     }
 
-    /// The latitude in degrees, north positive.
+    /// Returns the latitude in degrees, positive to the north.
     #[must_use]
     pub fn lat_deg(self) -> f64 {
         self.lat_deg
     }
 
-    /// The longitude in degrees, east positive.
+    /// Returns the longitude in degrees, positive to the east.
     #[must_use]
     pub fn lon_deg(self) -> f64 {
         self.lon_deg
     }
 
-    /// The length of the great circle to `other`, by the haversine formula: exact to half a percent, as the earth is no
-    /// sphere.
+    /// Returns the great-circle distance to `other`, using the haversine formula. The error is up to 0.5%,
+    /// because the Earth is not a sphere.
     #[must_use]
     pub fn distance_km(self, other: Self) -> f64 {
         let (lat_a, lat_b) = (self.lat_deg.to_radians(), other.lat_deg.to_radians());
         let half_lat = (lat_b - lat_a) / 2.0;
         let half_lon = (other.lon_deg - self.lon_deg).to_radians() / 2.0;
         let h = half_lat.sin().powi(2) + lat_a.cos() * lat_b.cos() * half_lon.sin().powi(2);
-        // Rounding can lift antipodes a hair above 1, where the arcsine ends.
+        // For antipodal points, rounding can push `h` just above 1, outside the domain of the arcsine.
         2.0 * EARTH_RADIUS_KM * h.min(1.0).sqrt().asin()
     }
 }
 
-/// A city, or the area of a postal code, anywhere.
+/// A city or a postal code area.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Locality {
-    /// The postal code as it was written; empty for a city.
+    /// The postal code as entered, or empty for a city.
     pub code: String,
-    /// As venues there write it, else as the tables do.
+    /// City name as spelled by venues there, or else by the tables.
     pub city: String,
-    /// Empty unless addresses have it, or it tells namesakes apart.
+    /// State or region. Empty unless street addresses use it or it distinguishes cities with the same name.
     pub region: String,
-    /// The territories that the post of the United States serves may count as that.
+    /// Country. Territories served by the US Postal Service may count as the United States.
     pub country: Country,
-    /// None for military post offices, and for venues that no table places.
+    /// `None` for military post offices and for venues that no table can locate.
     pub point: Option<Point>,
-    /// Its name in the IANA database.
+    /// IANA time zone name.
     pub zone: Option<String>,
-    /// Ten times the logarithm of the population: 60 for a million.
+    /// Ten times the base-10 logarithm of the population: 60 for a million.
     pub size: u8,
-    /// How it is known.
+    /// Origin of this entry.
     pub source: Source,
 }
 
-/// How a place is known, the surest first.
+/// Origin of a locality, from most to least reliable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
-    /// A listed venue is there.
+    /// A venue in the catalog is there.
     Venues,
-    /// A table has it.
+    /// A table has an exact entry.
     Table,
-    /// A table has a code that begins like it.
+    /// A table has a postal code with the same prefix.
     Prefix,
 }
 
@@ -112,7 +115,7 @@ impl Locality {
         Self { code, city, region, country, point, zone: None, size: TOWN_SIZE, source: Source::Table }
     }
 
-    /// `Chicago, IL`, `01067 Dresden, DE`: what a [`Reader`] reads as this place.
+    /// Returns a label that a [`Reader`] resolves back to this place: `Chicago, IL`, `01067 Dresden, DE`.
     #[must_use]
     pub fn label(&self) -> String {
         // `London, CA` would be read as California.
@@ -126,7 +129,7 @@ impl Locality {
         self.size >= WELL_KNOWN_SIZE
     }
 
-    /// Whether the tables count its people, as they do from 5,000 on.
+    /// Returns whether the tables have a population figure, as they do for towns of 5,000 or more.
     pub(crate) fn is_counted(&self) -> bool {
         self.size > TOWN_SIZE
     }
@@ -136,7 +139,7 @@ impl Locality {
             && self.point.zip(other.point).is_some_and(|(a, b)| a.distance_km(b) <= BESIDE_KM)
     }
 
-    /// Whether a folded text names its region or country.
+    /// Returns whether a folded text names this locality's region or country.
     fn is_in(&self, said: &str) -> bool {
         cities::is_in(said, &self.region, Some(self.country))
     }

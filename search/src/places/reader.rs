@@ -1,4 +1,4 @@
-//! What somebody means who names a place. Search, lists, the feed and accounts all ask here.
+//! Resolves user input to a place. Used by search, lists, the feed and accounts.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -6,29 +6,29 @@ use std::collections::BTreeSet;
 use super::{CityName, Country, Locality, Point, PostalCode, Source, UnknownZip, by_zip, cities, codes};
 use crate::fold::fold;
 
-/// What is added to a city's [size](Locality::size): one with venues counts for a thousand times its people, one near the
-/// reader for thirty times, one in the reader's country for twice.
+/// Bonuses added to a city's [size](Locality::size). They multiply its population by 1,000 if it has venues,
+/// by 30 if it is near the user, and by 2 if it is in the user's country.
 const LISTED_GAIN: u32 = 30;
 const NEAR_GAIN: u32 = 15;
 const COUNTRY_GAIN: u32 = 3;
 const NEAR_KM: f64 = 200.0;
 
-/// The most other places that are named.
+/// Maximum number of alternatives returned.
 const OTHERS_MAX: usize = 3;
-/// A text of more words is no place.
+/// Maximum number of words in a place query.
 const WORDS_MAX: usize = 10;
 
-/// Where the venues of a catalog are.
+/// Provides the locations of a catalog's venues.
 pub trait Listed {
-    /// The places of venues that carry a code; at least one for each country.
+    /// Returns the localities of venues with this postal code, at least one per country.
     fn with_code(&self, code: &PostalCode) -> Vec<Locality>;
-    /// The places of venues in the cities of a name; at least one for each city.
+    /// Returns the localities of venues in cities with this name, at least one per city.
     fn in_city(&self, city: &CityName) -> Vec<Locality>;
-    /// The countries that have venues.
+    /// Returns the countries that have venues.
     fn countries(&self) -> BTreeSet<Country>;
 }
 
-/// No venues: the tables alone.
+/// An empty catalog, for lookups that use only the tables.
 impl Listed for () {
     fn with_code(&self, _code: &PostalCode) -> Vec<Locality> {
         Vec::new()
@@ -43,56 +43,59 @@ impl Listed for () {
     }
 }
 
-/// What is known of who names a place. It only chooses among places of one name or code.
+/// Resolves place names for one user. The user's context only disambiguates places with the same name or
+/// code.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Reader {
-    /// By their browser's language.
+    /// The user's country, derived from the browser language.
     pub country: Option<Country>,
-    /// Where they probably are.
+    /// The user's approximate location.
     pub near: Option<Point>,
 }
 
-/// What a text names.
+/// Result of resolving a place.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Located {
-    /// The likeliest.
+    /// The most likely match.
     pub place: Locality,
-    /// Up to three others of that name or code; each is found by its [label](Locality::label).
+    /// Up to three alternatives with the same name or code. Each can be selected by its
+    /// [label](Locality::label).
     pub others: Vec<Locality>,
 }
 
-/// A text that names no place.
+/// Error for text that matches no place.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownPlace {
-    /// Five digits that are no code of the United States, of the reader's country, or of one with venues.
+    /// Five digits that are not a postal code in the United States, the user's country or any country with
+    /// venues.
     #[error("{0}; for another country name it, as in 10115 DE")]
     Zip(UnknownZip),
-    /// Anything else with a digit.
+    /// Any other unknown text that contains a digit.
     #[error("this postal code is not known; try a city")]
     Code,
-    /// A text without a digit.
+    /// Unknown text without a digit.
     #[error("this place is not known; try a postal code or a city near it")]
     City,
 }
 
 impl Reader {
-    /// Reads a postal code or a city: `SW7 2AP`, `10115 Berlin`, `DE-10115`, `Londres`, `Portland, ME`.
+    /// Resolves a postal code or a city: `SW7 2AP`, `10115 Berlin`, `DE-10115`, `Londres`, `Portland, ME`.
     ///
     /// # Errors
-    /// [`UnknownPlace`] says what the text looked like.
+    /// Returns the [`UnknownPlace`] variant that matches the form of the text.
     pub fn read(self, text: &str, listed: &dyn Listed) -> Result<Located, UnknownPlace> {
         if text.contains(char::is_numeric) {
             return self.code(text, listed).or_else(|unknown| self.city(text, listed).ok_or(unknown));
         }
-        // People leave the comma out.
+        // Users often omit the comma before the region.
         let parted = || text.trim().rsplit_once(' ').map(|(city, region)| format!("{city},{region}"));
         self.city(text, listed).or_else(|| self.city(&parted()?, listed)).ok_or(UnknownPlace::City)
     }
 
-    /// Reads a postal code, with its country, state or city before or behind it if they are said.
+    /// Resolves a postal code, optionally preceded or followed by its country, state or city.
     ///
     /// # Errors
-    /// [`UnknownPlace::Zip`] with zip codes near it, or [`UnknownPlace::Code`].
+    /// Returns [`UnknownPlace::Zip`] with similar ZIP codes, or [`UnknownPlace::Code`].
     pub fn code(self, text: &str, listed: &dyn Listed) -> Result<Located, UnknownPlace> {
         for (written, beside) in partings(text) {
             let Some(code) = PostalCode::new(&written) else { continue };
@@ -111,7 +114,7 @@ impl Reader {
         Err(unknown.map_or(UnknownPlace::Code, UnknownPlace::Zip))
     }
 
-    /// Reads a city, with its state or country behind a comma if that is said.
+    /// Resolves a city, optionally followed by a comma and its state or country.
     #[must_use]
     pub fn city(self, text: &str, listed: &dyn Listed) -> Option<Located> {
         let (name, mut cities) = CityName::with_cities(text);
@@ -121,7 +124,8 @@ impl Reader {
                     && (own.country != Country::US || own.region.is_empty() || city.is_in(&fold(&own.region)))
             };
             match cities.iter_mut().find(is_same) {
-                // The middle of the city serves better than one of its venues, whose spelling people see everywhere else.
+                // Keep the city center as the location, but use the venue's spelling, which users see
+                // everywhere else.
                 Some(city) => (city.city, city.source) = (own.city, Source::Venues),
                 None => cities.push(Locality { code: String::new(), ..own }),
             }
@@ -138,12 +142,13 @@ impl Reader {
         })
     }
 
-    /// A postal code as an account keeps it: with its country, if [`home`] would not know the place without.
+    /// Returns the postal code to store in an account. Appends the country if [`home`] would not resolve the
+    /// code correctly without it.
     #[must_use]
     pub fn for_home(self, text: &str, listed: &dyn Listed) -> String {
         let text = text.trim();
         let Ok(Located { place, others }) = self.code(text, listed) else { return text.to_owned() };
-        // People live in their own country, whatever venue abroad has the same code.
+        // Prefer the user's own country, even if a venue abroad has the same code.
         let meant = others.iter().find(|other| Some(other.country) == self.country).unwrap_or(&place);
         match home(text) {
             Some(home) if home.country == meant.country => text.to_owned(),
@@ -151,7 +156,7 @@ impl Reader {
         }
     }
 
-    /// The places of a code, the likeliest first.
+    /// Returns the localities for a code, most likely first.
     fn places_of(self, code: &PostalCode, beside: &str, listed: &dyn Listed) -> Vec<Locality> {
         let with_venues = listed.countries();
         let rank = |country: Country| {
@@ -162,7 +167,8 @@ impl Reader {
         let mut countries = code.countries();
         match &beside {
             Some(beside) => countries.retain(|country| beside.may_be_in(*country)),
-            // Nearly any five digits are a code somewhere: a typing error would lead around the world.
+            // Almost any five digits are a valid code somewhere, so a typo would otherwise resolve to a
+            // distant country.
             None if code.zip().is_some() => countries.retain(|country| is_likely(*country)),
             None => {}
         }
@@ -172,7 +178,7 @@ impl Reader {
             || code.as_str().len() > 6;
         let mut places: Vec<Locality> =
             countries.into_iter().filter_map(|country| code.place_in(country)).collect();
-        // A few digits begin like some code of every country.
+        // A short numeric code shares a prefix with some code in every country.
         places.retain(|place| {
             let has_venues =
                 || !listed.in_city(&CityName::new(&format!("{},{}", place.city, place.country))).is_empty();
@@ -184,26 +190,27 @@ impl Reader {
         for own in listed.with_code(code) {
             match places.iter_mut().find(|place| place.country == own.country) {
                 Some(place) if place.source == Source::Venues => {}
-                // Only that table has the middle of each code.
+                // Keep the table's point: only the US table has the center of every code.
                 Some(place) if place.country == Country::US => place.source = Source::Venues,
                 Some(place) => *place = Locality { zone: place.zone.take(), ..own },
                 None => places.push(own),
             }
         }
         places.retain(|place| beside.as_ref().is_none_or(|beside| beside.fits(place)));
-        // A zip code in a program or a subscription must not move when a venue abroad has the same digits.
+        // A ZIP code from an API client or a subscription must keep its meaning when a venue abroad has the
+        // same digits.
         let keeps_zip = self.country.is_none() && beside.is_none() && with_venues.contains(&Country::US);
         places.sort_by_key(|place| {
             let is_kept = keeps_zip && place.country == Country::US && place.point.is_some();
-            // A prefix at home is likelier than a whole code where nothing is on.
+            // A prefix match in a likely country beats an exact match in a country without venues.
             (!is_kept, !is_likely(place.country), place.source, place.point.is_none(), rank(place.country))
         });
         places
     }
 }
 
-/// Where an account's postal code is: in the country that it names, else in the United States, else in the only country that
-/// has it. It does not move when venues come and go.
+/// Resolves an account's postal code: in the country that it names, else in the United States, else in the
+/// only country that has it. The result does not depend on the catalog's venues.
 #[must_use]
 pub fn home(code: &str) -> Option<Locality> {
     let Located { place, others } = Reader::default().code(code, &()).ok()?;
@@ -222,11 +229,11 @@ impl Located {
     }
 }
 
-/// What stands beside a code: a country, a state, a city, or a city and one of them.
+/// The qualifier next to a postal code: a country, a state, a city, or a city with a state or country.
 struct Beside {
-    /// Folded.
+    /// The first part, folded.
     first: String,
-    /// What is behind a comma, folded.
+    /// The part after a comma, folded.
     wider: Option<String>,
     cities: Vec<Locality>,
 }
@@ -255,7 +262,7 @@ impl Beside {
     }
 }
 
-/// The ways in which a text may be a code and something beside it, the likeliest first.
+/// Returns the possible splits of a text into a postal code and a qualifier, most likely first.
 fn partings(text: &str) -> Vec<(String, String)> {
     let words: Vec<&str> = text.split_whitespace().take(WORDS_MAX + 1).collect();
     if words.len() > WORDS_MAX {
@@ -265,7 +272,7 @@ fn partings(text: &str) -> Vec<(String, String)> {
         (code.join(" ").trim_matches(|c: char| !c.is_alphanumeric()).to_owned(), beside.join(" "))
     };
     let mut partings = Vec::new();
-    // `1010 AT` is in Vienna, though it looks Dutch.
+    // `1010 AT` is in Vienna, although it looks like a Dutch code.
     if let [code @ .., country] = &words[..]
         && Country::named(country).is_some()
     {

@@ -1,9 +1,9 @@
-//! The regions that the tables have by their codes: the states of the United States and of Australia, and Canada's provinces.
+//! Regions that the tables store as codes: US and Australian states, and Canadian provinces.
 
 use super::{Country, Locality, state_name};
 use crate::fold::fold;
 
-/// Country, code and name, the last two folded.
+/// Country, folded region code and folded region name.
 const NAMES: [(&str, &str, &str); 21] = [
     ("CA", "ab", "alberta"),
     ("CA", "bc", "british columbia"),
@@ -28,14 +28,15 @@ const NAMES: [(&str, &str, &str); 21] = [
     ("AU", "wa", "western australia"),
 ];
 
-/// Whether what was said, folded, is a region of Canada or Australia, each by its code or its name.
+/// Returns whether the folded text `said` and `region` are the same Canadian or Australian region. Each may
+/// be a code or a name.
 pub(super) fn is_same(said: &str, region: &str, country: Country) -> bool {
     name(said, country).is_some_and(|said| name(&fold(region), country) == Some(said))
 }
 
-/// Whether what was said, folded, may be where a place is. A region whose name is known is not ruled out by what may be short for
-/// it (`Tex.`, `N.H.`), has it within, or is a county. Other regions have too many names: any may be meant, unless the place is a
-/// village.
+/// Returns whether the folded text `said` could be the place's region. If the region's name is known, this
+/// accepts abbreviations (`Tex.`, `N.H.`), text that contains the name, and counties. Other regions have too
+/// many names to check, so any text is accepted unless the place is a village.
 pub(super) fn may_hold(said: &str, place: &Locality) -> bool {
     let state = state_name(&place.region).filter(|_name| place.country == Country::US).map(fold);
     let code = fold(&place.region);

@@ -1,15 +1,17 @@
-//! A sorted table of places that is searched where it lies: a look-up unpacks a block of some 8 kB, and keeps nothing.
+//! A sorted, block-compressed table of places. A lookup decompresses one block of about 8 kB and caches
+//! nothing.
 //!
-//! The file is [`MAGIC`], the length of the index (four bytes, little-endian), the index, and the blocks. The index has a line
-//! for each block: its first key, a tab, its length. A block is lines, sorted by their bytes and packed by zlib; those of one
-//! key are in one block. A line has, between tabs: key, name, region, country, latitude, longitude, size, time zone.
-//! An empty zone is the main one of the country; `?` is not known.
+//! The file consists of [`MAGIC`], the length of the index (four bytes, little-endian), the index, and the
+//! blocks. The index has one line per block: its first key, a tab, and its length. A block is a
+//! zlib-compressed run of lines sorted by their bytes. All lines with the same key are in one block. The
+//! tab-separated columns are key, name, region, country, latitude, longitude, size and time zone. An empty
+//! time zone means the country's main zone, and `?` means unknown.
 //!
 //! | key | row |
 //! |---|---|
-//! | `munchen` | a city by one of its folded names; without a name, that is the key with capitals |
-//! | `#DE 01067` | a postal code, or the beginning of some |
-//! | `%` | a shape of postal codes (`A9 9AA`), and a country that has it; nothing else |
+//! | `munchen` | a city under one of its folded names; an empty name means the capitalized key |
+//! | `#DE 01067` | a postal code or a prefix of postal codes |
+//! | `%` | only a postal code pattern (`A9 9AA`) and a country that uses it |
 
 use std::borrow::Cow;
 use std::io::{self, Read as _, Write as _};
@@ -26,28 +28,28 @@ const MAGIC: &[u8] = b"marquee places 1\n";
 const BLOCK_BYTES: usize = 8_192;
 
 static SHIPPED: LazyLock<Table> = LazyLock::new(|| {
-    // Tests read these very bytes.
+    // Cannot fail: tests parse the same bytes.
     Table::open(Cow::Borrowed(include_bytes!("../../data/places.bin")))
         .expect("the shipped table is well formed")
 });
 
-/// What the operator has imported. Like the database of time zones, it is one for the process.
+/// The table imported by the operator. Like the time zone database, it is global to the process.
 pub(super) static IMPORTED: OnceLock<Table> = OnceLock::new();
 
-/// The tables in the order in which they are believed.
+/// Returns the tables in order of precedence.
 pub(super) fn all() -> impl Iterator<Item = &'static Table> {
     IMPORTED.get().into_iter().chain([&*SHIPPED])
 }
 
 pub(super) struct Table {
     bytes: Cow<'static, [u8]>,
-    /// The first key of each, and where it is in `bytes`.
+    /// First key of each block, and the block's range in `bytes`.
     blocks: Vec<(Box<str>, Range<usize>)>,
     shapes: Vec<(String, Country)>,
 }
 
 impl Table {
-    /// None if the bytes are no table, or cut short.
+    /// Parses a table. Returns `None` if the bytes are malformed or truncated.
     pub(super) fn open(bytes: Cow<'static, [u8]>) -> Option<Self> {
         let (length, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
         let (index, packed) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
@@ -68,7 +70,7 @@ impl Table {
         Some(table)
     }
 
-    /// The file of these lines.
+    /// Builds a table file from lines.
     pub(super) fn pack(mut lines: Vec<String>) -> io::Result<Vec<u8>> {
         lines.sort_unstable();
         lines.dedup();
@@ -89,7 +91,7 @@ impl Table {
         Ok([MAGIC, &length.to_le_bytes(), &index, &packed].concat())
     }
 
-    /// The countries that have postal codes of a shape.
+    /// Returns the countries that use a postal code pattern.
     pub(super) fn countries_with(&self, shape: &str) -> impl Iterator<Item = Country> {
         self.shapes.iter().filter(move |(known, _)| known == shape).map(|(_, country)| *country)
     }
@@ -103,7 +105,7 @@ impl Table {
             .collect()
     }
 
-    /// Rows whose keys begin so, with those: all that two blocks have.
+    /// Returns the keys and rows with a key prefix. Reads at most two blocks.
     pub(super) fn beginning_with(&self, beginning: &str) -> Vec<(String, Locality)> {
         let nth = self.block_of(beginning);
         let mut text = self.block(nth);
@@ -113,7 +115,8 @@ impl Table {
         text.lines().filter(|line| line.starts_with(beginning)).filter_map(keyed).collect()
     }
 
-    /// The last row up to a key and the first behind it: no other key shares more of its beginning.
+    /// Returns the last row at or before `key` and the first row after it. No other key has a longer common
+    /// prefix with `key`.
     pub(super) fn around(&self, key: &str) -> impl Iterator<Item = (String, Locality)> + use<> {
         let nth = self.block_of(key);
         let text = self.block(nth);
@@ -130,7 +133,7 @@ impl Table {
         self.blocks.partition_point(|(first, _)| **first <= *key).saturating_sub(1)
     }
 
-    /// Empty beyond the last, and if its checksum is wrong.
+    /// Decompresses a block. Returns an empty string if it does not exist or its checksum is wrong.
     fn block(&self, nth: usize) -> String {
         let Some((_, range)) = self.blocks.get(nth) else { return String::new() };
         let mut text = String::with_capacity(2 * BLOCK_BYTES);
@@ -141,7 +144,7 @@ impl Table {
     }
 }
 
-/// A folded name as names are usually written.
+/// Capitalizes each word of a folded name.
 fn with_capitals(folded: &str) -> String {
     let before = std::iter::once(' ').chain(folded.chars());
     folded

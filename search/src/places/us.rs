@@ -1,7 +1,7 @@
-//! The zip codes of the United States, and the cities that its post knows.
+//! US ZIP codes and the city names that the US Postal Service uses.
 //!
-//! The table is part of the binary (see `build.rs`), some 43,000 zip codes and 40,000 names of cities; it is read once,
-//! within milliseconds, when first asked.
+//! The table is embedded in the binary (see `build.rs`) and has about 43,000 ZIP codes and 40,000 city names.
+//! It is parsed on first use, within milliseconds.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,14 +10,14 @@ use std::sync::LazyLock;
 use super::{Country, Locality, Point};
 use crate::fold::fold;
 
-/// How many neighbours an unknown zip code is answered with.
+/// Number of similar codes suggested for an unknown ZIP code.
 const NEAR_ZIPS: usize = 4;
 
-/// A US zip code: five digits.
+/// A five-digit US ZIP code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Zip(u32);
 
-/// Text that is no zip code.
+/// Error for text that is not a ZIP code.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not a zip code: write five digits, such as 94612")]
 pub struct NotAZip;
@@ -25,7 +25,7 @@ pub struct NotAZip;
 impl FromStr for Zip {
     type Err = NotAZip;
 
-    /// Reads `94612` and, without keeping the last four, `94612-1234`.
+    /// Parses `94612` or `94612-1234`. The last four digits are discarded.
     fn from_str(text: &str) -> Result<Self, NotAZip> {
         let text = text.trim();
         let (zip, plus_four) = text.split_once('-').unwrap_or((text, "0000"));
@@ -50,44 +50,44 @@ impl fmt::Debug for Zip {
     }
 }
 
-/// A zip code that nobody has.
+/// Error for a ZIP code that does not exist.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("there is no zip code {zip}; near it are {}", .near.iter().map(Zip::to_string).collect::<Vec<_>>().join(", "))]
 pub struct UnknownZip {
-    /// The zip code.
+    /// The requested ZIP code.
     pub zip: Zip,
-    /// Those that are nearest to it as numbers, and thus usually as places, in order.
+    /// The numerically closest codes, sorted. They are usually also geographically close.
     pub near: Vec<Zip>,
 }
 
-/// A city of a state.
+/// A US city.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct City {
-    /// Its name, as it is written.
+    /// Name of the city, not folded.
     pub name: &'static str,
-    /// The two letters of its state or territory.
+    /// Two-letter code of its state or territory.
     pub state: &'static str,
-    /// The middle of its zip codes; `None` for military post offices.
+    /// Mean position of its ZIP codes. `None` for military post offices.
     pub point: Option<Point>,
-    /// How many zip codes it has: a measure of its size.
+    /// Number of ZIP codes, used as a measure of size.
     pub zips: u32,
 }
 
-/// A zip code's place.
+/// Location of a ZIP code.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Place {
-    /// The zip code.
+    /// The ZIP code.
     pub zip: Zip,
     /// The city that it belongs to.
     pub city: City,
-    /// Where it is; `None` for military post offices.
+    /// Coordinates. `None` for military post offices.
     pub point: Option<Point>,
 }
 
-/// Where a zip code is.
+/// Looks up a ZIP code.
 ///
 /// # Errors
-/// [`UnknownZip`] with near ones, if nobody has it.
+/// Returns [`UnknownZip`] with similar codes if it does not exist.
 pub fn by_zip(zip: Zip) -> Result<Place, UnknownZip> {
     let table = &*TABLE;
     let at = table.zips.partition_point(|row| row.zip < zip);
@@ -97,8 +97,8 @@ pub fn by_zip(zip: Zip) -> Result<Place, UnknownZip> {
     }
 }
 
-/// The cities of that name, whatever its case and accents, the largest first; of one state if `name` says so, as in
-/// `Portland, ME`.
+/// Returns the cities with this name, largest first, ignoring case and accents. `name` may specify a state,
+/// as in `Portland, ME`.
 #[must_use]
 pub fn by_city(name: &str) -> Vec<City> {
     let (name, state) = match name.rsplit_once(',') {
@@ -118,7 +118,7 @@ pub fn by_city(name: &str) -> Vec<City> {
     found
 }
 
-/// The two letters of a state, by them or by its name, whatever their case.
+/// Returns a state's two-letter code, given its code or name in any case.
 #[must_use]
 pub fn state_code(text: &str) -> Option<&'static str> {
     let text = text.trim();
@@ -127,7 +127,7 @@ pub fn state_code(text: &str) -> Option<&'static str> {
     STATES.iter().find(is_it).map(|(code, _)| *code)
 }
 
-/// The name of the state with these two letters.
+/// Returns a state's name, given its two-letter code.
 #[must_use]
 pub fn state_name(code: &str) -> Option<&'static str> {
     STATES.iter().find(|(known, _)| known.eq_ignore_ascii_case(code)).map(|(_, name)| *name)
@@ -188,7 +188,7 @@ const STATES: &[(&str, &str)] = &[
     ("WY", "Wyoming"),
 ];
 
-/// The zip code nearest to a point, with its place, if there is one within some distance.
+/// Returns the ZIP code nearest to `point`, if there is one within `within_km`.
 #[must_use]
 pub fn nearest(point: Point, within_km: f64) -> Option<Place> {
     let table = &*TABLE;
@@ -197,7 +197,7 @@ pub fn nearest(point: Point, within_km: f64) -> Option<Place> {
     Some(Place { zip: row.zip, city: table.cities[row.city].city, point: row.point })
 }
 
-/// All zip codes with their places, in order.
+/// Returns all ZIP codes with their locations, in ascending order.
 pub fn all() -> impl Iterator<Item = Place> {
     let table = &*TABLE;
     table.zips.iter().map(|row| Place { zip: row.zip, city: table.cities[row.city].city, point: row.point })
@@ -208,7 +208,7 @@ pub(super) fn locality(zip: Zip) -> Option<Locality> {
     Some(Locality { point: row.point, ..TABLE.cities[row.city].locality() })
 }
 
-/// The cities of a folded name that are on the map.
+/// Returns the cities with this folded name that have coordinates.
 pub(super) fn localities(folded: &str) -> impl Iterator<Item = Locality> {
     let from = TABLE.cities.partition_point(|row| row.folded < folded);
     let named = TABLE.cities[from..].iter().take_while(move |row| row.folded == folded);
@@ -216,9 +216,9 @@ pub(super) fn localities(folded: &str) -> impl Iterator<Item = Locality> {
 }
 
 struct Table {
-    /// By zip code.
+    /// Sorted by ZIP code.
     zips: Vec<ZipRow>,
-    /// By folded name and state.
+    /// Sorted by folded name and state.
     cities: Vec<CityRow>,
 }
 
@@ -232,7 +232,7 @@ struct ZipRow {
 struct CityRow {
     folded: &'static str,
     city: City,
-    /// Empty if it is not known.
+    /// Empty if unknown.
     zone: &'static str,
 }
 
@@ -249,12 +249,12 @@ static TABLE: LazyLock<Table> = LazyLock::new(|| {
         include_str!(concat!(env!("OUT_DIR"), "/zips.tsv")),
         include_str!(concat!(env!("OUT_DIR"), "/cities.tsv")),
     );
-    // The text was written by build.rs, and a test reads it: it cannot be malformed.
+    // Cannot fail: `build.rs` generates the text, and a test parses it.
     table.expect("the table of places is well formed")
 });
 
 impl Table {
-    /// Reads the two texts that `build.rs` describes; `None` if they are malformed.
+    /// Parses the two files described in `build.rs`. Returns `None` if they are malformed.
     fn read(zips: &'static str, cities: &'static str) -> Option<Self> {
         let point = |lat: &str, lon: &str| Point::new(lat.parse().ok()?, lon.parse().ok()?);
         let cities: Option<Vec<CityRow>> = cities
@@ -284,7 +284,7 @@ impl Table {
         Some(Self { zips: zips?, cities })
     }
 
-    /// The zip codes nearest to `zip`, which would stand at `at`.
+    /// Returns the codes numerically closest to `zip`, whose insertion index is `at`.
     fn near(&self, at: usize, zip: Zip) -> Vec<Zip> {
         let around = at.saturating_sub(NEAR_ZIPS)..(at + NEAR_ZIPS).min(self.zips.len());
         let mut near: Vec<Zip> = self.zips[around].iter().map(|row| row.zip).collect();
@@ -318,7 +318,7 @@ mod tests {
         assert_eq!((oakland.city.name, oakland.city.state), ("Oakland", "CA"));
         let fox_theatre = Point::new(37.8080, -122.2700).unwrap();
         assert!(oakland.point.unwrap().distance_km(fox_theatre) < 2.0);
-        // A military post office is somewhere, but not at 0°, 0°.
+        // A military post office has no coordinates, rather than 0°, 0°.
         assert_eq!(by_zip(zip("09002")).unwrap().point, None);
     }
 

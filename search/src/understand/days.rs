@@ -1,12 +1,12 @@
-//! Days in a text: "tonight", "this weekend", "next friday", "dec 24", "2026-12-24"; in German and Spanish as well: "morgen Abend",
-//! "4. Juni", "fin de semana".
+//! Extracts dates from query text: "tonight", "this weekend", "next friday", "dec 24", "2026-12-24". German
+//! and Spanish are supported too: "morgen Abend", "4. Juni", "fin de semana".
 
 use jiff::civil::{Date, Time, Weekday, time};
 use jiff::{ToSpan as _, ZonedDateTime};
 
 use super::{Habits, Meaning, Span, Typed as Chunks};
 
-/// When an evening begins, and when the night after it ends.
+/// Boundaries of the parts of a day.
 const EVENING: Time = time(17, 0, 0, 0);
 const NIGHT_END: Time = time(4, 0, 0, 0);
 const MORNING: Time = time(6, 0, 0, 0);
@@ -14,13 +14,13 @@ const NOON: Time = time(12, 0, 0, 0);
 const AFTERNOON_END: Time = time(18, 0, 0, 0);
 const TARDE_END: Time = time(21, 0, 0, 0);
 
-/// Words before a date that make it the last day. Some stand before a highest price as well.
+/// Words that mark the following date as the last day. Some can also precede a maximum price.
 const UNTIL: &[&str] = &["until", "till", "up to", "bis", "bis zum", "hasta", "hasta el"];
-/// German and Spanish weekdays in short, which are weekdays only before a date.
+/// German and Spanish weekday abbreviations, recognized only before a date.
 const SHORT_WEEKDAYS: &[&str] =
     &["mo", "di", "mi", "do", "fr", "sa", "so", "lun", "mie", "jue", "vie", "sab", "dom"];
 
-/// Words about days, folded, each with the English one.
+/// English date words, each with its folded German and Spanish equivalents.
 const WORDS: &[(&str, &[&str])] = &[
     ("today", &["heute", "hoy"]),
     ("tomorrow", &["morgen", "manana"]),
@@ -61,7 +61,7 @@ const WORDS: &[(&str, &[&str])] = &[
     ("of", &["de"]),
 ];
 
-/// Chunks whose words about days are read in English.
+/// A view of the chunks that translates date words to English.
 struct Typed<'a>(&'a Chunks<'a>);
 
 impl Typed<'_> {
@@ -69,10 +69,10 @@ impl Typed<'_> {
         english(self.0.word(at))
     }
 
-    /// The part of a day that the chunks from `at` on name, and how many of them do.
+    /// Parses a part of the day at `at`. Returns the number of chunks consumed and the part.
     fn part_of_day(&self, at: usize) -> (usize, Part) {
         let lead = self.0.phrase(at, &["por la", "en la", "in the", "am"]).unwrap_or(0);
-        // Behind a day, "Morgen" and "mañana" are its morning.
+        // After a day, "Morgen" and "mañana" mean morning rather than tomorrow.
         let part = if matches!(self.0.word(at + lead), "morgen" | "manana") {
             Some(Part::Morning)
         } else {
@@ -90,11 +90,11 @@ fn english(word: &str) -> &str {
     WORDS.iter().find(|(_english, others)| others.contains(&word)).map_or(word, |(english, _)| english)
 }
 
-/// What the chunks from `at` on say about days, and how many of them do.
+/// Parses a date expression at `at`. Returns the number of chunks consumed and their meaning.
 pub(super) fn read(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> Option<(usize, Meaning)> {
     let now = &habits.now;
     let typed = &Typed(chunks);
-    // "on friday", "in december", but "on" alone is a word.
+    // Consume a preposition as in "on friday" or "in december", but only if a date follows.
     let lead = usize::from(matches!(typed.word(at), "on" | "in" | "for" | "la"));
     let calendar = Calendar::new(habits);
     let (length, span) = calendar
@@ -103,12 +103,12 @@ pub(super) fn read(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> Option<(u
         .or_else(|| calendar.dated(typed, at + lead))
         .or_else(|| calendar.weekday(typed, at + lead, lead == 1))
         .or_else(|| calendar.month(typed, at + lead, lead == 1))?;
-    // What was earlier today is over.
+    // Exclude the part of the range that has already passed.
     let from = if span.to > now.timestamp() { span.from.max(now.timestamp()) } else { span.from };
     Some((lead + length, Meaning::Days(Span { from, to: span.to })))
 }
 
-/// Whether the chunks from `at` on name a last day: "bis 4 Juni".
+/// Returns whether the chunks at `at` specify an end date: "bis 4 Juni".
 pub(super) fn is_last_day(chunks: &Chunks<'_>, at: usize, habits: &Habits) -> bool {
     Calendar::new(habits).until(&Typed(chunks), at).is_some()
 }
@@ -205,14 +205,14 @@ impl<'a> Calendar<'a> {
         Some((lead + 1 + more, self.part(day, part)?))
     }
 
-    /// From today until the end of a date: "hasta 4 de junio".
+    /// Parses a range from now through a date: "hasta 4 de junio".
     fn until(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
         let lead = typed.0.phrase(at, UNTIL)?;
-        // "up to 20 dec 24" is a price and a day.
+        // "up to 20 dec 24" is a price followed by a date.
         if self.spelled(typed, at + lead + 1).is_some() && ordinal(typed.word(at + lead)).is_some() {
             return None;
         }
-        // So is "up to $25 december".
+        // The same applies to "up to $25 december".
         if typed.raw(at + lead).contains(['$', '€', '£', '¥']) {
             return None;
         }
@@ -220,7 +220,8 @@ impl<'a> Calendar<'a> {
         Some((lead + length, Span { from: last.from.min(self.now.timestamp()), to: last.to }))
     }
 
-    /// A date, with the weekday before or behind it if that is said: "Saturday, January 9", "Samstagabend, den 9.1.". The date counts.
+    /// Parses a date with an optional weekday before or after it: "Saturday, January 9", "Samstagabend, den
+    /// 9.1.". The date takes precedence over the weekday.
     fn dated(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Span)> {
         let date = |at: usize| self.spelled(typed, at).or_else(|| Some((1, self.numeric(typed, at)?)));
         if let Some((length, date)) = date(at) {
@@ -240,7 +241,7 @@ impl<'a> Calendar<'a> {
         Some((before + length, self.part(date, part)?))
     }
 
-    /// "dec 24", "december 24th, 2026", "24th of december".
+    /// Parses a date with a month name: "dec 24", "december 24th, 2026", "24th of december".
     fn spelled(&self, typed: &Typed<'_>, at: usize) -> Option<(usize, Date)> {
         if let Some(day) = ordinal(typed.word(at)) {
             let of = usize::from(typed.word(at + 1) == "of");
@@ -255,18 +256,19 @@ impl<'a> Calendar<'a> {
         Some((2 + more, self.date(year, month, day)?))
     }
 
-    /// "december", "december 2026".
+    /// Parses a whole month: "december", "december 2026".
     fn month(&self, typed: &Typed<'_>, at: usize, is_led: bool) -> Option<(usize, Span)> {
         let word = typed.word(at);
         let month = month(word)?;
         let (more, year) = self.year(typed.word(at + 1));
-        // "may" and "march" are words of their own, and so are abbreviations.
+        // "may", "march" and some abbreviations are also ordinary words, so they need a preposition or a
+        // year.
         let is_word = matches!(word, "may" | "march" | "august" | "mar" | "jan" | "jun" | "dec" | "sept");
         if is_word && !is_led && more == 0 {
             return None;
         }
         let year = year.unwrap_or_else(|| match month.cmp(&self.today.month()) {
-            // The month that has just passed is more likely meant than the one in eleven months.
+            // Last month is more likely meant than the same month eleven months from now.
             std::cmp::Ordering::Less if self.today.month() - month > 1 => self.today.year() + 1,
             std::cmp::Ordering::Less | std::cmp::Ordering::Equal | std::cmp::Ordering::Greater => {
                 self.today.year()
@@ -276,7 +278,7 @@ impl<'a> Calendar<'a> {
         Some((1 + more, self.days(first, month_after(first)?)?))
     }
 
-    /// `2026-12-24`, `12/24/2026`, `12/24`, `24.12.2026`, `24.12.26`, `24.12.`.
+    /// Parses a numeric date: `2026-12-24`, `12/24/2026`, `12/24`, `24.12.2026`, `24.12.26`, `24.12.`.
     fn numeric(&self, typed: &Typed<'_>, at: usize) -> Option<Date> {
         let raw = typed.raw(at).trim_matches([',', '.', '(', ')']);
         let whole_year = |year: &str| match year.len() {
@@ -291,7 +293,7 @@ impl<'a> Calendar<'a> {
             Date::new(digits(year).filter(|_| is_iso)?, small(month)?, small(day)?).ok()?
         } else {
             let parts: Vec<&str> = raw.split('/').collect();
-            // `4.6.` and `04.06.2027`, and not the price `4.60`.
+            // Accept `4.6.` and `04.06.2027`, but not the price `4.60`.
             let dotted: Vec<&str> = raw.split('.').collect();
             match parts[..] {
                 [_] => match dotted[..] {
@@ -311,19 +313,19 @@ impl<'a> Calendar<'a> {
         Some(date)
     }
 
-    /// In the reader's order, unless only the other one makes a day.
+    /// Uses the user's order of day and month, unless only the other order gives a valid date.
     fn slashed(&self, year: Option<i16>, first: i8, second: i8) -> Option<Date> {
         let (month, day) = if self.is_day_first { (second, first) } else { (first, second) };
         self.date(year, month, day).or_else(|| self.date(year, day, month))
     }
 
-    /// A year near this one, if the word is one, and how many chunks it takes.
+    /// Parses a year within ten years of today. Also returns the number of chunks consumed.
     fn year(&self, word: &str) -> (usize, Option<i16>) {
         let year = digits(word).filter(|year| word.len() == 4 && (year - self.today.year()).abs() <= 10);
         (usize::from(year.is_some()), year)
     }
 
-    /// The day in that year, or else the next such day.
+    /// Returns the date in `year`, or its next occurrence if there is no year.
     fn date(&self, year: Option<i16>, month: i8, day: i8) -> Option<Date> {
         if let Some(year) = year {
             return Date::new(year, month, day).ok();
@@ -332,12 +334,12 @@ impl<'a> Calendar<'a> {
         years.filter_map(|year| Date::new(year, month, day).ok()).find(|date| *date >= self.today)
     }
 
-    /// The day whose evening it is or will be: until four in the morning it is still yesterday's.
+    /// Returns the date that "tonight" refers to. Before 4 AM, that is yesterday.
     fn evening_of(&self) -> Option<Date> {
         if self.now.time() < NIGHT_END { self.today.yesterday().ok() } else { Some(self.today) }
     }
 
-    /// Friday evening until Monday.
+    /// Returns the range from Friday evening to the start of Monday.
     fn weekend(&self, monday: Date) -> Option<Span> {
         let friday = monday.checked_add(4.days()).ok()?;
         self.span((friday, EVENING), (monday.checked_add(7.days()).ok()?, Time::midnight()))
@@ -372,7 +374,7 @@ fn month_after(date: Date) -> Option<Date> {
     date.last_of_month().tomorrow().ok()
 }
 
-/// The day and its part, if a word joins them: "Samstagabend".
+/// Splits a compound such as "Samstagabend" into its day and part of day.
 fn without_part(word: &str) -> (&str, Option<Part>) {
     let joined = ["abend", "nacht", "nachmittag", "vormittag"]
         .iter()
@@ -390,7 +392,7 @@ fn part_of_day(word: &str) -> Option<Part> {
     })
 }
 
-/// A weekday; short names that are words of their own only after "on", "this" or "next".
+/// Parses a weekday. Abbreviations that are also ordinary words must follow "on", "this" or "next".
 fn weekday(word: &str, is_led: bool) -> Option<Weekday> {
     Some(match word {
         "monday" | "mondays" => Weekday::Monday,
@@ -429,13 +431,13 @@ fn month(word: &str) -> Option<i8> {
     (1..).zip(MONTHS).find(|(_, (long, short))| word == *long || word == *short).map(|(number, _)| number)
 }
 
-/// A day of a month: `24`, `24th`.
+/// Parses a day of the month: `24`, `24th`.
 fn ordinal(word: &str) -> Option<i8> {
     let number = ["st", "nd", "rd", "th"].iter().find_map(|end| word.strip_suffix(end)).unwrap_or(word);
     small(number).filter(|day| (1..=31).contains(day))
 }
 
-/// One or two digits.
+/// Parses a number of one or two digits.
 fn small(text: &str) -> Option<i8> {
     digits(text).filter(|_| text.len() <= 2).and_then(|number| i8::try_from(number).ok())
 }

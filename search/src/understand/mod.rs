@@ -1,8 +1,8 @@
-//! What a text says besides the words to look for: a place, days, a price, a kind.
+//! Query understanding: extracts a location, dates, a price and event kinds from the text.
 //!
-//! "jazz near 60601 this weekend under $50" is the word `jazz`, a place, three days and a price. A text is only read here;
-//! whether it is rather a name ("Midnight in Paris", "Friday Night Lights") is for the [search](crate::search) to decide,
-//! which knows the names.
+//! "jazz near 60601 this weekend under $50" yields the word `jazz`, a location, three days and a price. This
+//! module only parses. The [search](crate::search) decides whether a match is actually part of a name
+//! ("Midnight in Paris", "Friday Night Lights"), because it has access to the indexed names.
 
 mod days;
 mod place;
@@ -21,68 +21,69 @@ use crate::text::Chunk;
 /// An amount in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Money {
-    /// Its currency.
+    /// Currency of the amount.
     pub currency: Currency,
-    /// How much.
+    /// The amount in minor units.
     pub minor: u64,
 }
 
-/// From an instant to another one, which is not included.
+/// A time range with an exclusive end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Span {
     pub(crate) from: Timestamp,
     pub(crate) to: Timestamp,
 }
 
-/// What some chunks mean.
+/// The interpretation of a run of chunks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Meaning {
-    /// A known postal code as it was typed, with its city or country if they follow.
+    /// A known postal code as typed, including any city or country that follows it.
     Code(String),
     UnknownZip(Zip),
-    /// A known city, folded, and its state or country if that was said.
+    /// A known city's folded name, with its state or country if given.
     City {
         name: String,
         region: Option<String>,
     },
-    /// Where the visitor is.
+    /// The user's own location.
     NearMe,
     Days(Span),
-    /// At most so much; 0 for what is free.
+    /// A maximum price, or 0 for free events.
     PriceMax(Money),
-    /// The kind is also a word to look for.
+    /// An event kind. Its word also remains a search term.
     Kind(Kind),
 }
 
-/// Some chunks and what they mean.
+/// A run of chunks with its interpretation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Reading {
     pub(crate) chunks: Range<usize>,
     pub(crate) meaning: Meaning,
 }
 
-/// Which places there are.
+/// Place lookups needed by the parser.
 pub(crate) trait Gazetteer {
-    /// Whether a city is known by that folded name, in that state or country if one is said.
+    /// Returns whether the folded name is a known city, in the given state or country if there is one.
     fn knows_city(&self, name: &str, region: Option<&str>) -> bool;
-    /// Whether any town has that folded name, however unlikely it is meant.
+    /// Returns whether any town has this folded name, however obscure.
     fn is_any_town(&self, name: &str) -> bool;
-    /// Whether it names a city with venues, and would not find them as words: "Londres".
+    /// Returns whether this is an alternate name of a city with venues that a plain word search would miss:
+    /// "Londres".
     fn is_other_name(&self, name: &str) -> bool;
-    /// How a postal code is known, if it is.
+    /// Returns the source of a postal code, or `None` if it is unknown.
     fn code(&self, text: &str) -> Option<Source>;
 }
 
-/// What a text leaves unsaid.
+/// Locale context for interpreting a query.
 pub(crate) struct Habits {
     pub(crate) now: ZonedDateTime,
-    /// Of an amount without a sign.
+    /// Currency of an amount that has no symbol.
     pub(crate) currency: Currency,
     /// Whether `4/6` is in June.
     pub(crate) is_day_first: bool,
 }
 
-/// Reads a text from left to right. Of each of place, days and price the first counts.
+/// Parses the chunks from left to right. Only the first location, date range and price are extracted.
 pub(crate) fn read(chunks: &[Chunk], habits: &Habits, places: &dyn Gazetteer) -> Vec<Reading> {
     let words: Vec<String> = chunks.iter().map(Chunk::plain).collect();
     let typed = Typed { chunks, words: &words };
@@ -113,7 +114,7 @@ pub(crate) fn read(chunks: &[Chunk], habits: &Habits, places: &dyn Gazetteer) ->
     readings
 }
 
-/// Reads the days and prices among `readings` by other habits.
+/// Reparses the dates and prices in `readings` with another locale context.
 pub(crate) fn read_again(chunks: &[Chunk], habits: &Habits, readings: &mut [Reading]) {
     let words: Vec<String> = chunks.iter().map(Chunk::plain).collect();
     let typed = Typed { chunks, words: &words };
@@ -129,19 +130,19 @@ pub(crate) fn read_again(chunks: &[Chunk], habits: &Habits, readings: &mut [Read
     }
 }
 
-/// The chunks that are read, with their plain words.
+/// The chunks being parsed, with their folded words.
 struct Typed<'a> {
     chunks: &'a [Chunk],
     words: &'a [String],
 }
 
 impl Typed<'_> {
-    /// A chunk's words; nothing beyond the end.
+    /// Returns a chunk's folded words, or an empty string past the end.
     fn word(&self, at: usize) -> &str {
         self.words.get(at).map_or("", String::as_str)
     }
 
-    /// A chunk as it was typed; nothing beyond the end, or if it is quoted.
+    /// Returns a chunk as typed, or an empty string if it is quoted or past the end.
     fn raw(&self, at: usize) -> &str {
         match self.chunks.get(at) {
             Some(chunk) if chunk.phrase.is_none() => &chunk.raw,
@@ -149,7 +150,7 @@ impl Typed<'_> {
         }
     }
 
-    /// How many chunks from `at` on are the longest of these phrases; none if they are none of them.
+    /// Returns the length in chunks of the longest of `phrases` that matches at `at`.
     fn phrase(&self, at: usize, phrases: &[&str]) -> Option<usize> {
         let is_there =
             |phrase: &&&str| (at..).zip(phrase.split(' ')).all(|(nth, word)| self.word(nth) == word);

@@ -1,15 +1,16 @@
-//! A place in a text: a postal code, "near me", "in Chicago", "Portland, ME", "cerca de Londres".
+//! Extracts a location from query text: a postal code, "near me", "in Chicago", "Portland, ME", "cerca de
+//! Londres".
 
 use super::{Gazetteer, Meaning, Typed};
 use crate::analysis::{is_stop_word, is_word_by_itself};
 use crate::places::{Country, Source, state_code};
 use crate::synonyms;
 
-/// The most words of a city's name.
+/// Maximum number of words in a city name.
 const CITY_WORDS_MAX: usize = 4;
-/// The most words of a postal code with its city and country.
+/// Maximum number of words in a postal code with its city and country.
 const CODE_WORDS_MAX: usize = 5;
-/// What is shorter may as well be a year or a band: "1984", "M83".
+/// Minimum length of an unambiguous postal code. Shorter ones could be a year or a band: "1984", "M83".
 const CODE_CHARS_SURE: usize = 5;
 
 const NEAR_ME: &[&str] = &[
@@ -23,31 +24,31 @@ const NEAR_ME: &[&str] = &[
     "cerca de mi",
     "cerca de aqui",
 ];
-/// Words that only a place follows.
+/// Words that always introduce a location.
 const NEAR: &[&str] =
     &["near", "around", "close to", "bei", "nahe", "in der nahe von", "rund um", "cerca de", "alrededor de"];
 const IN: &[&str] = &["in", "en", "at"];
 
-/// What the chunks from `at` on say about a place, and how many of them do.
+/// Parses a location at `at`. Returns the number of chunks consumed and their meaning.
 pub(super) fn read(typed: &Typed<'_>, at: usize, places: &dyn Gazetteer) -> Option<(usize, Meaning)> {
     let near = typed.phrase(at, NEAR);
     if let Some(length) = typed.phrase(at, NEAR_ME).filter(|length| Some(*length) > near) {
         return Some((length, Meaning::NearMe));
     }
     let lead = near.or_else(|| typed.phrase(at, IN)).unwrap_or(0);
-    // Shows are at a venue, not at a city.
+    // "at" introduces a venue, not a city.
     let as_city = || (typed.word(at) != "at").then(|| city(typed, at + lead, lead > 0, places)).flatten();
     let (length, meaning) = code(typed, at + lead, near.is_some(), places).or_else(as_city)?;
     Some((lead + length, meaning))
 }
 
-/// A postal code, with as much of what follows as belongs to it.
+/// Parses a postal code together with any following words that belong to it.
 fn code(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> Option<(usize, Meaning)> {
     let first = typed.word(at);
     if !first.contains(|c: char| c.is_ascii_digit()) {
         return None;
     }
-    // In small letters "in" is not India, and "am" no part of a Dutch code.
+    // Lowercase "in" is not India, and "am" is not part of a Dutch postal code.
     let ends = |raw: &str| raw.is_empty() || is_stop_word(raw) || matches!(raw, "am" | "im" | "en" | "el");
     let raws: Vec<&str> =
         (at..at + CODE_WORDS_MAX).map(|nth| typed.raw(nth)).take_while(|raw| !ends(raw)).collect();
@@ -72,8 +73,8 @@ fn code(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
     Some((1, Meaning::UnknownZip(zip)))
 }
 
-/// A city, the longest name that is known. Without a word such as "in" before it, its state or country must follow after a
-/// comma, or the name must be one that finds nothing as words.
+/// Parses the longest known city name. Without a preposition such as "in", the name must be followed by a
+/// comma and its state or country, or be one that a plain word search would miss.
 fn city(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> Option<(usize, Meaning)> {
     for length in (1..=CITY_WORDS_MAX).rev() {
         let words: Vec<&str> = (at..at + length).map(|nth| typed.word(nth)).collect();
@@ -93,7 +94,7 @@ fn city(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
         if is_city {
             return Some((length, Meaning::City { name, region: None }));
         }
-        // If "Central Park" does not mean the village, "Central" does not mean the town.
+        // If "Central Park" is rejected as a village, do not fall back to the town "Central".
         if is_led && places.is_any_town(&name) {
             return None;
         }
@@ -101,7 +102,7 @@ fn city(typed: &Typed<'_>, at: usize, is_led: bool, places: &dyn Gazetteer) -> O
     None
 }
 
-/// A name of words that say nothing, or that name what is looked for, is no city here, even if some hamlet has it.
+/// Rejects names that are only stop words or an event kind, even if a village has that name.
 fn could_be_city(words: &[&str]) -> bool {
     match words {
         [word] => !is_stop_word(word) && synonyms::kind(word).is_none(),
@@ -109,7 +110,8 @@ fn could_be_city(words: &[&str]) -> bool {
     }
 }
 
-/// A state's code, a country, or any word behind a comma, folded; and how many chunks it takes.
+/// Parses a state, a country or any word after a comma. Returns the number of chunks consumed and the folded
+/// region.
 fn region(typed: &Typed<'_>, at: usize, has_comma: bool) -> Option<(usize, String)> {
     let known = |name: &str| {
         state_code(name)
@@ -117,7 +119,7 @@ fn region(typed: &Typed<'_>, at: usize, has_comma: bool) -> Option<(usize, Strin
             .or_else(|| Country::named(name).map(|_| name.to_owned()))
     };
     let (first, second) = (typed.word(at), typed.word(at + 1));
-    // "in English in Chicago" is not in Indiana.
+    // In "in English in Chicago", the second "in" is not Indiana.
     if typed.raw(at) == "in" && !has_comma && !second.is_empty() {
         return None;
     }

@@ -1,14 +1,15 @@
-//! A price in a text: "free", "under $50", "up to 30 euros", "unter 19,50 €", "menos de 20".
+//! Extracts a maximum price from query text: "free", "under $50", "up to 30 euros", "unter 19,50 €", "menos
+//! de 20".
 
 use super::{Habits, Meaning, Money, Typed, days};
 use crate::document::Currency;
 use crate::fold::fold;
 use crate::places::Country;
 
-/// More than anybody pays, so that minor units do not overflow.
+/// Maximum amount in major units, which prevents overflow in minor units.
 const AMOUNT_MAX: u64 = 1_000_000;
 
-/// Words before an amount that make it the highest.
+/// Words that mark the following amount as a maximum.
 const LEADS: &[&str] = &[
     "under",
     "below",
@@ -50,7 +51,7 @@ const FREE: &[&str] = &[
     "entrada libre",
 ];
 
-/// Signs and folded names of currencies.
+/// Currency symbols and folded currency names.
 const CURRENCIES: &[(&str, &[&str])] = &[
     ("USD", &["dollar", "dollars", "bucks", "dolares"]),
     ("EUR", &["€", "euro", "euros"]),
@@ -59,10 +60,11 @@ const CURRENCIES: &[(&str, &[&str])] = &[
     ("CHF", &["franken", "francs", "francos"]),
 ];
 
-/// Where `$` is the sign of the country's own money.
+/// Currencies other than USD that use the `$` symbol.
 const DOLLAR_SIGNED: &[&str] = &["CAD", "AUD", "NZD", "SGD", "HKD", "MXN", "ARS", "CLP", "COP", "UYU"];
 
-/// Reads `50`, `$50`, `19,50 €`, `¥5,000`, `30 CHF`. `currency` is that of an amount without a sign.
+/// Parses an amount such as `50`, `$50`, `19,50 €`, `¥5,000` or `30 CHF`. `currency` is the default if the
+/// text names none.
 #[must_use]
 pub fn read_amount(text: &str, currency: Currency) -> Option<Money> {
     let text = text.trim().trim_end_matches([',', ';', '!', '?', '.', '-']);
@@ -73,21 +75,21 @@ pub fn read_amount(text: &str, currency: Currency) -> Option<Money> {
         (_, _) => return None,
     };
     let (number, digits) = (&text[first..=last], currency.minor_digits());
-    // A mark before three digits parts thousands, unless the currency has thousandths.
+    // A separator before three digits is a thousands separator, unless the currency has three decimal places.
     let decimal = number.rsplit_once(['.', ',']).filter(|(_, part)| part.len() != 3 || digits == 3);
     let (whole, part) = decimal.unwrap_or((number, ""));
     let groups: Vec<&str> = whole.split(['.', ',', ' ']).collect();
     if groups.iter().skip(1).any(|group| group.len() != 3) || !part.bytes().all(|b| b.is_ascii_digit()) {
         return None;
     }
-    // Of a finer part than the currency has, the beginning counts.
+    // Truncate decimal places beyond the currency's precision.
     let part: String = part.chars().chain("000".chars()).take(usize::try_from(digits).ok()?).collect();
     let whole: u64 = groups.concat().parse().ok().filter(|whole| *whole <= AMOUNT_MAX)?;
     let part: u64 = if part.is_empty() { 0 } else { part.parse().ok()? };
     Some(Money { currency, minor: whole * 10_u64.pow(digits) + part })
 }
 
-/// What the chunks from `at` on say about a price, and how many of them do.
+/// Parses a price at `at`. Returns the number of chunks consumed and their meaning.
 pub(super) fn read(typed: &Typed<'_>, at: usize, habits: &Habits) -> Option<(usize, Meaning)> {
     let currency = habits.currency;
     if let Some(length) = typed.phrase(at, FREE) {
@@ -98,7 +100,7 @@ pub(super) fn read(typed: &Typed<'_>, at: usize, habits: &Habits) -> Option<(usi
     }
     let lead = typed.phrase(at, LEADS)?;
     let (amount, behind) = (typed.raw(at + lead), typed.raw(at + lead + 1));
-    // "hasta 4 de junio" and "bis 4." are days.
+    // "hasta 4 de junio" and "bis 4." are dates.
     if days::is_last_day(typed, at, habits) || typed.word(at) == "bis" && amount.ends_with('.') {
         return None;
     }
@@ -109,7 +111,8 @@ pub(super) fn read(typed: &Typed<'_>, at: usize, habits: &Habits) -> Option<(usi
     ))
 }
 
-/// The currency of a sign, a name or a code. Rare codes need their capitals: "all" and "try" are words.
+/// Parses a currency symbol, name or code. Uncommon codes must be uppercase, because "all" and "try" are also
+/// words.
 fn named(text: &str, usual: Currency) -> Option<Currency> {
     let (word, is_dollar_signed) = (fold(text), DOLLAR_SIGNED.contains(&usual.code()));
     if text == "$" || word == "pesos" && is_dollar_signed {

@@ -1,4 +1,4 @@
-//! Any text at all is a query: it is answered, or refused for its length, and nothing else happens.
+//! Property tests: any text either produces results or is rejected as too long.
 
 use std::sync::LazyLock;
 
@@ -34,7 +34,7 @@ static INDEX: LazyLock<Index> = LazyLock::new(|| {
     index
 });
 
-/// Pieces that mean something, so that chance finds the ways through.
+/// Generates text mostly from meaningful tokens, so that random input reaches the parsers' branches.
 fn text() -> impl Strategy<Value = String> {
     let piece = prop_oneof![
         4 => prop::sample::select(vec![
@@ -90,7 +90,7 @@ proptest! {
 }
 
 proptest! {
-    // Each makes an index of its own.
+    // Fewer cases, because each one builds its own index.
     #![proptest_config(ProptestConfig::with_cases(80))]
 
     #[test]

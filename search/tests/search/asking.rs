@@ -1,4 +1,4 @@
-//! Filters, sorting, pages, facets, availability, and what cannot be asked, over the fixed catalog.
+//! Tests for filters, sorting, pagination, facets, availability and invalid queries, using the fixed catalog.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -104,19 +104,19 @@ fn dates_are_those_of_the_place_that_fits() {
     assert_eq!(hit.place.as_ref().unwrap().venue, "Orpheum Theatre");
     assert_eq!(hit.next_start.unwrap().to_string(), "2026-12-06T01:00:00Z");
     assert!(hit.distance_km.unwrap() < 5.0);
-    // In San Francisco it is over by then.
+    // The San Francisco run has ended by then.
     by_dates.filters.from = Some(day(20));
     by_dates.filters.to = Some(day(21));
     assert_eq!(ask(&by_dates).hits[0].place.as_ref().unwrap().venue, "Richard Rodgers Theatre");
     by_dates.filters.from = Some(day(200));
     by_dates.filters.to = None;
     assert_eq!(ask(&by_dates).total, 0);
-    // What was is only found if it is asked for.
+    // Past events are found only with an explicit date range.
     assert!(!names(&ask(&query("radiohead"))).contains(&"past"));
     let mut earlier = query("radiohead");
     earlier.filters.from = Some(day(-30));
     assert_eq!(names(&ask(&earlier)), ["past"]);
-    // What has no date yet is found until a date is asked for.
+    // An event without performances is found unless the query has a date.
     assert!(names(&ask(&query("adele"))).contains(&"coming-soon"));
     assert!(!names(&ask(&query("adele in december"))).contains(&"coming-soon"));
 }
@@ -154,7 +154,7 @@ fn results_are_sorted_as_asked() {
     };
     let by_date = sorted(Sort::Date, "jazz");
     assert!(by_date[0].next_start.is_some());
-    // What has no date is last.
+    // Results without a start time come last.
     assert!(by_date.is_sorted_by_key(|hit| hit.next_start.unwrap_or(Timestamp::MAX)));
     let by_distance = sorted(Sort::Distance, "jazz");
     assert!(by_distance.is_sorted_by(|a, b| a.distance_km.unwrap_or(1e9) <= b.distance_km.unwrap_or(1e9)));
@@ -177,7 +177,7 @@ fn pages_follow_each_other_without_a_gap() {
         loop {
             let page = ask(&query);
             all.extend(names(&page));
-            // The clock goes on between pages.
+            // Time advances between pages.
             query.now += 90.seconds();
             match page.next {
                 Some(next) => query.cursor = Some(next),
@@ -198,7 +198,7 @@ fn facets_count_results() {
     assert_eq!(facets.kinds.values().sum::<usize>(), results.total);
     let concerts = results.hits.iter().filter(|hit| hit.kind == Kind::Concert).count();
     assert_eq!(facets.kinds[&Kind::Concert], concerts);
-    // One event that is in both counts in both.
+    // An event in both cities counts in both.
     assert!(facets.cities["Chicago, IL"] >= 3 && facets.cities["New York, NY"] >= 2, "{:?}", facets.cities);
     assert!(facets.genres["jazz"] >= 10);
     assert_eq!(facets.languages["fr"], 1);
@@ -213,7 +213,7 @@ fn what_is_sold_out_is_left_out_where_it_is() {
     let venue_of =
         |name: &str| catalog.documents.iter().find(|d| catalog.name(d.key) == name).unwrap().key.id;
     let (rodgers, evening) = (venue_of("v:rodgers"), "2026-12-04T01:00:00Z".parse::<Timestamp>().unwrap());
-    // New York is sold out, and San Francisco is on its first evening.
+    // New York is sold out, and so is one evening in San Francisco.
     let is_available = |key: Key, start: Timestamp| key.at != rodgers && start != evening + 24.hours();
     let results = index.search(&query("hamilton"), Some(&is_available)).unwrap();
     assert_eq!(results.hits[0].place.as_ref().unwrap().venue, "Orpheum Theatre");
@@ -347,10 +347,10 @@ fn names_cities_and_genres_are_suggested() {
     }
     assert!(suggested("chic", None).contains(&("Chicago, IL".to_owned(), "city")));
     assert!(suggested("blueg", None).contains(&("bluegrass".to_owned(), "genre")));
-    // Two Paramounts have one name, and one nutcracker is as good as the other.
+    // Two venues with the same name produce one suggestion.
     let paramount = suggested("paramount", Some("94612"));
     assert_eq!(paramount.iter().filter(|(text, _)| text == "Paramount Theatre").count(), 1);
-    // What is over is not suggested, but who played is.
+    // A past event is not suggested, but its performer is.
     assert_eq!(suggested("radioh", None), [("Radiohead".to_owned(), "person")]);
     assert!(CATALOG.1.suggest(&"x".repeat(300), None, NOW.parse().unwrap()).is_err());
 }

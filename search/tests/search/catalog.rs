@@ -1,4 +1,4 @@
-//! The fixed catalog that tests search in: `relevance/catalog.txt` as documents.
+//! The fixed test catalog: parses `relevance/catalog.txt` into documents.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,10 @@ use marquee_search::document::{Class, Currency, Document, Key, Kind, Place, Pric
 use marquee_search::fold::fold;
 use marquee_search::places::{self, Point};
 
-/// Wednesday, 2 December 2026, ten in the morning in Chicago.
+/// Wednesday, 2 December 2026, 10 AM in Chicago.
 pub(crate) const NOW: &str = "2026-12-02T16:00:00Z";
 
-/// The documents and the names that tests call their ids by.
+/// The documents, and the names by which tests refer to their ids.
 pub(crate) struct Catalog {
     pub(crate) documents: Vec<Document>,
     names: BTreeMap<(Class, u128), String>,
@@ -75,7 +75,7 @@ impl Catalog {
 
     fn add_name(&mut self, class: Class, name: String) -> u128 {
         assert!(!self.has(&name), "{name:?} is twice in the catalog");
-        // Ids are spread as real ones are.
+        // Scatter the ids like real ones.
         let id = (self.names.len() as u128 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835);
         self.names.insert((class, id), name);
         id
@@ -100,7 +100,7 @@ fn place(fields: &[&str]) -> Place {
     }
 }
 
-/// The engagements of an event, or the one document of an event that is not shown yet.
+/// Returns the engagements of an event, or a single document if it has no performances.
 fn event(id: u128, fields: &[&str], venues: &BTreeMap<&str, (u128, Place)>) -> Vec<Document> {
     let list = |text: &str, parted_by| {
         text.split(parted_by)
@@ -147,7 +147,7 @@ fn starts(when: &str) -> Vec<Timestamp> {
     let zone = TimeZone::get("America/Chicago").unwrap();
     let mut starts = Vec::new();
     for part in days.split(',') {
-        // A leading minus is that of a day before December.
+        // A leading minus marks a day before December, not a range.
         let (first, last) = match part.char_indices().skip(1).find(|(_, c)| *c == '-') {
             Some((at, _)) => (&part[..at], &part[at + 1..]),
             None => (part, part),

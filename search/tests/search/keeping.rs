@@ -1,4 +1,4 @@
-//! The index on disk: following changes, opening again, healing, and being rebuilt while it serves.
+//! Tests for the on-disk index: updates, reopening, recovery from corruption, and online rebuilds.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,7 +24,7 @@ fn open(folder: &Path) -> (Index, Opened) {
     Index::open(folder, Options::default()).unwrap()
 }
 
-/// An index with one event, closed.
+/// Creates an index with one event and closes it.
 fn filled(folder: &Path) {
     let (index, opened) = open(folder);
     assert_eq!(opened, Opened::Empty { why: Emptied::Missing });
@@ -33,7 +33,7 @@ fn filled(folder: &Path) {
     writer.commit(b"\x00seven\xff").unwrap();
 }
 
-/// The files of the generation that serves.
+/// Returns the files of the active generation.
 fn files(folder: &Path) -> Vec<PathBuf> {
     let number = fs::read_to_string(folder.join("current")).unwrap();
     let generation = folder.join(format!("generation-{}", number.trim()));
@@ -70,7 +70,7 @@ fn changes_are_found_after_a_commit_and_kept() {
     writer.remove_all_of(Class::Event, 2).unwrap();
     writer.commit(b"10").unwrap();
     assert_eq!(index.documents(), 0);
-    // What is not committed is lost, and the caller knows from where to go on.
+    // Uncommitted changes are lost, and the caller gets the position from which to resume.
     writer.put(&document(3, "Lost")).unwrap();
     drop((writer, index));
     let (index, opened) = open(folder.path());
@@ -116,7 +116,7 @@ fn a_damaged_index_heals() {
     assert!(healed.iter().all(|healed| *healed >= 5), "{healed:?} files were damaged");
 }
 
-/// Damages one file after the other, each of an index of its own, and tells how many were found damaged.
+/// Corrupts each file in turn, using a fresh index every time. Returns how many corruptions were detected.
 fn heals(damage: &dyn Fn(&mut Vec<u8>)) -> usize {
     let sample = tempfile::tempdir().unwrap();
     filled(sample.path());
@@ -127,7 +127,7 @@ fn heals(damage: &dyn Fn(&mut Vec<u8>)) -> usize {
         let file = files(folder.path())[nth].clone();
         let mut bytes = fs::read(&file).unwrap();
         if bytes.is_empty() {
-            // Locks are empty.
+            // Lock files are empty.
             continue;
         }
         damage(&mut bytes);
@@ -139,7 +139,7 @@ fn heals(damage: &dyn Fn(&mut Vec<u8>)) -> usize {
                 assert_eq!(index.documents(), 0);
                 healed += 1;
             }
-            // One letter may be another and the file still be read.
+            // A JSON file may still parse after one character has changed.
             Opened::Whole { .. } if is_json => {}
             other @ (Opened::Whole { .. } | Opened::Empty { .. }) => {
                 panic!("{} was damaged, but {other:?}", file.display())
@@ -163,7 +163,7 @@ fn a_missing_or_foreign_index_is_made_anew() {
         assert!(matches!(&opened, Opened::Empty { why } if expected(why)), "{opened:?}");
         index.writer().unwrap().put(&document(1, "x")).unwrap();
         drop(index);
-        // It stays as it was made, and old generations are gone.
+        // The new empty index survives reopening, and old generations are deleted.
         assert_eq!(open(folder.path()).1, Opened::Empty { why: Emptied::NeverFilled });
         let generations = fs::read_dir(folder.path()).unwrap().count();
         assert_eq!(generations, 2, "one generation and the file that names it");
@@ -203,7 +203,7 @@ fn an_index_serves_while_it_is_rebuilt() {
     }
     writer.commit(b"old").unwrap();
 
-    // Searches see all of the old or all of the new, at every moment.
+    // Every search sees either the complete old generation or the complete new one.
     let stop = Arc::new(AtomicBool::new(false));
     let (index_of_reader, stop_of_reader) = (index.clone(), Arc::clone(&stop));
     let searches = Arc::new(AtomicU64::new(0));
@@ -227,7 +227,7 @@ fn an_index_serves_while_it_is_rebuilt() {
     for id in 0..3_000 {
         rebuild.put(&document(id, "Young Song")).unwrap();
     }
-    // The old one can still be written, and changes of it are found.
+    // The old generation is still writable, and its changes are visible.
     writer.put(&document(1_000, "Interlude")).unwrap();
     writer.commit(b"old and one").unwrap();
     assert_eq!(found(&index, "interlude"), BTreeSet::from([1_000]));
@@ -256,7 +256,7 @@ fn an_index_serves_while_it_is_rebuilt() {
 fn a_large_rebuild_keeps_where_it_began() {
     let folder = tempfile::tempdir().unwrap();
     let (index, _) = open(folder.path());
-    // More than a writer's memory takes, so that there are several segments to merge.
+    // Exceed the writer's buffer, so that there are several segments to merge.
     let mut rebuild = index.rebuild(|_| {}).unwrap();
     for id in 0..40_000 {
         let mut document = document(id, &format!("Number {id} of many"));

@@ -1,4 +1,4 @@
-//! The crate as its callers use it: asking, keeping an index, and how well people find what they mean.
+//! Integration tests for the public API: queries, index maintenance and relevance.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 

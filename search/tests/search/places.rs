@@ -1,4 +1,4 @@
-//! Places as people write them, and what they are taken for.
+//! Tests for resolving place names and postal codes.
 
 use std::io::Write as _;
 use std::sync::LazyLock;
@@ -34,7 +34,7 @@ fn rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
     table.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>().try_into().unwrap())
 }
 
-/// The last column is what is expected.
+/// Checks each row of a table. The last column is the expected result.
 fn check<const N: usize>(table: &str, tell: impl Fn([&str; N]) -> String) {
     let told = rows(table).map(|row| (row, tell(row))).filter(|(row, told)| row[N - 1] != told);
     let wrong: Vec<String> = told.map(|(row, told)| format!("{row:?} is {told:?}")).collect();

@@ -1,7 +1,9 @@
-//! Whether people find what they mean: `relevance/queries.txt` over `relevance/catalog.txt`, judged by nDCG@10.
+//! Relevance test: runs `relevance/queries.txt` against `relevance/catalog.txt` and scores the results by
+//! nDCG@10.
 //!
-//! The discounted cumulative gain of a list is the sum of (2^grade − 1) / log2(position + 1); normalised, it is divided by
-//! that of the best list there could be. A query that should find nothing counts 1 if it does, else 0.
+//! The discounted cumulative gain of a list is the sum of (2^grade − 1) / log2(position + 1). It is
+//! normalized by dividing by the gain of the ideal list. A query that should find nothing scores 1 if it
+//! finds nothing, and 0 otherwise.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +15,7 @@ use crate::catalog::{Catalog, NOW};
 
 const POSITIONS: usize = 10;
 const MEAN_MIN: f64 = 0.9;
-/// No query may be worse.
+/// Minimum score of any single query.
 const WORST_MIN: f64 = 0.4;
 
 #[test]
@@ -43,7 +45,7 @@ fn people_find_what_they_mean() {
     assert!(judged.iter().all(|(gain, _)| *gain >= WORST_MIN), "{told}");
 }
 
-/// The normalised gain of one line, and how it came about.
+/// Returns the normalized gain of one query line, and a description of its results.
 fn judge(index: &Index, catalog: &Catalog, line: &str) -> (f64, String) {
     let (asked, expected) = line.split_once(" | ").unwrap_or_else(|| panic!("no `|` in {line:?}"));
     let (text, zip) = asked.split_once(" @ ").map_or((asked, None), |(text, zip)| (text, Some(zip)));

@@ -1,11 +1,11 @@
-//! The dates of an entry that repeats: daily, weekly, monthly or yearly, until an end.
+//! Expands bounded daily, weekly, monthly and yearly recurrence rules.
 
 use jiff::ToSpan;
 use jiff::civil::{Date, DateTime, Weekday};
 
-/// The most dates of one entry.
+/// Maximum number of occurrences per entry.
 pub(super) const DATES_MAX: usize = 2_000;
-/// So many days after its beginning an entry is not looked at any more.
+/// Occurrences more than this many days after the start are ignored.
 const DAYS_MAX: usize = 20 * 366;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -16,21 +16,23 @@ enum Pace {
     Yearly,
 }
 
-/// What an `RRULE` says.
+/// A parsed `RRULE`.
 struct Rule {
     pace: Pace,
     interval: i32,
     months: Vec<i8>,
     month_days: Vec<i8>,
-    /// Days of the week; of a month the first, second or last such one if there is a number before it.
+    /// `BYDAY` values: the ordinal within the month (negative from the end, 0 for every week) and the
+    /// weekday.
     days: Vec<(i8, Weekday)>,
     first_of_week: Weekday,
 }
 
-/// All dates, the first one included. `is_until` says whether a date is not after the end.
+/// Returns all occurrences, including `start`. `is_until` tests whether an occurrence is at or before
+/// `UNTIL`.
 ///
 /// # Errors
-/// In words, when there is no end, there are too many, or it repeats in some other way.
+/// Returns a message if the rule has no end, has too many occurrences or is unsupported.
 pub(super) fn dates(
     rule: &str,
     start: DateTime,
@@ -98,7 +100,7 @@ pub(super) fn dates(
     Ok(dates)
 }
 
-/// A day or a time; some programs write it with the signs that calendars leave out.
+/// Normalizes an `UNTIL` date or date-time. Some applications include `-` and `:`, which iCalendar omits.
 fn end(text: &str) -> Option<String> {
     let end: String = text.chars().filter(|letter| !matches!(letter, '-' | ':')).collect();
     let (day, time) = end.split_at_checked(8)?;
@@ -111,7 +113,7 @@ fn numbers(text: &str) -> Option<Vec<i8>> {
     text.split(',').map(|number| number.trim().parse().ok()).collect()
 }
 
-/// `TH`, `2TH`, `-1TH`.
+/// Parses a `BYDAY` value such as `TH`, `2TH` or `-1TH`.
 fn weekday(text: &str) -> Option<(i8, Weekday)> {
     let text = text.trim();
     let (nth, day) = text.split_at_checked(text.len().checked_sub(2)?)?;
@@ -129,7 +131,7 @@ fn weekday(text: &str) -> Option<(i8, Weekday)> {
 }
 
 impl Rule {
-    /// Whether it takes place on a day.
+    /// Returns whether the rule has an occurrence on `day`.
     fn has(&self, day: Date, start: Date) -> bool {
         let months = i32::from(day.year() - start.year()) * 12 + i32::from(day.month() - start.month());
         let since = match self.pace {

@@ -1,4 +1,4 @@
-//! Zones that a calendar defines itself.
+//! Time zones that a calendar defines in `VTIMEZONE` components.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -7,16 +7,17 @@ use jiff::tz::{Offset, TimeZone};
 
 use super::{Line, time_of};
 
-/// When a clock changes, and to what.
+/// A transition to standard time or daylight saving time.
 #[derive(Default)]
 struct Change {
-    /// To so many seconds from UTC.
+    /// New UTC offset, in seconds.
     offset: Option<i32>,
-    /// When, as POSIX writes it: `M3.5.0/01:00:00`.
+    /// Time of the transition in POSIX `TZ` syntax: `M3.5.0/01:00:00`.
     rule: Option<String>,
 }
 
-/// The zones of a file by their names. What has changes that do not come every year is left to the databases.
+/// Returns the file's time zones by name. Zones whose transitions are not yearly are omitted, so they are
+/// looked up in the time zone databases instead.
 pub(super) fn defined(lines: &[Line]) -> BTreeMap<String, TimeZone> {
     let mut zones = BTreeMap::new();
     let (mut name, mut winter, mut summer) = (None, None, None);
@@ -25,7 +26,7 @@ pub(super) fn defined(lines: &[Line]) -> BTreeMap<String, TimeZone> {
         match (line.name.as_str(), line.value.to_ascii_uppercase().as_str()) {
             ("BEGIN", "VTIMEZONE") => (name, winter, summer) = (Some(""), None, None),
             ("BEGIN", "STANDARD" | "DAYLIGHT") => open.clear(),
-            // Of several the last counts: the others were in force before.
+            // Use the last definition: earlier ones are historical.
             ("END", "STANDARD") => winter = Some(change(&open)),
             ("END", "DAYLIGHT") => summer = Some(change(&open)),
             ("END", "VTIMEZONE") => {
@@ -47,7 +48,7 @@ fn change(lines: &[&Line]) -> Change {
     Change { offset: value("TZOFFSETTO").and_then(seconds), rule: rule(value("RRULE"), value("DTSTART")) }
 }
 
-/// `+0100` in seconds.
+/// Converts an offset such as `+0100` to seconds.
 fn seconds(offset: &str) -> Option<i32> {
     let (sign, digits) = match offset.split_at_checked(1)? {
         ("-", digits) => (-1, digits),
@@ -58,7 +59,8 @@ fn seconds(offset: &str) -> Option<i32> {
     (digits.len() >= 4).then_some(sign * (part(0)? * 3_600 + part(2)? * 60 + part(4)?))
 }
 
-/// `FREQ=YEARLY;BYMONTH=3;BYDAY=-1SU` at a time of day, in the words of POSIX.
+/// Converts a rule such as `FREQ=YEARLY;BYMONTH=3;BYDAY=-1SU` and the start's time of day to POSIX `TZ`
+/// syntax.
 fn rule(rule: Option<&str>, start: Option<&str>) -> Option<String> {
     let part = |name: &str| {
         let mut parts = rule?.split(';').filter_map(|part| part.split_once('='));
@@ -71,7 +73,7 @@ fn rule(rule: Option<&str>, start: Option<&str>) -> Option<String> {
         .position(|known| known.eq_ignore_ascii_case(day))?;
     let week = match (nth, part("BYMONTHDAY")) {
         ("-1", _) => 5,
-        // The first such day from a day of the month on.
+        // The first such weekday on or after a given day of the month.
         ("", Some(days)) => {
             (days.split(',').filter_map(|day| day.parse::<u8>().ok()).min()?.checked_sub(1)?) / 7 + 1
         }
@@ -85,7 +87,7 @@ fn zone(winter: &Change, summer: Option<&Change>) -> Option<TimeZone> {
     let Some(summer) = summer else { return Some(TimeZone::fixed(Offset::from_seconds(offset).ok()?)) };
     let mut posix = String::new();
     for (name, offset) in [("AAA", offset), ("BBB", summer.offset?)] {
-        // POSIX counts westwards.
+        // POSIX offsets are positive west of UTC.
         let (sign, offset) = (if offset > 0 { "-" } else { "" }, offset.unsigned_abs());
         write!(posix, "{name}{sign}{}:{:02}:{:02}", offset / 3_600, offset / 60 % 60, offset % 60).ok()?;
     }
@@ -131,7 +133,7 @@ mod tests {
         ] {
             assert_eq!(local(changes, at).as_deref(), Some(time), "{at}");
         }
-        // Two changes of one year say nothing of the next.
+        // One-off transitions do not apply to the following year.
         let once = change("STANDARD", "20261025T030000", "+0100", "")
             + &change("DAYLIGHT", "20260329T020000", "+0200", "");
         assert_eq!(local(&once, "2027-07-17T12:00:00Z"), None);

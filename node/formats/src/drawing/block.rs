@@ -1,4 +1,4 @@
-//! Blocks: rows of seats one behind the other, straight or around a focus.
+//! Lays out blocks: consecutive rows of seats, either straight or curved around a focus.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,16 +10,16 @@ use super::draw::{Budget, Palette, PlacedRow, PlacedSeat, in_range};
 use super::form::{BlockForm, Numbering, SeatsForm};
 use super::labels::labels;
 
-/// What a section lends to what stands in it.
+/// Defaults that a section passes to its contents.
 #[derive(Clone, Copy)]
 pub(super) struct Inherited {
-    /// The price category.
+    /// Default price category.
     pub(super) category: Option<u8>,
-    /// The rank of its first row.
+    /// Rank of the first row.
     pub(super) rank: u32,
 }
 
-/// Places the rows of a block. What is wrong is told with its place under `pointer`.
+/// Lays out the rows of a block. Errors are added to `faults` under `pointer`.
 pub(super) fn place(
     form: &BlockForm,
     pointer: &str,
@@ -44,7 +44,7 @@ pub(super) fn place(
             return rows;
         }
         let seats = place_row(form, nth, count, &label, &prices, (&mut marks, &mut views));
-        // There are at most `LABELS_MAX` rows, and ranks are far from the end of their range.
+        // Cannot overflow: there are at most `LABELS_MAX` rows, and ranks are far below `u32::MAX`.
         rows.push(PlacedRow { label, rank: rank + nth as u32, seats });
     }
     marks.tell_missing(pointer, faults);
@@ -52,7 +52,7 @@ pub(super) fn place(
     rows
 }
 
-/// How many seats each row has.
+/// Returns the number of seats in each row.
 fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> Option<Vec<u32>> {
     let at = |field: &str| format!("{pointer}/{field}");
     let sound = [
@@ -107,7 +107,7 @@ fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> 
     }
 }
 
-/// What the seats of a block cost.
+/// Price categories of a block: the default, and overrides by row and by seat.
 struct Prices {
     usual: u8,
     by_row: BTreeMap<String, u8>,
@@ -164,7 +164,7 @@ fn find_price(pointer: &str, key: &str, usual: u8, palette: &Palette, faults: &m
     found.unwrap_or(usual)
 }
 
-/// The rows of the block that a list names.
+/// Expands a list of row labels and reports those that are not in the block.
 fn rows_of(pointer: &str, list: &str, names: &[String], faults: &mut Faults) -> Vec<String> {
     let at = format!("{pointer}/rows");
     let rows = faults.take(&at, labels(list)).unwrap_or_default();
@@ -210,7 +210,7 @@ fn place_row(
                 Some(Mark::Companion) => SeatKind::Companion,
                 Some(Mark::Without | Mark::Restricted) | None => SeatKind::Standard,
             };
-            // What is before the first seat parts it from nothing.
+            // A gap before the first seat does not separate two seats.
             let apart = gap_before && !seats.is_empty();
             let category = prices.of_seat(label, &number).unwrap_or(usual);
             seats.push(PlacedSeat { number, x, y, category, kind, is_restricted, apart });
@@ -229,7 +229,7 @@ fn number(form: &BlockForm, place: u32, count: u32) -> u32 {
         Numbering::Even => (2, 2, place),
         Numbering::Center => {
             let middle = count.div_ceil(2);
-            // The first number stands left of the middle, the second right of it.
+            // The first number is left of the center and the second is right of it.
             if place < middle { (1, 2, middle - 1 - place) } else { (1, 2, place - middle) }
         }
     };
@@ -237,7 +237,7 @@ fn number(form: &BlockForm, place: u32, count: u32) -> u32 {
     form.first_number.unwrap_or(usual).saturating_add(step * nth + u32::from(right_half))
 }
 
-/// Where a seat stands that is so far right of its row's middle.
+/// Returns the coordinates of the seat at distance `along` to the right of its row's center.
 fn point(form: &BlockForm, row: usize, along: f64) -> (f64, f64) {
     let facing = form.facing.to_radians();
     let (ahead, right) = ((facing.sin(), -facing.cos()), (facing.cos(), facing.sin()));
@@ -261,14 +261,14 @@ enum Mark {
     Restricted,
 }
 
-/// A list of the form: its field, what its seats are, and which these are.
+/// A seat list in the form: field name, the mark it applies, and the seats.
 type MarkList<'f> = (&'static str, Mark, &'f [SeatsForm]);
 
-/// What is particular about seats, by row and number, and whether the seat was found.
+/// Seat marks by row and seat number, each with its source field and whether the seat was found.
 struct Marks(BTreeMap<(String, String), (Mark, &'static str, bool)>);
 
 impl Marks {
-    /// What a seat is. It is one thing.
+    /// Reads the seat kinds, which are mutually exclusive.
     fn of_kinds(form: &BlockForm, pointer: &str, faults: &mut Faults) -> Self {
         let lists: [MarkList<'_>; 3] = [
             ("accessible", Mark::Accessible, &form.accessible),
@@ -278,7 +278,7 @@ impl Marks {
         Self::read(&lists, pointer, faults)
     }
 
-    /// What is seen from it, whatever it is.
+    /// Reads the restricted-view marks, which are independent of the seat kind.
     fn of_views(form: &BlockForm, pointer: &str, faults: &mut Faults) -> Self {
         Self::read(&[("restricted_view", Mark::Restricted, &form.restricted_view)], pointer, faults)
     }

@@ -1,7 +1,7 @@
-//! Bowls: the sections of one tier around a field.
+//! Generates bowls: the sections of one tier around a field.
 //!
-//! The front row follows a rectangle with round corners. Along its sides stand straight blocks; around its corners
-//! wedges, which have more seats the further back the row is.
+//! The front row follows a rounded rectangle. The sides are straight blocks. The corners are wedges, whose
+//! rows get longer toward the back.
 
 use marquee_state::catalog::checks::Faults;
 
@@ -13,11 +13,12 @@ use super::draw::{PlacedRow, floats, in_range};
 use super::form::{BlockForm, BowlForm, SectionForm};
 use super::labels::labels;
 
-/// By how much the rank grows from a side's middle to the next section, and to a corner.
+/// Rank added per section away from the center of a side. Corner sections add `CORNER_RANK`.
 const RANK_STEP: u32 = 1;
 const CORNER_RANK: u32 = 20;
 
-/// The sections of a bowl, clockwise from the upper left. What is wrong is told with its place under `pointer`.
+/// Generates the sections of a bowl, clockwise from the upper left. Errors are added to `faults` under
+/// `pointer`.
 pub(super) fn sections(form: &BowlForm, pointer: &str, faults: &mut Faults) -> Vec<SectionForm> {
     let Some(without) = check(form, pointer, faults) else { return Vec::new() };
     let corner = form.corner.unwrap_or(form.distance);
@@ -60,7 +61,7 @@ pub(super) fn sections(form: &BowlForm, pointer: &str, faults: &mut Faults) -> V
     sections
 }
 
-/// What the rows of a section are marked with: the two ends of its accessible rows.
+/// Marks an accessible seat and a companion seat at both ends of each accessible row.
 pub(super) fn mark_accessible(form: &BowlForm, pointer: &str, rows: &mut [PlacedRow], faults: &mut Faults) {
     use marquee_ledger::layout::SeatKind::{Accessible, Companion};
     if form.accessible_rows.is_empty() {
@@ -104,7 +105,7 @@ fn check(form: &BowlForm, pointer: &str, faults: &mut Faults) -> Option<Vec<Stri
     (!sound.contains(&false)).then_some(without)
 }
 
-/// How many sections are between this one and its side's middle.
+/// Returns the distance from the center of the side, in sections.
 fn middle_distance(part: u32, parts: u32) -> u32 {
     (2 * part + 1).abs_diff(parts) / 2
 }
@@ -114,7 +115,8 @@ fn outward(degrees: f64) -> [f64; 2] {
     [sin, -cos]
 }
 
-/// A block along the side that lies in this direction; seen from the field, its parts go to the right.
+/// Builds a block on the side that lies in `direction`. Seen from the field, `part` counts from left to
+/// right.
 fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
     let (out, along) = (outward(direction), outward(direction + 90.0));
     let is_upper_or_lower = direction % 180.0 == 0.0;
@@ -128,7 +130,7 @@ fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, 
     let away = depth / 2.0 + corner;
     let at = [0, 1].map(|axis: usize| form.at[axis] + out[axis] * away + along[axis] * from_middle);
     BlockForm {
-        // A row of n seats is n - 1 wide; half a seat stands out at each end.
+        // The centers of n seats span n - 1, plus half a seat at each end.
         seats: Some((width - form.aisle).max(0.0).floor() as u32),
         facing: facing(direction),
         row_gap: form.row_gap,
@@ -136,7 +138,7 @@ fn side_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, 
     }
 }
 
-/// A wedge around the corner that follows the side in this direction, clockwise.
+/// Builds a wedge in the corner that comes clockwise after the side in `direction`.
 fn corner_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64, part: u32) -> BlockForm {
     let (side, next) = (outward(direction), outward(direction + 90.0));
     let focus = [0, 1].map(|axis: usize| form.at[axis] + (side[axis] + next[axis]) * straight[axis] / 2.0);
@@ -145,7 +147,7 @@ fn corner_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64
     let out = outward(middle);
     let rows = labels(&form.rows).map_or(0, |rows| rows.len());
     let radius = |row: usize| corner + form.row_gap * row as f64;
-    // Every row leaves the same aisle at its ends.
+    // Leave the same aisle width at the ends of every row.
     let seats = (0..rows).map(|row| (angle.to_radians() * radius(row) - form.aisle).max(0.0).floor() as u32);
     BlockForm {
         seats_by_row: Some(seats.collect()),
@@ -156,7 +158,7 @@ fn corner_block(form: &BowlForm, direction: f64, straight: [f64; 2], corner: f64
     }
 }
 
-/// Who sits there looks at the field.
+/// Returns the direction that faces the field.
 fn facing(outward: f64) -> f64 {
     (outward + 180.0) % 360.0
 }

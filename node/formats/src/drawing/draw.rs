@@ -1,4 +1,4 @@
-//! From a drawing to the seat map that is kept.
+//! Converts a drawing to the stored seat map.
 
 use std::collections::{BTreeSet, HashSet};
 use std::ops::RangeInclusive;
@@ -18,23 +18,23 @@ use super::bounds::{
 use super::form::{AreaForm, Drawing, RowForm, SectionForm};
 use super::{bowl, overlap, tables};
 
-/// The most rows and tables of a hall.
+/// Maximum number of rows and tables per hall.
 const ROWS_MAX: usize = 20_000;
-/// Free space around a drawing that has no size.
+/// Margin around a drawing that has no explicit size.
 const MARGIN: f64 = 2.0;
-/// The ranks of a section's rows begin at so many times the section's rank.
+/// A section's first row has the section's rank multiplied by this factor.
 const RANKS_PER_SECTION: u32 = 1_000;
-/// The longest drawing that is kept beside its seats.
+/// Maximum size of a source drawing that is stored with its seat map.
 const KEPT_BYTES_MAX: usize = 64 * 1024;
 
-/// A row that knows where its seats stand.
+/// A row whose seats have coordinates.
 pub(super) struct PlacedRow {
     pub(super) label: String,
     pub(super) rank: u32,
     pub(super) seats: Vec<PlacedSeat>,
 }
 
-/// A seat that knows where it stands.
+/// A seat with its coordinates.
 pub(super) struct PlacedSeat {
     pub(super) number: String,
     pub(super) x: f64,
@@ -45,17 +45,18 @@ pub(super) struct PlacedSeat {
     pub(super) apart: bool,
 }
 
-/// How many seats and rows may still be placed.
+/// Remaining number of seats and rows allowed in the hall.
 pub(super) struct Budget {
     seats: usize,
     rows: usize,
     is_spent: bool,
 }
 
-/// The price categories by their keys.
+/// Keys of the price categories, in index order.
 pub(super) struct Palette(Vec<String>);
 
-/// Draws a seat map. What is wrong is told in `faults`, with its place under `pointer`; then there is none.
+/// Builds a seat map from a drawing. On failure, adds the errors to `faults` under `pointer` and returns
+/// `None`.
 pub fn draw(form: &Drawing, pointer: &str, faults: &mut Faults) -> Option<SeatMap> {
     let mut own = Faults::default();
     let map = draw_all(form, pointer, &mut own);
@@ -97,14 +98,14 @@ fn draw_all(form: &Drawing, pointer: &str, faults: &mut Faults) -> Option<SeatMa
     }
     let frame = Frame::around(form, &sheet, pointer, faults)?;
     let map = sheet.into_map(form, &frame);
-    // A point beyond the edge is taken to be on it: the seats around it may have been moved away.
+    // Clamp the focal point to the map: the seats around it may have been moved.
     let chosen = form.focal_point.map(|point| frame.place(point));
     let chosen = chosen.map(|(x, y)| BestSeats::Around(x.min(map.width), y.min(map.height)));
     Some(SeatMap { best: chosen.or_else(|| BestSeats::usual(&map)), ..map })
 }
 
 impl Budget {
-    /// Takes a row of so many seats. Says once that there is no more.
+    /// Reserves one row with `seats` seats. Reports an error only the first time the limit is exceeded.
     pub(super) fn take(&mut self, seats: usize, pointer: &str, faults: &mut Faults) -> bool {
         if self.is_spent {
             return false;
@@ -142,7 +143,7 @@ impl Palette {
         Self(keys)
     }
 
-    /// The category with this key; without a key the inherited one.
+    /// Returns the index of the category with `key`, or the inherited category if `key` is `None`.
     pub(super) fn find(
         &self,
         pointer: &str,
@@ -154,7 +155,7 @@ impl Palette {
             None => inherited.ok_or_else(|| "must be said here or for the whole section".to_owned()),
             Some(key) => {
                 let index = self.0.iter().position(|known| known == key);
-                // There are at most `CATEGORIES`.
+                // The cast is safe: `CATEGORIES` bounds the index.
                 index.map(|index| index as u8).ok_or_else(|| {
                     format!("there is no price category {}; there are: {}", Quoted(key), self.0.join(", "))
                 })
@@ -164,7 +165,7 @@ impl Palette {
     }
 }
 
-/// Everything that is placed, with coordinates of the drawing.
+/// All placed sections, rows and areas, in drawing coordinates.
 struct Sheet<'f> {
     sections: Vec<Section>,
     rows: Vec<(u16, PlacedRow)>,
@@ -242,7 +243,7 @@ impl<'f> Sheet<'f> {
         Some((index, Inherited { category, rank: form.rank * RANKS_PER_SECTION }))
     }
 
-    /// Adds the rows of a section, in which every seat has a name of its own.
+    /// Adds the rows of a section after checking that each pair of row label and seat number is unique.
     fn add_rows(&mut self, section: u16, rows: Vec<PlacedRow>, pointer: &str, faults: &mut Faults) {
         let mut names = HashSet::new();
         for row in &rows {
@@ -309,7 +310,7 @@ impl<'f> Sheet<'f> {
             }
             bowl::mark_accessible(form, pointer, &mut rows, &mut wrong);
             self.add_rows(index, rows, pointer, &mut wrong);
-            // What is wrong with one section is mostly wrong with all: it is told once.
+            // An error in one section usually affects all of them, so stop at the first.
             if let Err(list) = wrong.finish() {
                 list.into_iter().for_each(|fault| {
                     faults.add(fault.pointer, format!("{}: {}", section.name, fault.detail));
@@ -351,7 +352,7 @@ impl<'f> Sheet<'f> {
         let mut seats = SeatColumns::default();
         let mut rows = Vec::with_capacity(self.rows.len());
         for (section, row) in self.rows {
-            // A row has at most `ROW_SEATS` seats.
+            // The cast is safe: `ROW_SEATS` bounds the length.
             let count = row.seats.len() as u32;
             rows.push(MapRow { section, label: row.label, rank: row.rank, seats: count });
             for seat in row.seats {
@@ -399,7 +400,8 @@ impl<'f> Sheet<'f> {
     }
 }
 
-/// The drawing itself, if it says more than the seats that became of it, and briefly.
+/// Serializes the drawing for storage if it has blocks or tables, which cannot be recovered from the seats.
+/// Returns `None` if it has bowls or is too large.
 fn kept(form: &Drawing) -> Option<String> {
     let has_groups =
         form.sections.iter().any(|section| !(section.blocks.is_empty() && section.tables.is_empty()));
@@ -466,7 +468,7 @@ fn place_row(
     Some(PlacedRow { label: form.label.clone(), rank: form.rank.unwrap_or(inherited.rank), seats })
 }
 
-/// The page that everything is on.
+/// Origin and size of the seat map's canvas.
 struct Frame {
     origin: [f64; 2],
     size: (u32, u32),
@@ -501,17 +503,18 @@ impl Frame {
     }
 }
 
-/// Lengths are checked to be far below the range's end; below zero they are cut by the conversion.
+/// Converts a length to hundredths. Validated lengths cannot overflow, and the cast clamps negative ones to
+/// zero.
 fn hundredths(length: f64) -> u32 {
     (length * 100.0).round() as u32
 }
 
-/// A range of whole numbers, for what is checked among other lengths.
+/// Converts an integer range for use with `in_range`.
 pub(super) fn floats(range: RangeInclusive<u32>) -> RangeInclusive<f64> {
     f64::from(*range.start())..=f64::from(*range.end())
 }
 
-/// Notes a fault unless all numbers are in the range.
+/// Returns whether all numbers are in the range, and records an error if not.
 pub(super) fn in_range(
     pointer: &str,
     numbers: &[f64],

@@ -1,44 +1,45 @@
-//! The format of drawings.
+//! The JSON schema of drawings.
 
 use marquee_state::visible::visible;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
-/// A seat map as it is written down.
+/// The definition of a seat map.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Drawing {
-    /// Width and height. Without it the drawing is moved and cut so that everything has a margin.
+    /// Width and height. If omitted, the drawing is shifted and cropped to fit its contents with a margin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size: Option<[f64; 2]>,
-    /// What everyone looks at.
+    /// The stage, screen or field that the audience faces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<StageForm>,
-    /// The best place to sit: the best available seats are those nearest to it, and ranks only break ties. Without it, it is
-    /// two thirds back and in the middle if the stage's shape is `screen`; in other halls the ranks decide.
+    /// The ideal seating position. Best-available selection prefers the seats nearest to it, and ranks only
+    /// break ties. If the stage's shape is `screen`, it defaults to the center, two thirds of the way back.
+    /// Otherwise ranks decide by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub focal_point: Option<[f64; 2]>,
-    /// The price categories, the dearest first.
+    /// Price categories, most expensive first.
     pub price_categories: Vec<CategoryForm>,
-    /// The sections.
+    /// Sections of the hall.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sections: Vec<SectionForm>,
-    /// Tiers around a field, each of many sections.
+    /// Stadium tiers around a field. Each generates many sections.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bowls: Vec<BowlForm>,
 }
 
-/// What everyone looks at.
+/// The stage, screen or field that the audience faces.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StageForm {
-    /// `stage`, `screen`, `pitch`, ....
+    /// Kind of stage, such as `stage`, `screen` or `pitch`.
     #[schema(example = "stage")]
     pub shape: String,
-    /// What is written on it.
+    /// Text shown on the stage.
     #[serde(default, deserialize_with = "cleared")]
     pub label: String,
-    /// Its outline.
+    /// Outline as a list of points.
     pub outline: Vec<[f64; 2]>,
 }
 
@@ -46,35 +47,35 @@ pub struct StageForm {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CategoryForm {
-    /// What prices refer to it by.
+    /// Key that prices use to refer to this category.
     #[schema(example = "premium")]
     pub key: String,
-    /// What people read.
+    /// Display name.
     #[serde(deserialize_with = "cleared")]
     pub name: String,
-    /// `#rrggbb`.
+    /// Color as `#rrggbb`.
     #[schema(example = "#b8860b")]
     pub color: String,
 }
 
-/// A part of the hall.
+/// A section of the hall.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SectionForm {
-    /// What documents refer to it by.
+    /// Key that identifies the section in documents.
     #[schema(example = "stalls")]
     pub key: String,
-    /// What people read.
+    /// Display name.
     #[serde(deserialize_with = "cleared")]
     #[schema(example = "Stalls")]
     pub name: String,
-    /// The best seats are sought in sections of a lower rank first.
+    /// Best-available selection tries sections with a lower rank first.
     #[serde(default)]
     pub rank: u32,
-    /// Key of the price category of everything in it that does not say otherwise.
+    /// Key of the default price category for the section's seats and areas.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_category: Option<String>,
-    /// `#rrggbb`: the tint of the ground of its seats.
+    /// Background color of the section, as `#rrggbb`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "#3b6fd4")]
     pub color: Option<String>,
@@ -84,7 +85,7 @@ pub struct SectionForm {
     /// Tables with chairs around them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tables: Vec<TablesForm>,
-    /// Rows written down seat by seat.
+    /// Rows defined seat by seat.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rows: Vec<RowForm>,
     /// General-admission areas.
@@ -92,81 +93,81 @@ pub struct SectionForm {
     pub areas: Vec<AreaForm>,
 }
 
-/// A block of rows, one behind the other.
+/// A block of consecutive rows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BlockForm {
-    /// What is written on the rows, from the front: `A-M`, `1-20`, `A-H,J-N`, `AA-DD` (AA, BB, CC, DD).
+    /// Row labels from front to back: `A-M`, `1-20`, `A-H,J-N`, `AA-DD` (AA, BB, CC, DD).
     #[schema(example = "A-H,J-N")]
     pub rows: String,
-    /// How many seats the front row has. One of `seats`, `seats_by_row` and `wedge` is needed.
+    /// Number of seats in the front row. Exactly one of `seats`, `seats_by_row` and `wedge` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seats: Option<u32>,
-    /// How many seats more each row has than the row before it; a fraction grows now and then.
+    /// Seats added per row. Fractions accumulate: 0.5 adds a seat every second row.
     #[serde(default, skip_serializing_if = "is_default")]
     pub growth: f64,
-    /// How many seats each row has.
+    /// Number of seats in each row.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seats_by_row: Option<Vec<u32>>,
-    /// The rows fill this angle around the curve's focus, in degrees.
+    /// Angle that the rows span around the curve's focus, in degrees.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wedge: Option<f64>,
-    /// The middle of the front row.
+    /// Center of the front row.
     pub at: [f64; 2],
-    /// Where the audience looks, in degrees: 0 is up, 90 to the right.
+    /// Direction that the audience faces, in degrees: 0 is up, 90 is right.
     #[serde(default, skip_serializing_if = "is_default")]
     pub facing: f64,
-    /// How far the curve's focus is before the front row; 0 for straight rows.
+    /// Distance from the front row to the curve's focus, or 0 for straight rows.
     #[serde(default, skip_serializing_if = "is_default")]
     pub curve: f64,
-    /// Turns the block around the focus, to the audience's right, in degrees.
+    /// Rotation of the block around the focus toward the audience's right, in degrees.
     #[serde(default, skip_serializing_if = "is_default")]
     pub turn: f64,
-    /// From row to row.
+    /// Spacing between rows.
     #[serde(default = "row_gap", skip_serializing_if = "is_row_gap")]
     pub row_gap: f64,
-    /// From seat to seat.
+    /// Spacing between seats.
     #[serde(default = "seat_gap", skip_serializing_if = "is_seat_gap")]
     pub seat_gap: f64,
-    /// After how many seats from the left there is an aisle; negative numbers count from the right.
+    /// Aisle positions, as the number of seats from the left. Negative numbers count from the right.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub aisle_after: Vec<i32>,
-    /// How wide the aisles are.
+    /// Width of the aisles.
     #[serde(default = "aisle", skip_serializing_if = "is_aisle")]
     pub aisle: f64,
-    /// How the seats are numbered.
+    /// Seat numbering scheme.
     #[serde(default, skip_serializing_if = "is_default")]
     pub numbering: Numbering,
-    /// The first number; 1, or 2 for even numbers.
+    /// First seat number. Defaults to 1, or to 2 for even numbering.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_number: Option<u32>,
     /// Key of the price category.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_category: Option<String>,
-    /// Rows of another price category.
+    /// Rows with a different price category than the block.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub price_rows: Vec<PriceRowsForm>,
-    /// Seats of another price category than their row.
+    /// Seats with a different price category than their row.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub price_seats: Vec<PriceSeatsForm>,
-    /// Places for wheelchairs.
+    /// Wheelchair spaces.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accessible: Vec<SeatsForm>,
-    /// Seats kept for the companions of who takes an accessible place.
+    /// Seats reserved for companions of wheelchair users.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub companion: Vec<SeatsForm>,
-    /// Seats from which not all is seen: behind a pillar, a rail, under the edge of a balcony.
+    /// Seats with a restricted view, such as behind a pillar or rail, or under a balcony.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restricted_view: Vec<SeatsForm>,
-    /// Where there is no seat: a pillar, a sound desk.
+    /// Positions without a seat, such as a pillar or a sound desk.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<SeatsForm>,
-    /// Rank of the front row; without it, it follows from the section's rank.
+    /// Rank of the front row. By default it is derived from the section's rank.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rank: Option<u32>,
 }
 
-/// How the seats of a row are numbered.
+/// Numbering scheme for the seats in a row.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Numbering {
@@ -175,47 +176,47 @@ pub enum Numbering {
     Left,
     /// 1, 2, 3, … from the right.
     Right,
-    /// 1, 3, 5, … from the right: the left side of a theatre, counted from its middle.
+    /// 1, 3, 5, … from the right: the left side of a theater, counted from the center.
     Odd,
-    /// 2, 4, 6, … from the left: the right side of a theatre, counted from its middle.
+    /// 2, 4, 6, … from the left: the right side of a theater, counted from the center.
     Even,
-    /// 1, 3, 5, … from the middle to the left and 2, 4, 6, … to the right.
+    /// 1, 3, 5, … from the center to the left, and 2, 4, 6, … to the right.
     Center,
 }
 
-/// Rows of a price category.
+/// Assigns a price category to rows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceRowsForm {
-    /// Which rows, as in the block.
+    /// Row labels, in the same syntax as the block's `rows`.
     #[schema(example = "A-C")]
     pub rows: String,
     /// Key of the price category.
     pub price_category: String,
 }
 
-/// Some seats of a price category.
+/// Assigns a price category to individual seats.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceSeatsForm {
-    /// Which rows, as in the block.
+    /// Row labels, in the same syntax as the block's `rows`.
     #[schema(example = "A-C")]
     pub rows: String,
-    /// Which of their seats, by their numbers.
+    /// Seat numbers within those rows.
     #[schema(example = "1,2,23-24")]
     pub seats: String,
     /// Key of the price category.
     pub price_category: String,
 }
 
-/// Some seats of some rows.
+/// A selection of seats by row and number.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SeatsForm {
-    /// Which rows, as in the block.
+    /// Row labels, in the same syntax as the block's `rows`.
     #[schema(example = "M")]
     pub rows: String,
-    /// Which of their seats, by their numbers.
+    /// Seat numbers within those rows.
     #[schema(example = "1,2,23-24")]
     pub seats: String,
 }
@@ -224,46 +225,46 @@ pub struct SeatsForm {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TablesForm {
-    /// What is written on the tables, line by line: `1-12`.
+    /// Table labels in grid order, row by row: `1-12`.
     #[schema(example = "1-12")]
     pub labels: String,
-    /// What stands before the label; `Table ` unless it is said.
+    /// Prefix of each label. Defaults to `Table `.
     #[serde(default = "table_prefix")]
     pub prefix: String,
-    /// How many chairs each has.
+    /// Number of chairs per table.
     pub chairs: u32,
-    /// The middle of the first.
+    /// Center of the first table.
     pub at: [f64; 2],
-    /// How many stand side by side.
+    /// Number of columns in the grid.
     pub columns: u32,
-    /// From table to table, and from line to line.
+    /// Horizontal and vertical spacing between tables.
     #[serde(default = "table_gap")]
     pub gap: [f64; 2],
-    /// From a table's middle to its chairs.
+    /// Distance from the center of a table to its chairs.
     #[serde(default = "table_radius")]
     pub radius: f64,
     /// Key of the price category.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_category: Option<String>,
-    /// Tables whose first chair is left out for a wheelchair, with a companion's beside it.
+    /// Labels of the tables whose first chair is a wheelchair space, with a companion seat next to it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub accessible: String,
-    /// Rank of the first line of tables; without it, it follows from the section's rank.
+    /// Rank of the first row of tables. By default it is derived from the section's rank.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rank: Option<u32>,
 }
 
-/// A row written down seat by seat.
+/// A row defined seat by seat.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RowForm {
-    /// What is written on it.
+    /// Row label.
     #[serde(deserialize_with = "cleared")]
     pub label: String,
-    /// The best seats are sought in rows of a lower rank first.
+    /// Best-available selection tries rows with a lower rank first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rank: Option<u32>,
-    /// Its seats, from one end to the other.
+    /// Seats in order from one end of the row to the other.
     pub seats: Vec<SeatForm>,
 }
 
@@ -271,26 +272,26 @@ pub struct RowForm {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SeatForm {
-    /// What is written on it.
+    /// Seat number as shown on the seat.
     #[serde(deserialize_with = "cleared")]
     pub number: String,
-    /// From the left.
+    /// Distance from the left.
     pub x: f64,
-    /// From the top.
+    /// Distance from the top.
     pub y: f64,
     /// Key of the price category.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_category: Option<String>,
-    /// Whether it is a place for a wheelchair.
+    /// Whether this is a wheelchair space.
     #[serde(default, skip_serializing_if = "is_default")]
     pub accessible: bool,
-    /// Whether it is kept for a companion.
+    /// Whether this is a companion seat.
     #[serde(default, skip_serializing_if = "is_default")]
     pub companion: bool,
-    /// Whether not all is seen from it.
+    /// Whether the seat has a restricted view.
     #[serde(default, skip_serializing_if = "is_default")]
     pub restricted_view: bool,
-    /// Whether an aisle or a gap parts it from the seat before it.
+    /// Whether an aisle or gap separates the seat from the previous one.
     #[serde(default, skip_serializing_if = "is_default")]
     pub apart: bool,
 }
@@ -299,54 +300,54 @@ pub struct SeatForm {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AreaForm {
-    /// What documents refer to it by.
+    /// Key that identifies the area in documents.
     pub key: String,
-    /// What people read.
+    /// Display name.
     #[serde(deserialize_with = "cleared")]
     pub name: String,
-    /// How many people it admits.
+    /// Maximum number of people.
     pub capacity: u32,
     /// Key of the price category.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_category: Option<String>,
-    /// Its outline.
+    /// Outline as a list of points.
     pub outline: Vec<[f64; 2]>,
 }
 
-/// One tier around a field: straight sections along its sides, wedges around its corners, numbered clockwise from the
-/// upper left.
+/// One tier around a field, with straight sections along the sides and wedges at the corners. Sections are
+/// numbered clockwise from the upper left.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BowlForm {
-    /// What stands before the number in a section's name: `Section 101`.
+    /// Prefix of the section names, as in `Section 101`.
     #[serde(default = "bowl_name", deserialize_with = "cleared")]
     pub name: String,
-    /// Number of the first section. Keys of the sections are `s` and the number.
+    /// Number of the first section. Each section's key is `s` followed by its number.
     pub first_number: u32,
-    /// The field's middle.
+    /// Center of the field.
     #[serde(default, skip_serializing_if = "is_default")]
     pub at: [f64; 2],
     /// The field's width and height.
     pub field: [f64; 2],
-    /// From the field's edge to the front row.
+    /// Distance from the edge of the field to the front row.
     pub distance: f64,
-    /// Radius of the front row's corners; as large as the distance unless it is said.
+    /// Corner radius of the front row. Defaults to `distance`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub corner: Option<f64>,
-    /// What is written on the rows, from the front.
+    /// Row labels from front to back.
     #[schema(example = "1-28")]
     pub rows: String,
-    /// From row to row.
+    /// Spacing between rows.
     #[serde(default = "row_gap", skip_serializing_if = "is_row_gap")]
     pub row_gap: f64,
-    /// How many sections stand along the upper and the lower side, and along the left and the right side.
+    /// Number of sections on each of the upper and lower sides, and on each of the left and right sides.
     pub sides: [u32; 2],
-    /// How many sections each corner has.
+    /// Number of sections per corner.
     pub corners: u32,
-    /// Numbers of sections that are not there, as behind a stage: `113-117`.
+    /// Section numbers to omit, for example behind a stage: `113-117`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub without: String,
-    /// How wide the aisles between sections are.
+    /// Width of the aisles between sections.
     #[serde(default = "aisle", skip_serializing_if = "is_aisle")]
     pub aisle: f64,
     /// Key of the price category of the sections along the upper and the lower side.
@@ -355,15 +356,15 @@ pub struct BowlForm {
     pub price_short: String,
     /// Key of the price category of the corners.
     pub price_corner: String,
-    /// Rows in which each section has two accessible places at its ends, each with a companion's seat.
+    /// Rows that have a wheelchair space and a companion seat at both ends, in every section.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub accessible_rows: String,
-    /// Rank of its best sections, those at the middle of the sides.
+    /// Rank of the best sections, which are at the center of each side.
     #[serde(default)]
     pub rank: u32,
 }
 
-/// What people read on a plan, without what they do not see.
+/// Deserializes display text and removes invisible characters.
 fn cleared<'de, D: Deserializer<'de>>(source: D) -> Result<String, D::Error> {
     Ok(visible(&String::deserialize(source)?))
 }
@@ -413,7 +414,7 @@ fn bowl_name() -> String {
 }
 
 impl BlockForm {
-    /// A block of straight rows of which nothing particular is said.
+    /// Creates a block of straight rows with default settings.
     #[must_use]
     pub fn new(rows: &str, at: [f64; 2]) -> Self {
         Self {

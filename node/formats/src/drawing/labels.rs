@@ -1,13 +1,13 @@
-//! Labels in a row: `A-M`, `1-20`, `A-H,J-N`, `AA-DD`.
+//! Label lists and ranges: `A-M`, `1-20`, `A-H,J-N`, `AA-DD`.
 
 use marquee_state::quoted::Quoted;
 
 use super::bounds::{LABEL_CHARS_MAX, LABELS_MAX};
 
-/// Reads a list of labels and ranges of labels.
+/// Expands a list of labels and label ranges.
 ///
 /// # Errors
-/// In words, when a range cannot be counted, a label is twice in the list, or there are too many.
+/// Returns a message if a range or label is invalid, a label occurs twice, or there are too many labels.
 pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
     let mut labels: Vec<String> = Vec::new();
     for item in text.split(',').map(str::trim) {
@@ -60,7 +60,7 @@ fn range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String
     Ok(())
 }
 
-/// The letter of `A`, `AA`, `AAA`, and how often it stands there.
+/// Returns the letter and length of a repeated-letter label such as `A`, `AA` or `AAA`.
 fn repeated(text: &str) -> Option<(u8, usize)> {
     let letter = *text.as_bytes().first()?;
     let all_equal = text.bytes().all(|other| other == letter);

@@ -1,17 +1,17 @@
-//! Drawing a seat map: how people and programs write a hall down.
+//! Drawings: the declarative format that defines a hall's seat map.
 //!
-//! A [`Drawing`] is a page, whatever the size of the hall: sections hold *blocks* of rows, straight or curved around a
-//! focus; *tables* with chairs around them; rows written down seat by seat; and general-admission areas. A *bowl* goes
-//! around a field and makes the sections of one tier of a stadium. [`draw`] turns it into the [`SeatMap`] that is kept,
-//! or says everything that is wrong with it; [`trace`] writes a kept map down again, seat by seat, so that what is read
-//! can be changed and sent back.
+//! A [`Drawing`] fits on a page, whatever the size of the hall. Its sections contain *blocks* of rows
+//! (straight, or curved around a focus), *tables* with chairs, rows defined seat by seat, and
+//! general-admission areas. A *bowl* generates the sections of one stadium tier around a field. [`draw`]
+//! converts a drawing to the stored [`SeatMap`] or reports all errors. [`trace`] converts a stored map back
+//! to a drawing, seat by seat, so that a client can edit and resubmit it.
 //!
-//! Lengths are in seats: 1 is the distance between two neighbours. `x` grows to the right and `y` downwards; the origin
-//! is wherever it is handy, unless the drawing has a `size`. *Facing* is the direction in which the audience looks, in
-//! degrees: 0 is up, 90 to the right. Left and right are the audience's own.
+//! The unit of length is the distance between two adjacent seats. `x` increases to the right and `y`
+//! downward. The origin is arbitrary unless the drawing has a `size`. *Facing* is the direction in which the
+//! audience looks, in degrees: 0 is up, 90 is right. Left and right are from the audience's point of view.
 //!
-//! Reading order: [`form`], which is the format; `labels`; `block` and `tables`, which place seats; `bowl`, which
-//! makes sections; `draw`, with `overlap`; `trace`.
+//! Reading order: [`form`] (the schema), `labels`, `block` and `tables` (seat placement), `bowl` (section
+//! generation), `draw` with `overlap`, and `trace`.
 //!
 //! [`SeatMap`]: marquee_state::catalog::SeatMap
 

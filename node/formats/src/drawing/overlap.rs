@@ -1,4 +1,4 @@
-//! Seats that stand on one another.
+//! Detects overlapping seats.
 
 use std::collections::HashMap;
 
@@ -8,14 +8,15 @@ use marquee_state::quoted::Quoted;
 
 use super::draw::PlacedRow;
 
-/// Nearer than this are no two seats, in seats.
+/// Minimum distance between two seats, as a fraction of the normal seat spacing.
 const APART_MIN: f64 = 0.4;
-/// How many pairs are told.
+/// Maximum number of overlapping pairs reported.
 const TOLD_MAX: usize = 20;
 
-/// Tells of seats that stand on one another. A grid keeps it fast for a stadium.
+/// Reports overlapping seats. A spatial grid keeps the check fast for stadiums.
 ///
-/// The first `drawn` sections are told with their place; those after them are of bowls.
+/// Errors in the first `drawn` sections point to the section. Later sections were generated, so their errors
+/// point to `bowls`.
 pub(super) fn check(
     sections: &[Section],
     drawn: usize,

@@ -11,7 +11,7 @@ use super::draw::{Budget, Palette, PlacedRow, PlacedSeat, floats, in_range};
 use super::form::TablesForm;
 use super::labels::labels;
 
-/// Places the tables, each as a row.
+/// Lays out the tables. Each table becomes a row.
 pub(super) fn place(
     form: &TablesForm,
     pointer: &str,

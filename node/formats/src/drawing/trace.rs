@@ -1,4 +1,4 @@
-//! From a kept seat map back to a drawing, seat by seat.
+//! Converts a stored seat map back to a drawing, seat by seat.
 
 use marquee_ledger::layout::SeatKind;
 use marquee_state::catalog::SeatMap;
@@ -6,7 +6,7 @@ use marquee_state::catalog::best_seats::BestSeats;
 
 use super::form::{AreaForm, CategoryForm, Drawing, RowForm, SeatForm, SectionForm, StageForm};
 
-/// Writes a seat map down. Drawing it again gives the same map.
+/// Converts a seat map to a drawing that produces the same map.
 #[must_use]
 pub fn trace(map: &SeatMap) -> Drawing {
     let category = |index: u8| map.categories.get(usize::from(index)).map(|category| category.key.clone());
@@ -26,7 +26,7 @@ pub fn trace(map: &SeatMap) -> Drawing {
         let seats = next..next + row.seats as usize;
         next = seats.end;
         let Some(section) = sections.get_mut(usize::from(row.section)) else { continue };
-        // The category of a section's first seat goes without saying.
+        // The first seat's category becomes the section's default.
         if section.price_category.is_none() {
             section.price_category = map.seats.categories.get(seats.start).and_then(|index| category(*index));
         }

@@ -1,16 +1,16 @@
-//! Amounts of money as people write them.
+//! Lenient parsing of amounts of money.
 
 use marquee_ledger::Currency;
 use marquee_state::visible::plain;
 use marquee_texts::currency::exponent;
 
-/// More digits than any amount that something costs.
+/// Maximum number of integer digits, far above any real price.
 const DIGITS_MAX: usize = 15;
-/// What stands for a currency beside an amount.
+/// Currency symbols recognized next to an amount.
 pub(crate) const SIGNS: [char; 17] =
     ['$', '€', '£', '¥', '₣', '₹', '₩', '₺', '₽', '₪', '₫', '฿', '₴', '₦', '₱', '₡', '₲'];
 
-/// What people call currencies beside their codes and signs, in capitals.
+/// Currency names accepted in addition to codes and symbols, in uppercase.
 const NAMES: [(&str, &str); 7] = [
     ("EUR", "EURO EUROS"),
     ("USD", "DOLLAR DOLLARS"),
@@ -20,49 +20,50 @@ const NAMES: [(&str, &str); 7] = [
     ("CNY", "元"),
     ("KRW", "원"),
 ];
-/// What costs nothing, in capitals.
+/// Words that mean a price of zero, in uppercase.
 const FREE: [&str; 5] = ["FREE", "KOSTENLOS", "EINTRITT FREI", "GRATIS", "GRATUITO"];
 
-/// Why a text is no amount.
+/// Error from parsing an amount.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotAnAmount {
-    /// It is no number.
+    /// The text is not a number.
     #[error("must be an amount such as 45 or 45.50")]
     NoNumber,
-    /// It is below zero.
+    /// The amount is negative.
     #[error("must not be negative")]
     Negative,
-    /// It may have thousands, or three digits behind the point.
+    /// The separator is ambiguous: it could precede a thousands group or three decimal places.
     #[error("may be thousands or less than one: write it without a sign between thousands")]
     Thousands,
-    /// It has more digits behind the point than its currency.
+    /// The amount has more decimal places than its currency.
     #[error("must have at most {digits} digits behind the point")]
     TooFine {
-        /// How many the currency has.
+        /// Number of decimal places of the currency.
         digits: u32,
     },
-    /// Its currency has no smaller unit.
+    /// The amount has a fraction, but its currency has no minor unit.
     #[error("must be a whole number: the currency has no smaller unit")]
     NotWhole,
-    /// It has the sign of another currency.
+    /// The amount has the symbol or code of a different currency.
     #[error("is in another currency than the one that is chosen")]
     OtherCurrency,
-    /// It has too many digits.
+    /// The amount has too many digits.
     #[error("is too much")]
     TooMuch,
 }
 
-/// An amount in minor units of its currency, whose sign or code may stand beside it. What is behind the point may stand behind a
-/// comma as well. Thousands may be parted where that is clear: `1,234.50`, `1.234,50`, `1 234,50`, and `1.234` only in a currency
-/// without a smaller unit.
+/// Parses an amount into minor units. The currency's symbol or code may precede or follow the number, and the
+/// decimal separator is a point or a comma. Thousands separators are accepted where unambiguous: `1,234.50`,
+/// `1.234,50`, `1 234,50`, and `1.234` only in a currency without a minor unit.
 ///
 /// # Errors
-/// When it is no such amount.
+/// Fails if the text is not a valid amount in `currency`.
 pub fn minor_units(text: &str, currency: Currency) -> Result<i64, NotAnAmount> {
     units(text, currency.code())
 }
 
-/// The code of a currency as people write it: `usd`, `€`. Whether it exists is not checked; `$` stays, since it names many.
+/// Normalizes input such as `usd` or `€` to a currency code, without checking that the currency exists. `$`
+/// is ambiguous and is returned unchanged.
 #[must_use]
 pub fn currency_code(text: &str) -> String {
     match plain(text).to_uppercase().as_str() {
@@ -79,15 +80,16 @@ pub fn currency_code(text: &str) -> String {
     .to_owned()
 }
 
-/// The code of the only currency that a word or a sign names.
+/// Returns the code of the currency that a word or symbol identifies unambiguously.
 pub(crate) fn currency_named(word: &str) -> Option<String> {
     let code = currency_code(word);
-    // In small letters, `all` and `top` are words, not the money of Albania and Tonga.
+    // Lowercase `all` and `top` are words, not the currencies of Albania and Tonga.
     let is_word = code != word && !word.contains(SIGNS) && !["EUR", "GBP", "USD"].contains(&code.as_str());
     (!is_word && iso_currency::Currency::from_code(&code).is_some()).then_some(code)
 }
 
-/// The code of the only currency that the first of some prices names: `45 €`, `stalls=CHF 45; floor=30`.
+/// Returns the code of the currency that the first price in a list identifies unambiguously: `45 €`,
+/// `stalls=CHF 45; floor=30`.
 pub(crate) fn currency_beside(prices: &str) -> Option<String> {
     let amount = prices.split([';', '\n']).next()?.rsplit(['=', ':']).next()?;
     plain(amount)
@@ -95,14 +97,14 @@ pub(crate) fn currency_beside(prices: &str) -> Option<String> {
         .find_map(currency_named)
 }
 
-/// As [`minor_units`], by the code of a currency that may not exist.
+/// Like [`minor_units`], but takes a currency code, which need not exist.
 ///
 /// # Errors
-/// When it is no such amount.
+/// Fails if the text is not a valid amount in that currency.
 pub fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     let text = plain(text).to_uppercase();
     match text.strip_prefix('-') {
-        // What is no number without its sign is none with it.
+        // Report `Negative` only if the rest is a valid amount.
         Some(rest) => unsigned(rest.trim_start(), code).and(Err(NotAnAmount::Negative)),
         None if FREE.contains(&text.as_str()) => Ok(0),
         None => unsigned(&text, code),
@@ -112,14 +114,14 @@ pub fn units(text: &str, code: &str) -> Result<i64, NotAnAmount> {
 fn unsigned(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     let digits = exponent(code);
     let text = without_currency(text, code)?;
-    // `25,-` has no cents.
+    // `25,-` means 25 with no cents.
     let text =
         [",-", ".-", ",--", ".--"].into_iter().find_map(|dash| text.strip_suffix(dash)).unwrap_or(text);
     let (mut whole, mut part) = parts(text).ok_or(NotAnAmount::NoNumber)?;
     if part.len() == 3 && whole != "0" {
         match digits {
             0 if whole.len() <= 3 => whole.push_str(std::mem::take(&mut part)),
-            // Where a currency has three digits, programs write them behind a point.
+            // In a currency with three decimal places, a point is the decimal separator.
             3.. if text.contains('.') => {}
             _ => return Err(NotAnAmount::Thousands),
         }
@@ -135,7 +137,7 @@ fn unsigned(text: &str, code: &str) -> Result<i64, NotAnAmount> {
     minor.parse().map_err(|_overflow| NotAnAmount::TooMuch)
 }
 
-/// An amount in capitals without the code, sign or name of its currency, which may stand on both sides: `$25 USD`.
+/// Strips the currency's code, symbol or name from both sides of an uppercase amount: `$25 USD`.
 fn without_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmount> {
     let symbol =
         iso_currency::Currency::from_code(code).map(|known| known.symbol().to_string().to_uppercase());
@@ -162,7 +164,8 @@ fn without_currency<'t>(text: &'t str, code: &str) -> Result<&'t str, NotAnAmoun
     Err(if is_currency { NotAnAmount::OtherCurrency } else { NotAnAmount::NoNumber })
 }
 
-/// The digits before and behind the point; none if it is no number, or its thousands are parted in no way that there is.
+/// Splits a number into its integer and fraction digits. Returns `None` if it is not a number or its
+/// thousands grouping is invalid.
 fn parts(text: &str) -> Option<(String, &str)> {
     let signs: Vec<(usize, char)> =
         text.char_indices().filter(|(_at, sign)| [',', '.'].contains(sign)).collect();
@@ -186,7 +189,7 @@ fn parts(text: &str) -> Option<(String, &str)> {
     (is_parted && is_number(&whole) && is_number(part)).then_some((whole, part))
 }
 
-/// An amount as a form shows it to be changed: `45`, `45.50`.
+/// Formats an amount for an input field: `45`, `45.50`.
 #[must_use]
 pub fn written(amount: i64, currency: Currency) -> String {
     let digits = exponent(currency.code());

@@ -1,4 +1,4 @@
-//! An event as it is written down.
+//! The input form for events.
 
 use marquee_state::catalog::checks::{self, Faults};
 use marquee_state::catalog::entity::EventFacts;
@@ -7,52 +7,54 @@ use marquee_state::catalog::{Event, EventKind};
 use super::written::form;
 
 form! {
-    /// An event: what is shown. Programs write it so, and read it so.
+    /// An event, such as a play, movie or concert. Used in both requests and responses.
     pub struct EventForm {
-        /// Your own name for it, unique among your events: importing twice makes it once.
+        /// Your own identifier, unique among your events. Importing the same key again does not create a
+        /// duplicate.
         #[serde(default)]
         #[schema(example = "twelfth-night")]
         pub key: Option<String>,
-        /// `movie`, `concert`, `theatre`, `musical`, `opera`, `dance`, `sport`, `comedy`, `family`, `festival`, `talk` or
-        /// `other`. Under `/v1/movies` it is `movie` unless it is said.
+        /// `movie`, `concert`, `theatre`, `musical`, `opera`, `dance`, `sport`, `comedy`, `family`,
+        /// `festival`, `talk` or `other`. Defaults to `movie` under `/v1/movies`.
         #[serde(default)]
         #[schema(example = "theatre")]
         pub kind: Option<String>,
-        /// The web address of its trailer, `https` or `http`. Left out of a change, it stays; an empty one removes it.
+        /// URL of the trailer (`https` or `http`). In an update, omit it to keep the current URL, or send an
+        /// empty string to remove it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub trailer: Option<String>,
     } with fields of EventFacts {
-        /// Its title.
+        /// Title of the event.
         #[schema(example = "Twelfth Night")]
         pub title: String,
-        /// Some sentences.
+        /// Short description.
         #[serde(default)]
         pub description: String,
-        /// Who presents it.
+        /// Presenter of the event.
         #[serde(default)]
         pub host: String,
-        /// Who performs.
+        /// Names of the performers.
         #[serde(default)]
         pub performers: Vec<String>,
-        /// Its genres.
+        /// Genres of the event.
         #[serde(default)]
         pub genres: Vec<String>,
-        /// The language that is spoken, as a BCP 47 tag.
+        /// Spoken language, as a BCP 47 tag.
         #[serde(default)]
         #[schema(example = "en")]
         pub language: String,
-        /// The languages of its subtitles or surtitles, as BCP 47 tags.
+        /// Languages of the subtitles or surtitles, as BCP 47 tags.
         #[serde(default)]
         #[schema(example = json!(["de", "fr"]))]
         pub subtitle_languages: Vec<String>,
-        /// How long it lasts, in minutes.
+        /// Duration in minutes.
         #[serde(default)]
         pub duration_min: Option<u32>,
-        /// For whom it is fit, in the words of its country.
+        /// Age rating, in the country's own rating system.
         #[serde(default)]
         pub age_rating: String,
-        /// How many hours before a date people are reminded: 3 to 336, or 0 for not at all. Unless it is said, it is on the day
-        /// before.
+        /// Hours before a performance at which ticket holders get a reminder: 3 to 336, or 0 for no reminder.
+        /// By default the reminder is sent the day before.
         #[serde(default)]
         #[schema(example = 72)]
         pub reminder_hours: Option<u16>,
@@ -60,7 +62,7 @@ form! {
 }
 
 impl EventForm {
-    /// What is told of an event.
+    /// Builds the form for an existing event.
     #[must_use]
     pub fn of(event: &Event) -> Self {
         let others = Self {
@@ -72,7 +74,7 @@ impl EventForm {
         others.with_facts(&event.facts)
     }
 
-    /// The facts, if nothing is wrong with them. `usual` is the kind when the form names none.
+    /// Validates the form and converts it, adding errors to `faults`. `usual` is the default kind.
     pub fn facts(&self, usual: Option<EventKind>, faults: &mut Faults) -> Option<EventFacts> {
         faults.key(self.key.as_deref());
         let kind = match (&self.kind, usual) {

@@ -1,7 +1,7 @@
-//! What organizers write down of venues, events and offers, in requests and in documents.
+//! Input forms for venues, events and offers, used in API requests and import documents.
 //!
-//! A form is what was written, with its defaults; it becomes facts once it has been checked, and what is wrong is told
-//! field by field. Forms refuse fields that they do not know.
+//! A form holds the raw input with defaults applied. Validation converts it to the catalog's facts types and
+//! reports errors per field. Unknown fields are rejected.
 
 pub mod amount;
 pub mod event;

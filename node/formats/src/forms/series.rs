@@ -1,4 +1,4 @@
-//! A series of performances as it is written down: days of the week, times of the day, from a day until a day.
+//! The input form for a series of performances: weekdays and times of day within a date range.
 
 use std::collections::BTreeSet;
 
@@ -9,40 +9,40 @@ use marquee_state::catalog::checks::{self, Faults};
 
 use crate::moments::{self, Unclear};
 
-/// The most performances that are made at once.
+/// Maximum number of performances created at once.
 pub const SERIES_MAX: usize = 5_000;
-/// The longest series, in days.
+/// Maximum length of a series, in days.
 const DAYS_MAX: i32 = 5 * 366;
-/// The most times on one day.
+/// Maximum number of start times per day.
 const TIMES_MAX: usize = 24;
-/// How many times that the clock skips are named.
+/// Maximum number of errors reported for nonexistent or ambiguous local times.
 const NAMED_MAX: usize = 5;
 
-/// A series.
+/// A recurring schedule of performances.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SeriesForm {
     /// The first day: `2026-12-01`.
     pub from: String,
     /// The last day.
     pub until: String,
-    /// On these days of the week, `mon` to `sun`.
+    /// Weekdays, `mon` to `sun`.
     pub weekdays: Vec<String>,
-    /// At these times by the clock of the venue, with commas or blanks between them: `15:00, 19:30`.
+    /// Start times in the venue's time zone, separated by commas or spaces: `15:00, 19:30`.
     pub times: String,
-    /// But not on these days, with commas or blanks between them.
+    /// Dates to exclude, separated by commas or spaces.
     pub except: String,
 }
 
-/// A start of the series.
+/// Start time of one performance in the series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Start {
-    /// Milliseconds since 1970.
+    /// Unix time in milliseconds.
     pub at_ms: u64,
-    /// By the clock of the venue.
+    /// Local time at the venue.
     pub local: DateTime,
 }
 
-/// The days of the week with their words, as a week begins.
+/// Weekdays with their form values, starting with Monday.
 pub const WEEKDAYS: [(&str, Weekday); 7] = [
     ("mon", Weekday::Monday),
     ("tue", Weekday::Tuesday),
@@ -54,8 +54,8 @@ pub const WEEKDAYS: [(&str, Weekday); 7] = [
 ];
 
 impl SeriesForm {
-    /// Every start in order, if nothing is wrong with the series. A time that the clock of the venue skips on one of the
-    /// days, or shows twice, is refused: the day must be left out.
+    /// Returns all start times in order, adding errors to `faults`. A local time that is skipped or repeated
+    /// by a daylight saving transition is an error: that date must be excluded.
     pub fn starts(&self, zone: &TimeZone, now_ms: u64, faults: &mut Faults) -> Option<Vec<Start>> {
         let days = self.days(faults);
         let times = self.times(faults);
@@ -123,14 +123,14 @@ impl SeriesForm {
     }
 }
 
-/// Refuses an instant that is over, at a field.
+/// Records an error at `pointer` if `at_ms` is not in the future.
 pub fn not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut Faults) {
     if at_ms <= now_ms {
         faults.add(pointer, "lies in the past");
     }
 }
 
-/// An instant by the clock of a place, as forms show it: `2026-12-05T19:30`.
+/// Formats a timestamp as local time for an input field: `2026-12-05T19:30`.
 #[must_use]
 pub fn local_minute(at_ms: u64, zone: &TimeZone) -> String {
     let at = i64::try_from(at_ms).ok().and_then(|at| Timestamp::from_millisecond(at).ok());
@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn a_time_that_the_clock_skips_or_shows_twice_is_refused_until_its_day_is_left_out() {
-        // The clocks of New York go forward on March 14 and back on November 7, 2027.
+        // In 2027, daylight saving time in New York starts on March 14 and ends on November 7.
         let gap = series("2027-03-07", "2027-03-21", &["sun"], "02:30", "");
         let told = check(&gap, 0).unwrap_err();
         assert_eq!(told.len(), 1);

@@ -1,20 +1,20 @@
-//! From JSON to a form, with the place of what does not fit.
+//! Deserializes JSON into a form and reports the position of any mismatch.
 
 use marquee_state::catalog::checks::Fault;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_path_to_error::{Path, Segment};
 
-/// Reads a form.
+/// Deserializes a form.
 ///
 /// # Errors
-/// When the value has another shape; the pointer is relative to it.
+/// Fails if `value` does not match the form's schema. The error's pointer is relative to `value`.
 pub fn read<T: DeserializeOwned>(value: Value) -> Result<T, Fault> {
     serde_path_to_error::deserialize(value)
         .map_err(|error| Fault { pointer: pointer(error.path()), detail: error.inner().to_string() })
 }
 
-/// The path as a JSON pointer (RFC 6901).
+/// Converts a path to a JSON pointer (RFC 6901).
 #[must_use]
 pub fn pointer(path: &Path) -> String {
     let mut pointer = String::new();

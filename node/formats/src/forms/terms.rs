@@ -1,4 +1,4 @@
-//! When and on which terms a performance is sold, as it is written down.
+//! Input forms for a performance's schedule and sale terms.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,107 +16,109 @@ use utoipa::ToSchema;
 use super::amount::currency_code;
 use crate::moments;
 
-/// The codes with an X that are money: of several countries. The others are metals, funds and tests.
+/// Codes starting with X that are multinational currencies. The other X codes are metals, funds and test
+/// codes.
 const CURRENCIES_OF_SEVERAL: [&str; 5] = ["XAF", "XCD", "XCG", "XOF", "XPF"];
-/// The concession of a performance that names none.
+/// Default concession of a performance that lists none.
 const CONCESSION_USUAL: &str = "adult";
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;
-/// The longest time before a start until when a buyer can cancel.
+/// Maximum cancellation deadline, in hours before the start.
 pub const REFUND_HOURS_MAX: u32 = 24 * 366;
-/// The longest hold, and the longest time to pay.
+/// Maximum duration of a hold, a hold extension or the payment window, in minutes.
 pub const PACE_MINUTES_MAX: u32 = 24 * 60;
 
-/// On which terms a performance is sold.
+/// Sale terms of a performance.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TermsForm {
-    /// ISO 4217 code of all prices.
+    /// ISO 4217 currency code for all prices.
     #[schema(example = "USD")]
     pub currency: String,
-    /// Keys of the concessions, the default one first; `["adult"]` unless it is said.
+    /// Keys of the concessions, with the default one first. Defaults to `["adult"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["adult", "child"]))]
     pub concessions: Vec<String>,
-    /// What a ticket costs. A price category without a price is not sold.
+    /// Ticket prices. A price category without a price is not sold.
     pub prices: Vec<PriceForm>,
-    /// When a buyer gets how much back; everything until 24 hours before the start unless it is said.
+    /// Refund policy. Defaults to a full refund until 24 hours before the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_policy: Option<RefundPolicyForm>,
-    /// The most tickets one customer may have; 0 for no limit.
+    /// Maximum number of tickets per customer, or 0 for no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ticket_limit: Option<u16>,
-    /// How long seats are kept for who has chosen them.
+    /// Duration of a hold on selected seats, in minutes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_minutes: Option<u32>,
-    /// By how much that can be prolonged, once.
+    /// Minutes by which a hold can be extended, once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extension_minutes: Option<u32>,
-    /// The least time that is left for paying once an order is placed.
+    /// Minimum time left to pay after an order is placed, in minutes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_minutes: Option<u32>,
-    /// What there is for those who need it: `captions`, `audio_description`, `sign_language`, `hearing` (a loop or headsets),
-    /// `relaxed`. Places for wheelchairs are the hall's.
+    /// Accessibility services: `captions`, `audio_description`, `sign_language`, `hearing` (a hearing loop or
+    /// headsets), `relaxed`. Wheelchair spaces are defined in the hall's seat map.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["captions"]))]
     pub accessibility: Vec<String>,
-    /// In which version it is shown: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Left out of a change, it stays.
+    /// Screening formats: `3d`, `imax`, `original`, `dubbed`, `subtitled`. Omit it in an update to keep the
+    /// current formats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub formats: Option<Vec<String>>,
-    /// Whether it is meant to have its hall at the same time as others. Unless it is said, that is refused: each seat would be
-    /// sold twice.
+    /// Allows the performance to overlap with others in the same hall. By default an overlap is rejected,
+    /// because each seat would be sold twice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shares_hall: bool,
 }
 
-/// What a ticket costs.
+/// The price of a ticket.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceForm {
     /// Key of a price category of the seat map.
     #[schema(example = "stalls")]
     pub category: String,
-    /// Key of a concession; the first one unless it is said.
+    /// Key of a concession. Defaults to the first one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "adult")]
     pub concession: Option<String>,
-    /// Minor units.
+    /// Amount in minor units, such as cents.
     #[schema(example = 4500)]
     pub amount: i64,
 }
 
-/// When a buyer gets how much back.
+/// Deadline and refund share for cancellations by the buyer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundPolicyForm {
-    /// How many hours before the start a buyer can last cancel.
+    /// Cancellation deadline, in hours before the start.
     pub until_hours_before: u32,
-    /// The share of the price that comes back.
+    /// Percentage of the price that is refunded.
     #[schema(example = 100)]
     pub share_percent: u16,
 }
 
-/// When a performance takes place and is sold.
+/// Start time and sale period of a performance.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TimesForm {
-    /// An instant, or a time by the clock of the venue: `2026-12-05T19:30`.
+    /// Start time, either with a UTC offset or as local time at the venue: `2026-12-05T19:30`.
     #[schema(example = "2026-12-05T19:30")]
     pub starts_at: String,
-    /// When the doors open.
+    /// Time at which the doors open.
     #[serde(default)]
     pub doors_at: Option<String>,
-    /// When the sale begins; at once unless it is said.
+    /// Start of the sale. Defaults to immediately.
     #[serde(default)]
     pub on_sale_from: Option<String>,
-    /// When it ends; at the start unless it is said.
+    /// End of the sale. Defaults to the start of the performance.
     #[serde(default)]
     pub on_sale_until: Option<String>,
 }
 
 impl TimesForm {
-    /// The schedule, if nothing is wrong with it. Without a word, the sale begins at `from_ms` and ends so long before
-    /// the start.
+    /// Validates the times and converts them, adding errors to `faults`. By default the sale begins at
+    /// `from_ms` and ends `ends_before` before the start.
     pub fn schedule(
         &self,
         zone: &TimeZone,
@@ -145,8 +147,9 @@ impl TimesForm {
 }
 
 impl TimesForm {
-    /// The schedule of a performance that gets another start, if nothing is wrong with it. What is not said moves along:
-    /// the doors and the end of the sale keep their distance from the start, and the sale began when it began.
+    /// Returns the schedule of a rescheduled performance, adding errors to `faults`. Unless specified, the
+    /// door time and the end of the sale keep their offset from the start, and the start of the sale is
+    /// unchanged.
     pub fn moved(&self, before: Schedule, zone: &TimeZone, faults: &mut Faults) -> Option<Schedule> {
         let until_start = |ms: u64| before.starts_at_ms.saturating_sub(ms);
         let ends_before = Duration::from_millis(until_start(before.on_sale_until_ms));
@@ -162,7 +165,7 @@ impl TimesForm {
 }
 
 impl TermsForm {
-    /// The terms on which something is sold, written down; `summary` is that of the seat map that it is sold by.
+    /// Builds the form for existing sale terms. `summary` describes the seat map that the sale uses.
     #[must_use]
     pub fn of(sale: &Sale, summary: &MapSummary) -> Self {
         let price = |price: &marquee_ledger::terms::Price| {
@@ -191,7 +194,7 @@ impl TermsForm {
         }
     }
 
-    /// The terms of a performance, with what it has for those who need it.
+    /// Builds the form for a performance, including its accessibility services and formats.
     #[must_use]
     pub fn of_performance(performance: &Performance, summary: &MapSummary) -> Self {
         let accessibility = performance.accessibility.iter().map(|aid| aid.word().to_owned());
@@ -203,7 +206,7 @@ impl TermsForm {
         }
     }
 
-    /// These terms, with what they leave to the house as others have it.
+    /// Returns these terms with the unset refund policy, ticket limit and timeouts taken from `others`.
     #[must_use]
     pub fn completed(&self, others: &Self) -> Self {
         Self {
@@ -216,7 +219,8 @@ impl TermsForm {
         }
     }
 
-    /// The offer with these terms, if nothing is wrong with them; what the form does not say is as the house has it.
+    /// Validates the terms and builds an offer, adding errors to `faults`. The ticket limit and timeouts
+    /// default to the settings in `selling`.
     pub fn offer(
         &self,
         schedule: Schedule,
@@ -243,7 +247,7 @@ impl TermsForm {
         };
         let accessibility = self.accessibility(faults);
         let formats = self.formats(faults);
-        // Until when it lasts is said by who writes it to the catalog.
+        // The real end time is set by the code that writes the performance to the catalog.
         let occupancy = Occupancy {
             until_ms: schedule.starts_at_ms,
             is_shared: self.shares_hall,

@@ -1,4 +1,4 @@
-//! A venue as it is written down.
+//! The input form for venues.
 
 use marquee_search::places::{self, Country, Source, Unsure};
 use marquee_state::catalog::checks::{self, Faults};
@@ -10,9 +10,10 @@ use utoipa::ToSchema;
 use super::written::form;
 
 form! {
-    /// A venue. Programs write it so, and read it so.
+    /// A venue. Used in both requests and responses.
     pub struct VenueForm {
-        /// Your own name for it, unique among your venues: importing twice makes it once.
+        /// Your own identifier, unique among your venues. Importing the same key again does not create a
+        /// duplicate.
         #[serde(default)]
         #[schema(example = "fox-oakland")]
         pub key: Option<String>,
@@ -20,25 +21,26 @@ form! {
         /// `other`.
         #[schema(example = "theater")]
         pub kind: String,
-        /// Where on earth.
+        /// Geographic coordinates.
         #[serde(default)]
         pub point: Option<PointForm>,
     } with fields of VenueFacts {
-        /// Its name.
+        /// Name of the venue.
         #[schema(example = "Fox Theater")]
         pub name: String,
         /// Street and number.
         #[serde(default)]
         pub address: String,
-        /// Its city. Left out, it follows from the postal code.
+        /// City. If omitted, it is derived from the postal code.
         #[serde(default)]
         #[schema(example = "Oakland")]
         pub city: String,
-        /// State or region, abbreviated where that is the custom.
+        /// State or region, abbreviated where customary.
         #[serde(default)]
         #[schema(example = "CA")]
         pub region: String,
-        /// ISO 3166 code of two letters; a name such as `Germany` is taken too. Left out, it follows from city and postal code.
+        /// Two-letter ISO 3166 code, or a name such as `Germany`. If omitted, it is derived from the city and
+        /// postal code.
         #[serde(default)]
         #[schema(example = "US")]
         pub country: String,
@@ -46,25 +48,25 @@ form! {
         #[serde(default)]
         #[schema(example = "94612")]
         pub zip: String,
-        /// Name of its time zone in the IANA database. Left out, it follows from city and postal code.
+        /// IANA time zone name. If omitted, it is derived from the city and postal code.
         #[serde(default)]
         #[schema(example = "America/Los_Angeles")]
         pub time_zone: String,
     }
 }
 
-/// A point on earth, in degrees.
+/// Geographic coordinates, in degrees.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PointForm {
-    /// North of the equator.
+    /// Latitude, positive north of the equator.
     pub lat: f64,
-    /// East of Greenwich.
+    /// Longitude, positive east of Greenwich.
     pub lon: f64,
 }
 
 impl VenueForm {
-    /// What is told of a venue.
+    /// Builds the form for an existing venue.
     #[must_use]
     pub fn of(venue: &Venue) -> Self {
         let VenueFacts { kind, point, .. } = &venue.facts;
@@ -77,7 +79,7 @@ impl VenueForm {
         others.with_facts(&venue.facts)
     }
 
-    /// The facts, if nothing is wrong with them.
+    /// Validates the form and converts it, adding errors to `faults`.
     pub fn facts(&self, faults: &mut Faults) -> Option<VenueFacts> {
         faults.key(self.key.as_deref());
         let kind = faults.take("/kind", self.kind.parse::<VenueKind>());
@@ -95,7 +97,7 @@ impl VenueForm {
             let is_open = [("/country", &facts.country), ("/time_zone", &facts.time_zone)]
                 .iter()
                 .any(|(pointer, text)| fault.pointer == *pointer && text.is_empty());
-            // One question at a time: the country usually settles the zone.
+            // Report only the first missing field: the country usually determines the time zone.
             if !is_open {
                 faults.add(fault.pointer, fault.detail);
             } else if let Some(unsure) = unsure.take() {
@@ -106,12 +108,12 @@ impl VenueForm {
     }
 }
 
-/// Fills in the city, the country and the time zone where they are empty, and with them a state. What was said stays.
+/// Fills in an empty city, country or time zone, and with them an empty US state. Specified values are kept.
 ///
 /// # Errors
-/// [`Unsure`] whenever country or zone stay empty.
+/// Returns [`Unsure`] if the country or time zone cannot be determined.
 pub fn complete(facts: &mut VenueFacts) -> Result<(), Unsure> {
-    // For its clearing: a field of blanks is empty.
+    // Called only to normalize the fields, so that a whitespace-only field counts as empty.
     checks::venue(facts, &mut Faults::default());
     if let Some(country) = Country::named(&facts.country) {
         facts.country = country.to_string();
@@ -126,7 +128,7 @@ pub fn complete(facts: &mut VenueFacts) -> Result<(), Unsure> {
             field.push_str(text);
         }
     };
-    // A prefix names a town nearby, which has no place on a ticket.
+    // A postal code prefix only identifies a nearby town, which must not be printed on tickets.
     if place.source != Source::Prefix {
         fill(&mut facts.city, &place.city);
     }

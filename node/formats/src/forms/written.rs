@@ -1,6 +1,6 @@
-//! Forms whose fields are mostly those of the facts that they become: each is listed once, in its form.
+//! A macro for forms that share most fields with their facts type, so that each field is listed only once.
 
-/// Makes a form. The fields behind `with fields of` are copied from the facts and to them, under the same names.
+/// Defines a form. The fields after `with fields of` are copied to and from the facts type by name.
 macro_rules! form {
     (
         $(#[$about:meta])*
@@ -19,12 +19,12 @@ macro_rules! form {
         }
 
         impl $form {
-            /// This form with the fields of the facts.
+            /// Returns this form with the shared fields copied from `facts`.
             fn with_facts(self, facts: &$facts) -> Self {
                 Self { $($field: facts.$field.clone(),)* ..self }
             }
 
-            /// The facts with the fields of this form.
+            /// Returns `facts` with the shared fields copied from this form.
             fn add_to(&self, facts: $facts) -> $facts {
                 $facts { $($field: self.$field.clone(),)* ..facts }
             }

@@ -1,4 +1,4 @@
-//! Everything that is wrong with some documents; or what they say, ready to be compared and made.
+//! Validates catalog documents, producing either all errors or data that is ready for planning.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,10 +24,10 @@ use super::starts::Start;
 use crate::drawing::draw;
 use crate::forms::{EventForm, TermsForm, VenueForm, shape};
 
-/// The most performances of a catalog that is imported at once.
+/// Maximum number of performances per import.
 const PERFORMANCES_MAX: usize = 100_000;
 
-/// What documents say, checked.
+/// The validated contents of an import.
 #[derive(Debug, Default)]
 pub struct Checked {
     pub(super) venues: Vec<CheckedVenue>,
@@ -43,7 +43,7 @@ pub(super) struct CheckedVenue {
     pub(super) key: String,
     pub(super) facts: VenueFacts,
     pub(super) zone: TimeZone,
-    /// The one of the catalog that it is, whatever its key.
+    /// Id of the existing venue that this refers to. It takes precedence over the key.
     pub(super) known: Option<VenueId>,
 }
 
@@ -62,7 +62,7 @@ pub(super) struct CheckedEvent {
     pub(super) key: String,
     pub(super) facts: EventFacts,
     pub(super) known: Option<EventId>,
-    /// Whether the facts are the file's, and not what the catalog has.
+    /// Whether `facts` came from the file rather than from the catalog.
     pub(super) is_told: bool,
 }
 
@@ -79,27 +79,27 @@ pub(super) struct CheckedPerformance {
     pub(super) on_sale_days: Option<u32>,
     pub(super) on_sale_from_ms: Option<u64>,
     pub(super) known: Option<PerformanceId>,
-    /// The key that it has if it was not imported under its own.
+    /// The default key, used to find a performance that was earlier imported without an explicit key.
     pub(super) made_key: Option<String>,
 }
 
 impl Checked {
-    /// The halls: their names and seat maps.
+    /// Returns the name and seat map of each hall.
     pub fn halls(&self) -> impl Iterator<Item = (&str, &SeatMap)> {
         self.halls.iter().map(|hall| (hall.name.as_str(), &*hall.map))
     }
 
-    /// What is left out, and what else whoever imports it should know.
+    /// Returns the notes for the user, such as entries that were skipped.
     #[must_use]
     pub fn notes(&self) -> &[Mistake] {
         &self.notes
     }
 }
 
-/// Checks some documents as one catalog; terms that they leave out are as the house has them.
+/// Validates documents as one catalog. Omitted sale terms default to the settings in `selling`.
 ///
 /// # Errors
-/// All mistakes, up to [`MISTAKES_MAX`](super::mistake::MISTAKES_MAX), in the order of the documents.
+/// Returns all errors, up to [`MISTAKES_MAX`](super::mistake::MISTAKES_MAX), in document order.
 pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mistake>> {
     let mut desk = Desk {
         mistakes: Mistakes::new(sources),
@@ -114,7 +114,7 @@ pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mista
     for (index, source) in sources.iter().enumerate() {
         documents.push(desk.open(index, source));
     }
-    // What is referred to comes first, whichever document it is in.
+    // Read list by list across all documents, so that objects are known before they are referenced.
     for list in LISTS {
         for (index, document) in documents.iter_mut().enumerate() {
             desk.read_list(index, list, document.remove(list));
@@ -124,22 +124,23 @@ pub fn check(sources: &[Source], selling: &Selling) -> Result<Checked, Vec<Mista
     Ok(desk.checked)
 }
 
-/// Where documents are read.
+/// Validation state shared by all documents of an import.
 struct Desk<'s> {
     mistakes: Mistakes<'s>,
     selling: &'s Selling,
-    /// By kind and key: the index, none if the thing is there and wrong.
+    /// Index of each object by kind and key. `None` if the object is defined but invalid.
     names: BTreeMap<(&'static str, String), Option<usize>>,
     offers: Vec<Arc<TermsForm>>,
-    /// When performances have a hall, apart for relative times.
+    /// Hall occupancy. Relative and fixed start times are tracked separately.
     times: HallTimes<(usize, bool), usize>,
-    /// Whether there are more performances than are imported at once.
+    /// Whether `PERFORMANCES_MAX` was exceeded.
     is_cut: bool,
     checked: Checked,
 }
 
 impl Desk<'_> {
-    /// The document's members, if it is a catalog.
+    /// Parses a document and returns its top-level members. Returns an empty map if it is not a catalog
+    /// document.
     fn open(&mut self, index: usize, source: &Source) -> Map<String, Value> {
         let value: Value = match serde_json::from_str(&source.text) {
             Ok(value) => value,
@@ -199,7 +200,7 @@ impl Desk<'_> {
         let form = self.form::<VenueForm>(at, item);
         let key = form.as_ref().and_then(|form| self.key(at, form.key.clone()));
         let facts = form.and_then(|form| self.faultless(at, |faults| form.facts(faults)));
-        // A zone that is none was told with the facts.
+        // An invalid time zone was already reported while validating the facts.
         let zone = facts.as_ref().and_then(|facts| TimeZone::get(&facts.time_zone).ok());
         let index = self.checked.venues.len();
         let whole = key.clone().zip(facts).zip(zone);
@@ -244,7 +245,7 @@ impl Desk<'_> {
         let key = key.and_then(|key| key.as_str().map(str::to_owned));
         let key = self.key(at, key);
         let form = self.form::<TermsForm>(at, item);
-        // The terms are checked without their times, which come with each performance.
+        // Validate the terms with a placeholder schedule: the real times come with each performance.
         let time = Schedule::NOMINAL;
         let selling = self.selling;
         let form = form.and_then(|form| {
@@ -301,7 +302,7 @@ impl Desk<'_> {
         }
         self.check_prices(at, &entry, hall, &terms);
         if self.checked.performances.len() + starts.len() > PERFORMANCES_MAX {
-            // Told once, however many more there are.
+            // Report the limit only once.
             if !std::mem::replace(&mut self.is_cut, true) {
                 let words = format!(
                     "at most {PERFORMANCES_MAX} performances are imported at once: import the others apart"
@@ -311,7 +312,8 @@ impl Desk<'_> {
             return;
         }
         for (written, start) in starts {
-            // A fixed time is the same whenever it is imported; a relative one always exists.
+            // Any import date works here: a fixed time does not depend on it, and a relative time is always
+            // valid.
             let zone = &self.checked.venues[self.checked.halls[hall].venue].zone;
             if let Err(words) = start.instant(Date::constant(2000, 1, 1), zone) {
                 self.mistakes.at(at.source, &format!("{}/starts", at.pointer), format!("{written}: {words}"));
@@ -335,8 +337,8 @@ impl Desk<'_> {
         }
     }
 
-    /// Notes when another performance of the documents has the hall at the same time. Relative times are compared as if all were
-    /// imported on one day.
+    /// Reports an overlap with another imported performance in the same hall. Relative times are compared as
+    /// if all were imported on the same day.
     fn check_hall(&mut self, at: &At, (event, hall): (usize, usize), start: &Start, terms: &TermsForm) {
         let zone = &self.checked.venues[self.checked.halls[hall].venue].zone;
         let Ok(at_ms) = start.instant(Date::constant(2000, 1, 1), zone) else { return };
@@ -367,7 +369,7 @@ impl Desk<'_> {
         }
     }
 
-    // What all have in common.
+    // Helpers shared by all lists.
 
     fn form<T: DeserializeOwned>(&mut self, at: &At, item: Value) -> Option<T> {
         shape::read(item).map_err(|fault| self.tell(at, &fault)).ok()
@@ -396,7 +398,7 @@ impl Desk<'_> {
         key
     }
 
-    /// Takes note of a key, which must not be taken.
+    /// Registers a key and reports it if it is a duplicate.
     fn name(&mut self, at: &At, kind: &'static str, key: &str, index: Option<usize>) {
         let before = self.names.insert((kind, key.to_owned()), index);
         if before.is_some() {
@@ -417,7 +419,7 @@ impl Desk<'_> {
     }
 }
 
-/// Which item of which document.
+/// Position of an item: document index and JSON pointer.
 struct At {
     source: usize,
     pointer: String,

@@ -1,4 +1,4 @@
-//! The shapes of what documents have beside the forms.
+//! The parts of the catalog document schema that are not API forms.
 
 use serde::Deserialize;
 
@@ -7,9 +7,9 @@ use crate::drawing::Drawing;
 
 /// The version of the format.
 pub(super) const VERSION: u64 = 1;
-/// The lists that a document may have, in the order in which they are read.
+/// The top-level lists of a document, in processing order.
 pub(super) const LISTS: [&str; 4] = ["venues", "offers", "events", "performances"];
-/// The most performances that one entry of a document stands for.
+/// Maximum number of performances that one entry expands to.
 const STARTS_MAX: usize = 2_000;
 
 #[derive(Debug, Deserialize)]
@@ -20,25 +20,25 @@ pub(super) struct HallEntry {
     pub(super) seat_map: Drawing,
 }
 
-/// A showing, or a run of them.
+/// One performance or a series of performances.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PerformanceEntry {
     pub(super) event: String,
     pub(super) hall: String,
     pub(super) offer: String,
-    /// Each with a time of its own.
+    /// Individual start times.
     #[serde(default)]
     starts: Vec<String>,
     /// Every day at the same times.
     daily: Option<Daily>,
     /// Every week on the same days at the same times.
     weekly: Option<Weekly>,
-    /// In which version they are shown; as the offer says, unless it is said.
+    /// Screening formats. Defaults to those of the offer.
     pub(super) formats: Option<Vec<String>>,
-    /// The doors open so many minutes before the start.
+    /// Minutes before the start at which the doors open.
     pub(super) doors_minutes: Option<u32>,
-    /// The sale begins so many days before the start; at once if it is not said.
+    /// Days before the start at which the sale begins. By default it begins immediately.
     pub(super) on_sale_days: Option<u32>,
 }
 
@@ -62,10 +62,10 @@ struct Weekly {
 }
 
 impl PerformanceEntry {
-    /// All starts as they are written, and what they mean.
+    /// Expands all start times and returns each as text and in parsed form.
     ///
     /// # Errors
-    /// The pointer to what is wrong within the entry, and what that is.
+    /// Returns a JSON pointer relative to the entry, and a message.
     pub(super) fn starts(&self) -> Result<Vec<(String, Start)>, (String, String)> {
         let mut written: Vec<(String, String)> = Vec::new();
         for (nth, text) in self.starts.iter().enumerate() {

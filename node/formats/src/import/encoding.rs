@@ -1,4 +1,4 @@
-//! From the bytes of a file to its text, however it was saved.
+//! Detects a file's character encoding and decodes it.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,22 +6,23 @@ use std::str::FromStr;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 
-/// How much of a file its code page is guessed from, beginning at the first line that is not ASCII.
+/// Number of bytes sampled to guess the code page, counted from the first non-ASCII byte.
 const SAMPLE_BYTES_MAX: usize = 64 << 10;
-/// With fewer different bytes beyond ASCII, the code page of Windows in the West is likelier than any guess.
+/// Minimum number of distinct non-ASCII bytes needed to run the detector. With fewer, Windows-1252 is more
+/// likely than any guess.
 const SIGNS_MIN: usize = 3;
 
-/// An encoding of the WHATWG's Encoding Standard.
+/// An encoding from the WHATWG Encoding Standard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Encoding(&'static encoding_rs::Encoding);
 
-/// A word that names no encoding.
+/// Error for an unknown encoding name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("write an encoding such as utf-8, windows-1252, macintosh or shift_jis")]
 pub struct UnknownEncoding;
 
 impl Encoding {
-    /// The encoding of Unicode that the bytes are in, if any.
+    /// Detects UTF-8 or UTF-16, with or without a byte order mark.
     pub(super) fn evident(bytes: &[u8]) -> Option<Self> {
         let marked = encoding_rs::Encoding::for_bom(bytes).map(|(encoding, _mark)| encoding);
         let unmarked = || match bytes {
@@ -32,12 +33,12 @@ impl Encoding {
         marked.or_else(unmarked).map(Self)
     }
 
-    /// The code page in which the bytes look most like a language.
+    /// Guesses the legacy code page in which the bytes most resemble natural language.
     pub(super) fn guessed(bytes: &[u8]) -> Self {
         let ascii = &bytes[..encoding_rs::Encoding::ascii_valid_up_to(bytes)];
         let line = ascii.iter().rposition(|byte| *byte == b'\n').unwrap_or(0);
         let end = bytes.len().min(ascii.len() + SAMPLE_BYTES_MAX);
-        // The detector knows words, not prices: `£45` is Polish to it, `Ł45`.
+        // The detector models words, not prices: it would read `£45` as Polish `Ł45`.
         let is_price = |three: &[u8]| {
             let is_beside_sign = |byte: &u8| byte.is_ascii_digit() || b" \t\r\n\"(),;=|".contains(byte);
             matches!(three, [before, 0xa3 | 0xa5, after] if is_beside_sign(before) && is_beside_sign(after))
@@ -49,11 +50,12 @@ impl Encoding {
         let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
         detector.feed(&bytes[line..end], end == bytes.len());
         let guess = detector.guess(None, Utf8Detection::Deny);
-        // No spreadsheet saves in this one, which `Così` and `Aïda` look like.
+        // Titles such as `Così` and `Aïda` look like ISO-8859-4, but no spreadsheet saves in that encoding.
         Self(if guess == encoding_rs::ISO_8859_4 { encoding_rs::WINDOWS_1252 } else { guess })
     }
 
-    /// The text, with `\n` at the ends of its lines. A code fence around it, as chats add, becomes an empty line.
+    /// Decodes the bytes and normalizes line endings to `\n`. An enclosing Markdown code fence, as added by
+    /// chat tools, becomes an empty line.
     pub(super) fn text(self, bytes: &[u8]) -> String {
         let mut text = self.0.decode(bytes).0.into_owned();
         if text.contains('\r') {

@@ -1,8 +1,7 @@
-//! What formats of others say, put together with what the catalog has.
+//! Resolves data from third-party formats against the existing catalog.
 //!
-//! A table or a calendar has performances of events and halls that are in the catalog: they are named by their owner's key
-//! or by their id. What comes out is [`Checked`], as from our own documents, so that the same [`Plan`](super::Plan)
-//! compares it and carries it out.
+//! A CSV or iCalendar file refers to existing events and halls by their owner's key or by id. The result is a
+//! [`Checked`], as for native catalog documents, so the same [`Plan`](super::Plan) compares and applies it.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -29,59 +28,59 @@ use super::starts::Start;
 use crate::forms::TermsForm;
 use crate::moments;
 
-/// The longest key that a performance can have.
+/// Maximum length of a performance key, in characters.
 const KEY_CHARS_MAX: usize = 200;
-/// The most performances of one file.
+/// Maximum number of performances per file.
 const PERFORMANCES_MAX: usize = 100_000;
 
-/// For whom something is read, and when.
+/// Context of an import.
 #[derive(Clone, Copy)]
 pub struct Reader<'k> {
-    /// The catalog.
+    /// The replica that provides the catalog.
     pub replica: &'k Replica,
-    /// Whose the things will be.
+    /// The account that will own the imported objects.
     pub owner: AccountId,
-    /// What is before is over.
+    /// Current Unix time in milliseconds. Performances that start by then are skipped.
     pub now_ms: u64,
-    /// What the house does when nothing else is said.
+    /// Default sale settings.
     pub selling: &'k Selling,
 }
 
-/// A place in a file.
+/// A position in a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Spot {
-    /// The line, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// The column, from 1.
+    /// Column number, starting at 1.
     pub column: usize,
-    /// The field: a column's name, a property's, a JSON pointer.
+    /// Column name, property name or JSON pointer.
     pub field: String,
 }
 
-/// A performance as a file has it.
+/// A performance as parsed from a file, before validation.
 #[derive(Debug, Clone, Default)]
 pub struct Wanted {
-    /// Its id, if the file knows it.
+    /// Id of the performance, if the file contains it.
     pub id: Option<PerformanceId>,
-    /// Its owner's key; made of event, hall and start unless it is said.
+    /// The owner's key for the performance. Defaults to a combination of event, hall and start.
     pub key: Option<String>,
-    /// What [`Intake::event`] or [`Intake::make_event`] gave.
+    /// Index returned by [`Intake::event`] or [`Intake::make_event`].
     pub event: usize,
-    /// What [`Intake::hall`] gave.
+    /// Index returned by [`Intake::hall`].
     pub hall: usize,
-    /// An instant, or a time by the clock of the venue.
+    /// Start time, either with a UTC offset or as local time at the venue.
     pub starts_at: String,
-    /// The doors open so many minutes before.
+    /// Minutes before the start at which the doors open.
     pub doors_minutes: Option<u32>,
-    /// The sale begins so many days before; at once if it is not said.
+    /// Days before the start at which the sale begins. By default it begins immediately.
     pub on_sale_days: Option<u32>,
-    /// The same as a time, which counts more.
+    /// Time at which the sale begins. Takes precedence over `on_sale_days`.
     pub on_sale_from: Option<String>,
-    /// On which terms it is sold.
+    /// Sale terms.
     pub terms: TermsForm,
 }
 
-/// Takes in what a file says.
+/// Collects and validates the contents of one file.
 pub struct Intake<'k> {
     reader: Reader<'k>,
     file: String,
@@ -90,19 +89,19 @@ pub struct Intake<'k> {
     halls: BTreeMap<HallId, usize>,
     events: BTreeMap<String, usize>,
     keys: BTreeMap<String, usize>,
-    /// When the file's performances have which of its halls.
+    /// Hall occupancy by the performances in the file.
     times: HallTimes<usize, usize>,
     mistakes: Vec<Mistake>,
-    /// How many performances are left out since they are over.
+    /// Number of performances skipped because they are in the past.
     over: usize,
-    /// How many notes there are beyond those that are told.
+    /// Number of notes dropped after the limit was reached.
     untold: usize,
-    /// Whether there are more performances than are imported at once.
+    /// Whether `PERFORMANCES_MAX` was exceeded.
     is_cut: bool,
 }
 
 impl<'k> Intake<'k> {
-    /// Takes in a file of this name.
+    /// Starts the intake of a file. `file` is the name used in messages.
     #[must_use]
     pub fn new(reader: Reader<'k>, file: &str) -> Self {
         Self {
@@ -131,13 +130,13 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// When the file is read.
+    /// Returns the time of the import, in Unix milliseconds.
     #[must_use]
     pub const fn now_ms(&self) -> u64 {
         self.reader.now_ms
     }
 
-    /// Notes a mistake.
+    /// Records an error.
     pub fn mistake(&mut self, spot: &Spot, detail: impl Into<String>) {
         if !self.is_full() {
             let mistake = self.said(spot, detail.into());
@@ -145,7 +144,7 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// Notes what is left out, or read otherwise than it may be meant: whoever imports the file is told.
+    /// Records a note for the user about input that was skipped or may have been misinterpreted.
     pub fn note(&mut self, spot: &Spot, detail: impl Into<String>) {
         if self.takes_notes() {
             let note = self.said(spot, detail.into());
@@ -155,21 +154,21 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// Whether another note would be told, and not only counted.
+    /// Returns whether another note would be stored rather than only counted.
     pub(crate) const fn takes_notes(&self) -> bool {
         self.checked.notes.len() < MISTAKES_MAX
     }
 
-    /// Whether more would not be told.
+    /// Returns whether the error limit has been reached.
     #[must_use]
     pub const fn is_full(&self) -> bool {
         self.mistakes.len() >= MISTAKES_MAX
     }
 
-    /// A venue of the catalog.
+    /// Resolves an existing venue by key or id and returns its index.
     ///
     /// # Errors
-    /// In words, when there is none.
+    /// Returns a message if there is no such venue.
     pub fn venue(&mut self, word: &str) -> Result<usize, String> {
         let catalog = self.reader.replica.catalog_copy().read();
         let keyed = catalog.keyed(self.reader.owner, EntityKind::Venue, word).map(VenueId);
@@ -180,7 +179,7 @@ impl<'k> Intake<'k> {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(unknown) => {
                 let key = venue.stamp.key.clone().unwrap_or_else(|| venue.id.to_string());
-                // The catalog has no zone that is none.
+                // Time zones in the catalog are always valid.
                 let zone = TimeZone::get(&venue.facts.time_zone).unwrap_or(TimeZone::UTC);
                 self.checked.venues.push(CheckedVenue {
                     key,
@@ -193,10 +192,10 @@ impl<'k> Intake<'k> {
         })
     }
 
-    /// A hall of the catalog, with its latest seat map.
+    /// Resolves an existing hall by key or id, loads its latest seat map and returns its index.
     ///
     /// # Errors
-    /// In words, when there is none, or it cannot be read.
+    /// Returns a message if there is no such hall or its seat map cannot be read.
     pub fn hall(&mut self, word: &str) -> Result<usize, String> {
         let catalog = self.reader.replica.catalog_copy().read();
         let keyed = catalog.keyed(self.reader.owner, EntityKind::Hall, word).map(HallId);
@@ -228,10 +227,10 @@ impl<'k> Intake<'k> {
         Ok(self.checked.halls.len() - 1)
     }
 
-    /// The only hall of the owner's only venue with this name.
+    /// Resolves the only hall of the owner's venue with this name.
     ///
     /// # Errors
-    /// In words, when there are none or several.
+    /// Returns a message if there is no such hall or more than one.
     pub fn hall_at(&mut self, venue: &str) -> Result<usize, String> {
         let name = Quoted(venue);
         match self.halls_at(venue).as_slice() {
@@ -248,10 +247,10 @@ impl<'k> Intake<'k> {
         venues.flat_map(|venue| catalog.halls_of(venue.id).map(|hall| hall.id)).collect()
     }
 
-    /// A hall by its key or id, or by what people call it: its own name, or the name of the venue whose only hall it is.
+    /// Resolves a hall by key, id or name, or by the name of a venue that has only one hall.
     ///
     /// # Errors
-    /// In words, when there is none, or several are called so.
+    /// Returns a message if there is no match or the name is ambiguous.
     pub fn hall_called(&mut self, word: &str) -> Result<usize, String> {
         let unknown = match self.hall(word) {
             Ok(hall) => return Ok(hall),
@@ -277,10 +276,10 @@ impl<'k> Intake<'k> {
         self.hall(&hall.to_string())
     }
 
-    /// An event by its key or id, or by its title.
+    /// Resolves an event by key, id or title.
     ///
     /// # Errors
-    /// In words, when there is none, or several have the title.
+    /// Returns a message if there is no match or the title is ambiguous.
     pub fn event_called(&mut self, word: &str) -> Result<usize, String> {
         let unknown = match self.event(word) {
             Ok(event) => return Ok(event),
@@ -301,10 +300,10 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// An event of the catalog.
+    /// Resolves an existing event by key or id and returns its index.
     ///
     /// # Errors
-    /// In words, when there is none.
+    /// Returns a message if there is no such event.
     pub fn event(&mut self, word: &str) -> Result<usize, String> {
         if let Some(known) = self.events.get(word) {
             return Ok(*known);
@@ -325,7 +324,8 @@ impl<'k> Intake<'k> {
         Ok(index)
     }
 
-    /// An event that the file describes. Told again with other facts, the first ones count.
+    /// Adds an event that the file defines and returns its index. If the key repeats, the first definition
+    /// wins.
     pub fn make_event(&mut self, key: &str, facts: EventFacts) -> usize {
         match self.events.entry(key.to_owned()) {
             Entry::Occupied(known) => *known.get(),
@@ -337,18 +337,18 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// Takes the address of an event's picture, which may be empty. Of several, the first counts.
+    /// Records the URL of an event's image. The first non-empty URL wins.
     pub fn image(&mut self, event: usize, url: &str) {
         self.checked.images.note(ImageOf::Event(event), url);
     }
 
-    /// What is known of an event.
+    /// Returns the facts of an event.
     #[must_use]
     pub fn facts(&self, event: usize) -> &EventFacts {
         &self.checked.events[event].facts
     }
 
-    /// Takes what the file tells of an event of the catalog. Told again with other facts, the first ones count.
+    /// Sets the facts of an existing event from the file. The first call for an event wins.
     pub fn describe(&mut self, event: usize, facts: EventFacts) {
         let event = &mut self.checked.events[event];
         if !event.is_told {
@@ -356,7 +356,7 @@ impl<'k> Intake<'k> {
         }
     }
 
-    /// A performance of the catalog that takes place, by its id or its owner's key.
+    /// Looks up an existing, non-cancelled performance by id or by the owner's key.
     #[must_use]
     pub fn on_sale(&self, word: &str) -> Option<PerformanceId> {
         let catalog = self.reader.replica.catalog_copy().read();
@@ -365,7 +365,7 @@ impl<'k> Intake<'k> {
         (known.status == PerformanceStatus::Scheduled).then_some(known.id)
     }
 
-    /// The performance of an event that takes place in a hall at a time.
+    /// Looks up a non-cancelled performance by event, hall and start time.
     #[must_use]
     pub fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
         let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
@@ -377,30 +377,30 @@ impl<'k> Intake<'k> {
             .map(|found| found.id)
     }
 
-    /// A hall that the file describes.
+    /// Adds a hall that the file defines.
     pub fn make_hall(&mut self, venue: usize, key: String, name: String, map: SeatMap) {
         self.checked.halls.push(CheckedHall { venue, key, name, map: Arc::new(map), known: None });
     }
 
-    /// By which clock a hall's performances are.
+    /// Returns the time zone of a hall's venue.
     #[must_use]
     pub fn zone(&self, hall: usize) -> &TimeZone {
         &self.checked.venues[self.checked.halls[hall].venue].zone
     }
 
-    /// The country of a hall.
+    /// Returns the country of a hall's venue.
     #[must_use]
     pub fn country(&self, hall: usize) -> &str {
         &self.checked.venues[self.checked.halls[hall].venue].facts.country
     }
 
-    /// The seat map by which a hall's performances are sold.
+    /// Returns the seat map used for a hall's performances.
     #[must_use]
     pub fn map(&self, hall: usize) -> &SeatMap {
         &self.checked.halls[hall].map
     }
 
-    /// On which terms an event was last sold in a hall.
+    /// Returns the sale terms of the event's last performance in the hall.
     #[must_use]
     pub fn usual_terms(&self, event: usize, hall: usize) -> Option<TermsForm> {
         let (event, hall) = (self.checked.events.get(event)?.known?, self.checked.halls.get(hall)?.known?);
@@ -411,13 +411,13 @@ impl<'k> Intake<'k> {
         Some(TermsForm::of(&last.sale, summary))
     }
 
-    /// Takes in a performance.
+    /// Validates and adds a performance.
     ///
     /// # Errors
-    /// Everything that is wrong with it, by the names of the fields: `/starts_at`, `/prices/0/amount`.
+    /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
     pub fn performance(&mut self, mut wanted: Wanted) -> Result<(), Vec<Fault>> {
         if self.checked.performances.len() >= PERFORMANCES_MAX {
-            // Told once, however many more there are.
+            // Report the limit only once.
             let words =
                 format!("at most {PERFORMANCES_MAX} performances are imported at once: split the file");
             let fault = Fault { pointer: String::new(), detail: words };
@@ -445,7 +445,7 @@ impl<'k> Intake<'k> {
         let on_sale_from =
             wanted.on_sale_from.as_deref().map(|text| moments::instant(text, zone)).transpose();
         let on_sale_from_ms = faults.take("/on_sale_from", on_sale_from).flatten();
-        // The terms are checked without their times, as those of documents are.
+        // Validate the terms with a placeholder schedule, as for catalog documents.
         let time = Schedule::NOMINAL;
         _ = wanted.terms.offer(time, None, self.reader.selling, &mut faults);
         for (nth, price) in wanted.terms.prices.iter().enumerate() {
@@ -470,7 +470,7 @@ impl<'k> Intake<'k> {
         }
         let made_key = at_ms.map(|at_ms| {
             let rest = format!("/{}/{}", hall.key, local(at_ms, zone));
-            // Hall and start are enough to tell two apart.
+            // Truncating the event key is safe: hall and start distinguish performances.
             let room = KEY_CHARS_MAX.saturating_sub(rest.chars().count());
             self.checked.events[wanted.event].key.chars().take(room).chain(rest.chars()).collect::<String>()
         });
@@ -489,7 +489,7 @@ impl<'k> Intake<'k> {
             {
                 faults.add("/starts_at", other);
             }
-            // What is refused gets no index, so nothing can be told to collide with it.
+            // A rejected performance has no index, so it must not be reported as a conflict for later ones.
             if faults.is_empty() {
                 self.times.put(index, wanted.hall, at_ms, until_ms);
             }
@@ -512,7 +512,8 @@ impl<'k> Intake<'k> {
         Ok(())
     }
 
-    /// Who else has the hall, in words. What the catalog has at that time already stays.
+    /// Returns an error message if another performance uses the hall at that time. An existing performance
+    /// whose start is unchanged does not conflict with the catalog.
     fn has_hall(
         &self,
         wanted: &Wanted,
@@ -534,7 +535,7 @@ impl<'k> Intake<'k> {
                 }
                 let hall = catalog.hall(self.checked.halls[wanted.hall].known?)?;
                 let other = catalog.in_hall(hall, known.map(|known| known.id), at_ms, until_ms)?;
-                // One that the file has as well may have another time there.
+                // If the file also contains the other performance, it may be moving it to another time.
                 let key = other.stamp.key.clone().unwrap_or_else(|| other.id.to_string());
                 if self.keys.contains_key(&key) {
                     return None;
@@ -546,10 +547,10 @@ impl<'k> Intake<'k> {
         Some(format!("the hall has {other} then: choose another time, or say that they share it"))
     }
 
-    /// What the file says.
+    /// Returns the validated contents of the file.
     ///
     /// # Errors
-    /// All mistakes, in the order of the file.
+    /// Returns all errors in file order.
     pub fn finish(mut self) -> Result<Checked, Vec<Mistake>> {
         if self.mistakes.is_empty() {
             if self.over > 0 {
@@ -576,12 +577,12 @@ fn no_such(kind: &str, word: &str) -> String {
     format!("there is no {kind} {}: write the key of one of yours, or an id", Quoted(word))
 }
 
-/// A key as it was before a keyboard gave it a capital or a full stop.
+/// Normalizes a key by undoing a phone keyboard's automatic capital letter and trailing period.
 fn as_key(word: &str) -> String {
     plain(word).trim_end_matches('.').to_lowercase()
 }
 
-/// Gives prices the keys of the categories that they name in other letters, or by what people read.
+/// Replaces loosely written category keys and display names in the prices with the exact keys.
 fn key_prices(terms: &mut TermsForm, categories: &[Category]) {
     for price in
         terms.prices.iter_mut().filter(|price| categories.iter().all(|known| known.key != price.category))
@@ -596,13 +597,14 @@ fn key_prices(terms: &mut TermsForm, categories: &[Category]) {
     }
 }
 
-/// Whether something has a name, however it is written.
+/// Compares two names, ignoring case, accents and punctuation.
 fn is_called(name: &str, word: &str) -> bool {
     let folded = fold(word);
     if folded.is_empty() { name.trim() == word.trim() } else { fold(name) == folded }
 }
 
-/// A time by the clock of a place, as [`checks::instant`] reads it: with the offset where the clock shows it twice.
+/// Formats a timestamp as local time in the format that [`checks::instant`] parses. Adds the UTC offset if
+/// the local time is ambiguous.
 pub fn local(at_ms: u64, zone: &TimeZone) -> String {
     let at = i64::try_from(at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), zone.clone());

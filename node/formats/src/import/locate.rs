@@ -1,14 +1,14 @@
-//! Where in a text a JSON pointer points.
+//! Maps a JSON pointer to a line and column in the source text.
 
-/// A place in a text, both counted from 1. Columns count characters.
+/// A line and column, both starting at 1. Columns count characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Place {
     pub(super) line: usize,
     pub(super) column: usize,
 }
 
-/// The place of the value that `pointer` (RFC 6901) points to; of the innermost value around it if it is not there.
-/// `text` must be JSON.
+/// Returns the position of the value at `pointer` (RFC 6901), or of its nearest existing ancestor. `text`
+/// must be valid JSON.
 pub(super) fn locate(text: &str, pointer: &str) -> Place {
     let mut walker = Walker { bytes: text.as_bytes(), at: 0 };
     walker.blank();
@@ -23,7 +23,7 @@ pub(super) fn locate(text: &str, pointer: &str) -> Place {
     place(text, found)
 }
 
-/// Line and column of that value, from 1.
+/// Returns the line and column, starting at 1, of the value at a JSON pointer.
 pub fn place_of(text: &str, pointer: &str) -> (usize, usize) {
     let Place { line, column } = locate(text, pointer);
     (line, column)
@@ -35,14 +35,15 @@ fn place(text: &str, offset: usize) -> Place {
     Place { line: before.matches('\n').count() + 1, column: before[line_start..].chars().count() + 1 }
 }
 
-/// Walks over a text that is JSON. At its end it stays there.
+/// A cursor over JSON text. It stops at the end of the input.
 struct Walker<'t> {
     bytes: &'t [u8],
     at: usize,
 }
 
 impl Walker<'_> {
-    /// From the beginning of a value to the beginning of its member or item, if there is one.
+    /// Moves from the start of a value to the start of its member or item `segment`. Returns whether that
+    /// exists.
     fn enter(&mut self, segment: &str) -> bool {
         match self.peek() {
             Some(b'{') => self.enter_object(segment),
@@ -63,7 +64,7 @@ impl Walker<'_> {
             let written = self.bytes.get(start..self.at).unwrap_or_default();
             let is_it = serde_json::from_slice::<String>(written).is_ok_and(|written| written == name);
             self.blank();
-            // The colon.
+            // Skip the colon.
             self.at += 1;
             self.blank();
             if is_it {
@@ -93,7 +94,7 @@ impl Walker<'_> {
         self.peek().is_some_and(|byte| byte != b']')
     }
 
-    /// Passes over a value; counts brackets, so that depth costs no stack.
+    /// Skips a value. Counts brackets instead of recursing, so deep nesting cannot overflow the stack.
     fn skip_value(&mut self) {
         let mut depth = 0_usize;
         while let Some(byte) = self.peek() {
@@ -157,7 +158,7 @@ mod tests {
         assert_eq!(at("/a/1/é"), (2, 33));
         assert_eq!(at("/a/1/d~0"), (3, 11));
         assert_eq!(at("/e"), (4, 8));
-        // What is not there is looked for in what is.
+        // A missing value resolves to its nearest existing ancestor.
         assert_eq!(at("/a/1/x/y"), (2, 12));
         assert_eq!(at("/a/7"), (2, 8));
         assert_eq!(at("/e/x"), (4, 8));

@@ -1,25 +1,25 @@
-//! What is wrong with documents, each with its place.
+//! Import errors with their positions.
 
 use std::fmt;
 
 use super::locate::{Place, locate};
 use super::source::Source;
 
-/// The most mistakes that are told at once.
+/// Maximum number of errors reported per import.
 pub const MISTAKES_MAX: usize = 100;
 
-/// Something that is wrong with a document.
+/// An error or note about a position in a document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mistake {
-    /// The file.
+    /// Name of the file.
     pub file: String,
-    /// The line, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
-    /// The column, from 1.
+    /// Column number, starting at 1.
     pub column: usize,
     /// JSON pointer to the field; empty for the whole document.
     pub pointer: String,
-    /// What is wrong, and what would be right.
+    /// Description of the problem and how to fix it.
     pub detail: String,
 }
 
@@ -33,7 +33,7 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// Gathers the mistakes of some documents.
+/// Collects the errors of a set of documents.
 pub(super) struct Mistakes<'s> {
     sources: &'s [Source],
     list: Vec<Mistake>,
@@ -44,7 +44,7 @@ impl<'s> Mistakes<'s> {
         Self { sources, list: Vec::new() }
     }
 
-    /// Notes what is wrong at a pointer of the document with this index.
+    /// Records an error at `pointer` in the document with index `source`.
     pub(super) fn at(&mut self, source: usize, pointer: &str, detail: impl Into<String>) {
         if !self.is_full() {
             let place = locate(&self.sources[source].text, pointer);
@@ -52,7 +52,7 @@ impl<'s> Mistakes<'s> {
         }
     }
 
-    /// Notes that a document is no JSON.
+    /// Records a JSON syntax error.
     pub(super) fn syntax(&mut self, source: usize, error: &serde_json::Error) {
         let (line, column) = (error.line(), error.column());
         let words = error.to_string();
@@ -73,12 +73,12 @@ impl<'s> Mistakes<'s> {
         });
     }
 
-    /// Whether more would not be told.
+    /// Returns whether the error limit has been reached.
     pub(super) const fn is_full(&self) -> bool {
         self.list.len() >= MISTAKES_MAX
     }
 
-    /// Nothing, or what is wrong in the order of the documents.
+    /// Returns the errors in document order, or `Ok` if there are none.
     pub(super) fn finish(mut self) -> Result<(), Vec<Mistake>> {
         if self.list.is_empty() {
             return Ok(());

@@ -1,7 +1,7 @@
-//! Catalog documents: JSON that people write, and what `marquee import` and `marquee demo` do with it.
+//! Catalog documents: the native JSON import format used by `marquee import` and `marquee demo`.
 //!
-//! A document has a version and any of four lists; a catalog may be spread over the files of a folder, and refers to its
-//! own things by key, whichever file they are in.
+//! A document has a version and up to four lists. A catalog may be split across the files of a folder.
+//! Objects refer to each other by key, across files.
 //!
 //! ```json
 //! {
@@ -17,18 +17,25 @@
 //! }
 //! ```
 //!
-//! Venues, events and offers are the [`forms`](crate::forms) of the API, seat maps its [`drawing`](crate::drawing)s.
-//! Times stand by the clock of the venue: a date and time; `+12d 19:30`, so many days after the import; or
-//! `+1w sat 20:00`, the first Saturday after the import and so many weeks. `doors_minutes` opens the doors before each
-//! start, `on_sale_days` begins the sale so many days before it.
+//! Venues, events and offers use the API's [`forms`](crate::forms), and seat maps use its
+//! [`drawing`](crate::drawing)s. Times are local to the venue. A start is a date and time, `+12d 19:30` (12
+//! days after the import), or `+1w sat 20:00` (one week after the first Saturday that follows the import).
+//! `doors_minutes` and `on_sale_days` set how long before each start the doors open and the sale begins.
 //!
-//! What others write down (the formats of [this crate](crate)) comes in by the [`intake`], and goes on like a document.
+//! Third-party formats (see [this crate](crate)) enter through the [`intake`] and are then processed like
+//! documents.
 //!
-//! It goes in four steps, and only the last writes: [`source`] reads the files; [`check()`] says everything that is wrong,
-//! with file, line and column ([`mistake`]); [`Plan::new`] compares with what there is; [`Plan::carry_out`] makes what is
-//! missing. Things are recognised by their owner's keys, so importing twice makes nothing twice. What is there and
-//! differs is left as it is, unless it is to be updated. A performance has the key `event/hall/start`; one with a
-//! relative start is left alone while it is still to come, and followed by another when it is over.
+//! An import has four steps, and only the last one writes:
+//!
+//! 1. [`source`] reads the files.
+//! 2. [`check()`] reports all errors with file, line and column ([`mistake`]).
+//! 3. [`Plan::new`] compares the result with the catalog.
+//! 4. [`Plan::carry_out`] creates the missing objects.
+//!
+//! Objects are identified by their owner's keys, so imports are idempotent. An existing object that differs
+//! is left unchanged unless an update is requested. A performance has the key `event/hall/start`. One with a
+//! relative start is not moved while it is in the future. Once it has started, the next import creates a new
+//! one.
 
 pub mod check;
 mod document;

@@ -1,5 +1,5 @@
-//! The pictures that files name by their addresses. They are fetched after everything else is written, so that a site that is down
-//! costs a picture and not the programme.
+//! Imports images by URL. They are downloaded after everything else is written, so an unreachable site does
+//! not fail the rest of the import.
 
 use std::collections::BTreeMap;
 
@@ -15,23 +15,23 @@ use serde_json::Value;
 
 use super::check::Checked;
 
-/// The first address that a file gives for each event or venue.
+/// The first image URL found for each event or venue.
 #[derive(Debug, Default)]
 pub(super) struct Images(BTreeMap<ImageOf, String>);
 
-/// An index into the events or the venues of what was checked.
+/// An index into the events or venues of a `Checked`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ImageOf {
     Event(usize),
     Venue(usize),
 }
 
-/// What came of an import's pictures.
+/// Result of importing images.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct PictureReport {
-    /// How many were added.
+    /// Number of images added.
     pub added: usize,
-    /// A sentence for each that was not: whose it is, its address, and why.
+    /// One message per failed image, with its URL, its event or venue, and the reason.
     pub failed: Vec<String>,
 }
 
@@ -43,7 +43,8 @@ impl Images {
     }
 }
 
-/// The address in an `image` of schema.org: a text, an `ImageObject`, or the first of a list, whose others are mostly its crops.
+/// Extracts the URL from a schema.org `image`: a string, an `ImageObject` or a list. Only the first URL of a
+/// list is used, because the others are usually crops of it.
 pub(crate) fn address_in(image: &Value) -> Option<&str> {
     match image.as_array() {
         Some(list) => list.iter().find_map(address_in),
@@ -52,7 +53,8 @@ pub(crate) fn address_in(image: &Value) -> Option<&str> {
 }
 
 impl Checked {
-    /// Adds the pictures, once the plan is carried out. What has pictures is left alone, unless it is to be updated.
+    /// Downloads and adds the images after the plan has been applied. Events and venues that already have
+    /// images are skipped unless `update` is set.
     pub async fn import_pictures(&self, writer: &Writer, pictures: &Pictures, update: bool) -> PictureReport {
         let imports = stream::iter(&self.images.0).map(|(of, url)| async move {
             let (key, found) = self.pictured(*of, writer);
@@ -75,7 +77,7 @@ impl Checked {
         report
     }
 
-    /// Its key, and what it is in the catalog.
+    /// Returns the key of the event or venue, and its id if it is in the catalog.
     fn pictured(&self, of: ImageOf, writer: &Writer) -> (&str, Option<Pictured>) {
         let keyed =
             |kind, key: &str| writer.home().catalog_copy().read().keyed(writer.by().account, kind, key);
@@ -93,7 +95,7 @@ impl Checked {
     }
 }
 
-/// Tells whether a picture was added.
+/// Imports one image and returns whether it was added.
 async fn import(
     writer: &Writer,
     pictures: &Pictures,
@@ -102,7 +104,8 @@ async fn import(
     update: bool,
 ) -> Result<bool, AddError> {
     let mut album = Album::open(writer.clone(), of).await?;
-    // An export names a rendition of a picture that is there, whose master would be another.
+    // An exported URL points to a resized copy of an existing image. Its hash would differ after download, so
+    // look for the hash in the URL.
     if album.pictures().iter().any(|picture| !update || url.contains(&picture.hash.to_string())) {
         return Ok(false);
     }

@@ -1,4 +1,4 @@
-//! What an import would do, and doing it.
+//! Plans an import by comparing it with the catalog, and applies the plan.
 
 mod understood;
 
@@ -20,14 +20,14 @@ pub use self::understood::Understood;
 use super::check::{Checked, CheckedPerformance};
 use crate::forms::TermsForm;
 
-/// How many commands are under way at a time.
+/// Maximum number of commands in flight.
 const AT_ONCE: usize = 64;
-/// A hall is taken when something starts so shortly before or after.
+/// A hall counts as occupied if another performance starts within this interval before or after.
 const HALL_TAKEN_MS: u64 = 2 * 60 * 60 * 1_000;
 const MINUTE_MS: u64 = 60 * 1_000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
-/// What an import would do.
+/// The changes that an import would make.
 #[derive(Debug)]
 pub struct Plan<'c> {
     checked: &'c Checked,
@@ -39,7 +39,7 @@ pub struct Plan<'c> {
     performances: Vec<PlannedPerformance>,
 }
 
-/// Whether a thing is there.
+/// Result of comparing an imported object with the catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Standing<Id> {
     Missing,
@@ -54,20 +54,20 @@ struct PlannedPerformance {
     offer: Offer,
 }
 
-/// What becomes of a thing.
+/// The action planned for one object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
-    /// It is made.
+    /// The object is created.
     Create,
-    /// It is written anew.
+    /// The object is overwritten.
     Update,
-    /// It differs, and is left as it is.
+    /// The object differs from the document but is left unchanged.
     Leave,
-    /// It is there as the document has it.
+    /// The object already matches the document.
     Nothing,
 }
 
-/// How many venues, halls, events and performances.
+/// Numbers of objects by kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Venues.
@@ -80,44 +80,45 @@ pub struct Counts {
     pub performances: usize,
 }
 
-/// How far an import is.
+/// Progress of an import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
-    /// How many things are done.
+    /// Number of objects processed.
     pub done: usize,
-    /// Of how many.
+    /// Total number of objects.
     pub total: usize,
 }
 
-/// What an import did.
+/// Summary of an import.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Report {
-    /// What was made.
+    /// Objects that were created.
     pub created: Counts,
-    /// What was written anew.
+    /// Objects that were overwritten.
     pub updated: Counts,
-    /// What differs and was left as it is.
+    /// Objects that differ from the documents but were left unchanged.
     pub left: Counts,
-    /// What was there already.
+    /// Objects that already matched the documents.
     pub unchanged: Counts,
 }
 
-/// An import that stopped. What was done is kept: import again to go on.
+/// Error that interrupted an import. Completed writes are kept, so running the import again resumes it.
 #[derive(Debug, thiserror::Error)]
 #[error("{what}: {error}")]
 pub struct ImportError {
-    /// What could not be written.
+    /// The object that could not be written.
     pub what: String,
-    /// Why.
+    /// The cause.
     #[source]
     pub error: Box<WriteError>,
 }
 
 impl<'c> Plan<'c> {
-    /// Compares what documents say with what `owner` has. With `update`, what differs is to be written anew.
+    /// Compares validated documents with `owner`'s objects in the catalog. With `update`, objects that differ
+    /// will be overwritten.
     ///
     /// # Errors
-    /// When the storage failed.
+    /// Fails on a storage error.
     pub fn new(
         checked: &'c Checked,
         replica: &Replica,
@@ -161,10 +162,11 @@ impl<'c> Plan<'c> {
         Ok(plan)
     }
 
-    /// The same plan, but that the events that it makes are drafts.
+    /// Changes the plan to create its events as drafts.
     ///
     /// # Errors
-    /// In words, when it would write to a public event or its dates: everybody would see that at once.
+    /// Returns a message if the plan writes to a published event or its performances, because that change
+    /// would be public immediately.
     pub fn drafted(self, replica: &Replica) -> Result<Self, String> {
         let catalog = replica.catalog_copy().read();
         let events = self.events.iter().map(|standing| self.step(*standing)).enumerate();
@@ -182,7 +184,7 @@ impl<'c> Plan<'c> {
         Ok(Self { as_drafts: true, ..self })
     }
 
-    /// What becomes of each thing: its kind and its key.
+    /// Returns the kind, key and planned action of each object.
     pub fn steps(&self) -> impl Iterator<Item = (&'static str, &str, Step)> {
         let checked = self.checked;
         let venues = checked.venues.iter().zip(&self.venues);
@@ -197,7 +199,7 @@ impl<'c> Plan<'c> {
         venues.chain(halls).chain(events).chain(performances)
     }
 
-    /// What [`carry_out`](Self::carry_out) would report.
+    /// Returns the report that [`carry_out`](Self::carry_out) would produce.
     #[must_use]
     pub fn preview(&self) -> Report {
         let mut report = Report::default();
@@ -218,10 +220,12 @@ impl<'c> Plan<'c> {
         report
     }
 
-    /// Makes what is missing, and writes anew what differs if that was asked for. `progress` is told of every step.
+    /// Creates missing objects and, if updates were requested, overwrites those that differ. Calls `progress`
+    /// after every step.
     ///
     /// # Errors
-    /// At the first thing that cannot be written. What was made before it stays, and is recognised the next time.
+    /// Stops at the first object that cannot be written. Earlier writes are kept, and the next import
+    /// recognizes them.
     pub async fn carry_out(
         &self,
         writer: &Writer,
@@ -388,7 +392,7 @@ impl<'c> Plan<'c> {
     }
 }
 
-/// What there is.
+/// Looks up the owner's existing objects in the catalog.
 struct Known<'k> {
     replica: &'k Replica,
     owner: AccountId,
@@ -436,7 +440,7 @@ impl Known<'_> {
         let zone = &checked.venues[hall.venue].zone;
         let now = i64::try_from(self.now_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let today = zone.to_datetime(now.unwrap_or(Timestamp::UNIX_EPOCH)).date();
-        // The start was checked, and the terms with it.
+        // The start time and the terms were already validated.
         let starts_at_ms = performance.start.instant(today, zone).unwrap_or(self.now_ms);
         let mut key = performance.key.clone();
         let made = || performance.made_key.as_ref().and_then(|key| self.found(key));
@@ -465,7 +469,7 @@ impl Known<'_> {
         Ok(PlannedPerformance { standing: standing(compared), key, offer })
     }
 
-    /// Whether something else takes place in the hall at that time.
+    /// Returns whether another performance occupies the hall around that time.
     fn is_hall_taken(&self, hall: &str, starts_at_ms: u64) -> bool {
         let Some(hall) = self.hall(hall) else { return false };
         let window = (starts_at_ms.saturating_sub(HALL_TAKEN_MS), starts_at_ms + HALL_TAKEN_MS);
@@ -474,7 +478,7 @@ impl Known<'_> {
 
     fn is_same(&self, offer: &Offer, found: &Performance, document: &MapSummary) -> bool {
         let hall = self.replica.catalog_copy().read().hall(found.hall).cloned();
-        // The prices are those of the map that the performance is sold by.
+        // Price categories are indexes into the seat map version that the performance uses.
         let summary = hall.as_ref().and_then(|hall| hall.map(found.seat_map_version)).unwrap_or(document);
         let sale = &found.sale;
         let named = |price: &marquee_ledger::terms::Price| {
@@ -500,8 +504,8 @@ impl Known<'_> {
     }
 }
 
-/// The offer of a performance that starts at this instant. What the file does not say stays as the catalog has it; of a new one it
-/// is as the house has it.
+/// Builds the offer for a performance starting at `starts_at_ms`. Values missing from the file are taken from
+/// the existing performance, or from the settings for a new one.
 fn offer(
     performance: &CheckedPerformance,
     starts_at_ms: u64,
@@ -518,7 +522,7 @@ fn offer(
     let until = until.max(1);
     let said = performance.on_sale_from_ms;
     let said = said.or_else(|| performance.on_sale_days.map(|days| before(u64::from(days) * DAY_MS)));
-    // Files know seconds: what is the same to them stays the same.
+    // Files have one-second precision, so keep the stored value if it is in the same second.
     let is_same = |from: &u64, schedule: Schedule| from / 1_000 == schedule.on_sale_from_ms / 1_000;
     let kept = schedule.filter(|schedule| said.as_ref().is_none_or(|from| is_same(from, *schedule)));
     let from = kept.map(|schedule| schedule.on_sale_from_ms).or(said).unwrap_or(now_ms);
@@ -527,7 +531,7 @@ fn offer(
     let schedule = Schedule {
         starts_at_ms,
         doors_at_ms: doors.or_else(|| schedule.and_then(moved)),
-        // What is over was on sale until then.
+        // The sale must begin before it ends, even for a past performance.
         on_sale_from_ms: from.min(until - 1),
         on_sale_until_ms: until,
         occupancy: None,
@@ -538,17 +542,17 @@ fn offer(
     };
     let mut faults = marquee_state::catalog::checks::Faults::default();
     let offer = terms.offer(schedule, None, selling, &mut faults);
-    // The terms were checked: only a currency that is none has no offer.
+    // `offer` returns `None` only for an invalid currency, which validation has ruled out.
     offer.unwrap_or_else(|| unreachable!("checked terms have an offer"))
 }
 
-/// The facts of a file, with the trailer that the event has if the file names none.
+/// Returns the imported facts, keeping the event's existing trailer if the file has none.
 fn completed(told: &EventFacts, known: &Event) -> EventFacts {
     let trailer = if told.trailer.is_empty() { &known.facts.trailer } else { &told.trailer };
     EventFacts { trailer: trailer.clone(), ..told.clone() }
 }
 
-/// What the catalog is known to have is there as it is.
+/// Treats an object that was resolved by id as unchanged, and otherwise uses the comparison result.
 fn standing_of<Id>(known: Option<Id>, found: Option<(Id, bool)>) -> Standing<Id> {
     known.map_or_else(|| standing(found), Standing::Same)
 }
@@ -569,12 +573,12 @@ fn has_map(replica: &Replica, id: HallId, map: &marquee_state::catalog::SeatMap)
     Ok(known == Some(map))
 }
 
-/// A thing that is written, for errors.
+/// Kind and key of the object being written, for error messages.
 #[derive(Clone, Copy)]
 struct What<'k>(&'static str, &'k str);
 
 impl What<'_> {
-    /// Makes it. Another import that was faster has made the same.
+    /// Creates the object. If a concurrent import took the key first, returns that object.
     async fn create(self, writer: &Writer, action: Action) -> Result<Created, ImportError> {
         match writer.create(None, action).await {
             Err(WriteError::Refused(Refusal::KeyTaken { by, .. })) => Ok(by),

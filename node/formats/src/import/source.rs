@@ -1,4 +1,4 @@
-//! Where documents come from: a file, a folder of files, the binary itself.
+//! Loads documents from a file, a folder or the embedded demo catalog.
 
 use std::fs;
 use std::io;
@@ -8,29 +8,29 @@ use rust_embed::RustEmbed;
 
 use super::encoding::Encoding;
 
-/// How archives (`.xlsx`, `.ods`, `.numbers`), older files of Office, and PDFs begin.
+/// Magic bytes of ZIP archives (`.xlsx`, `.ods`, `.numbers`), legacy Office files and PDFs.
 const NO_TEXT: [&[u8]; 3] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"%PDF-"];
-/// The largest file, in bytes.
+/// Maximum file size, in bytes.
 pub const FILE_BYTES_MAX: u64 = 64 << 20;
 
-/// The text of a document and what it is called.
+/// A document's name and text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// What mistakes call it: the file's path.
+    /// The name used in error messages: the file's path.
     pub name: String,
-    /// The text.
+    /// The decoded text.
     pub text: String,
 }
 
-/// A file that cannot be read.
+/// Error from reading a file or folder.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// The file system refuses.
+    /// An I/O error occurred.
     #[error("cannot read {}: {source}", path.display())]
     Io {
-        /// What was to be read.
+        /// The path that could not be read.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: io::Error,
     },
     /// The folder has no documents.
@@ -50,29 +50,30 @@ pub enum SourceError {
     TooLarge {
         /// The file.
         path: PathBuf,
-        /// How large it is.
+        /// Size of the file.
         bytes: u64,
     },
 }
 
-/// The demo catalog, `config/demo/` of the sources.
+/// The demo catalog, embedded from `config/demo/`.
 #[derive(RustEmbed)]
 #[folder = "../../config/demo"]
 struct Demo;
 
 impl Source {
-    /// Reads a document, or all documents of a folder in the order of their names.
+    /// Reads one document, or all `.json` documents of a folder in name order.
     ///
     /// # Errors
-    /// When something cannot be read, or there is nothing.
+    /// Fails if a file cannot be read or the folder has no documents.
     pub fn read(path: &Path) -> Result<Vec<Self>, SourceError> {
         Ok(Self::read_as(path, None)?.into_iter().map(|(source, _guess)| source).collect())
     }
 
-    /// The same in an encoding, if one is named. Beside each document stands its code page, if that had to be guessed.
+    /// Like [`Self::read`], with an optional explicit encoding. Returns each document with its encoding if
+    /// that had to be guessed.
     ///
     /// # Errors
-    /// As [`Self::read`].
+    /// Same as [`Self::read`].
     pub fn read_as(
         path: &Path,
         encoding: Option<Encoding>,
@@ -95,7 +96,7 @@ impl Source {
         files.iter().map(|file| Self::read_file(file, encoding)).collect()
     }
 
-    /// The demo catalog that is part of the binary.
+    /// Returns the demo catalog embedded in the binary.
     #[must_use]
     pub fn demo() -> Vec<Self> {
         let mut names: Vec<_> = Demo::iter().filter(|name| name.ends_with(".json")).collect();

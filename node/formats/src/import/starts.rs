@@ -1,4 +1,4 @@
-//! When performances start, as documents write it: by date, or relative to the day of the import.
+//! Start times in catalog documents: absolute, or relative to the day of the import.
 
 use std::str::FromStr;
 
@@ -8,38 +8,38 @@ use jiff::{Span, ToSpan};
 
 use crate::moments::{self, Habits, Unclear};
 
-/// The most days or weeks after the import.
+/// Maximum number of days or weeks in a relative start.
 const DAYS_MAX: u32 = 3_660;
 
-/// When something starts.
+/// A parsed start time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Start {
-    /// As [`moments::start`] reads it.
+    /// An absolute time, in a format that [`moments::start`] accepts.
     Fixed(String),
-    /// So many days after the import.
+    /// A number of days after the import.
     Days(u32, Time),
-    /// On the first such weekday after the import, and so many weeks later.
+    /// A number of weeks after the first such weekday that follows the import.
     Weeks(u32, Weekday, Time),
 }
 
 impl Start {
-    /// Whether it depends on the day of the import.
+    /// Returns whether the start depends on the day of the import.
     pub(super) const fn is_relative(&self) -> bool {
         !matches!(self, Self::Fixed(_))
     }
 
-    /// The instant, if the import is on `today` by the venue's calendar.
+    /// Resolves the start to Unix milliseconds, for an import on the venue's local date `today`.
     ///
     /// # Errors
-    /// In words, when there is no such time or it comes twice. A relative start is moved out of the gap of a clock
-    /// change, since nobody chose the day.
+    /// Returns a message if a fixed local time is nonexistent or ambiguous. A relative start in a daylight
+    /// saving gap is shifted instead, because the author did not choose that day.
     pub(super) fn instant(&self, today: Date, zone: &TimeZone) -> Result<u64, String> {
         let (span, time) = match self {
             Self::Fixed(text) => return moments::start(text, zone),
             Self::Days(days, time) => (i64::from(*days).days(), *time),
             Self::Weeks(weeks, weekday, time) => {
                 let ahead = i64::from(today.weekday().until(*weekday));
-                // The first such day after today: a week from now if it is one.
+                // Use the first such weekday strictly after today.
                 let ahead = if ahead == 0 { 7 } else { ahead };
                 (Span::new().days(ahead + 7 * i64::from(*weeks)), *time)
             }
@@ -59,7 +59,7 @@ impl FromStr for Start {
                 .to_owned()
         };
         let Some(relative) = text.trim().strip_prefix('+') else {
-            // Whatever else is wrong with it is told once its zone is known.
+            // Other errors are reported later, when the time zone is known.
             return match moments::read_moment(text, Habits::default()) {
                 Err(Unclear::NoDay(_)) => Err(wrong()),
                 _has_day => Ok(Self::Fixed(text.to_owned())),
@@ -96,7 +96,7 @@ pub(super) fn weekday(text: &str) -> Result<Weekday, String> {
 mod tests {
     use super::*;
 
-    /// The local time of a start, for an import on Tuesday, 24 November 2026, in New York.
+    /// Returns the local start time for an import on Tuesday, 24 November 2026, in New York.
     fn local(text: &str) -> String {
         let zone = TimeZone::get("America/New_York").unwrap();
         let start: Start = text.parse().unwrap();

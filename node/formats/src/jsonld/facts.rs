@@ -1,4 +1,5 @@
-//! The facts of an event, and the properties that schema.org has for them. What has one for movies only is not told of others.
+//! Maps event facts to and from schema.org properties. Movie-only properties are not exported for other kinds
+//! of event.
 
 use jiff::{SignedDuration, Span};
 use marquee_state::catalog::EventKind;
@@ -10,7 +11,7 @@ use super::read::{instant, name_of};
 use super::write::type_of;
 use crate::node::Node;
 
-/// The property that a fact is read from.
+/// Returns the schema.org property that a field is read from.
 pub(super) fn property(fact: &str) -> Option<&'static str> {
     Some(match fact {
         "title" => "name",
@@ -26,7 +27,7 @@ pub(super) fn property(fact: &str) -> Option<&'static str> {
     })
 }
 
-/// Reads what others tell of an event. What they do not tell stays as it was.
+/// Reads an event's facts. Missing properties keep their values from `before`.
 pub(super) fn read(
     node: &Node<'_>,
     (kind, title): (EventKind, String),
@@ -48,7 +49,7 @@ pub(super) fn read(
         node.get(name).map_or_else(|| before.clone(), |node| names_of(&node, faults))
     };
     EventFacts {
-        // Several kinds of ours are one of theirs.
+        // Several of our kinds map to one schema.org type, so keep the existing kind if it matches.
         kind: if type_of(before.kind) == type_of(kind) && before.kind != EventKind::Other {
             before.kind
         } else {
@@ -68,13 +69,13 @@ pub(super) fn read(
     }
 }
 
-/// The text that was meant: many pages write it as in HTML.
+/// Decodes HTML entities, which many pages leave in their JSON-LD.
 pub(super) fn decoded(text: &str) -> String {
     let decoded = quick_xml::escape::unescape(text);
     decoded.map_or_else(|_not_html| text.trim().to_owned(), |decoded| decoded.trim().to_owned())
 }
 
-/// Writes what is told of an event, some of it into the work that is shown.
+/// Writes an event's facts. Some properties belong on `work`, the creative work being shown.
 pub(super) fn write(facts: &EventFacts, event: &mut Value, work: &mut Value) {
     event["name"] = json!(facts.title);
     if !facts.description.is_empty() {
@@ -107,7 +108,7 @@ pub(super) fn write(facts: &EventFacts, event: &mut Value, work: &mut Value) {
     }
 }
 
-/// Names in a list, or in one text with commas.
+/// Reads names from a list or a comma-separated string.
 fn names_of(node: &Node<'_>, faults: &mut Faults) -> Vec<String> {
     let nodes = node.each();
     let names: Vec<String> = nodes.iter().filter_map(|node| name_of(node, faults)).collect();
@@ -118,7 +119,7 @@ fn names_of(node: &Node<'_>, faults: &mut Faults) -> Vec<String> {
     parted.iter().map(|name| decoded(name)).filter(|name| !name.is_empty()).collect()
 }
 
-/// How long it lasts: what it says, or what is between its beginning and its end.
+/// Returns the duration in minutes, from `duration` or else from `startDate` and `endDate`.
 fn duration(node: &Node<'_>, faults: &mut Faults) -> Option<u32> {
     if let Some(node) = node.get("duration") {
         let span = node.value.as_str().and_then(|text| text.parse::<Span>().ok());

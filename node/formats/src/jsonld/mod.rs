@@ -1,16 +1,21 @@
-//! Events with their performances as JSON-LD, in the words of schema.org.
+//! Import and export of events and their performances as schema.org JSON-LD.
 //!
-//! Every performance is an `Event` (a movie's a `ScreeningEvent`, a play's a `TheaterEvent`, …) with its place and its offers; one
-//! whose start was moved says `EventRescheduled` and from when, one that was called off `EventCancelled`.
+//! Each performance is exported as an `Event` (`ScreeningEvent` for a movie, `TheaterEvent` for a play, …)
+//! with its location and offers. A rescheduled performance has the status `EventRescheduled` and its previous
+//! start. A cancelled one has `EventCancelled`.
 //!
-//! Reading takes what others write: one event, a list of them, a `@graph`, or a web page that has them for search engines. What has the same `identifier` (else the same
-//! `@id` or `url`) is one event with several performances. A performance needs a hall of the catalog: the one that the
-//! caller names, else the `identifier` of the `location`, else the only hall of the venue with the location's name.
-//! Its prices are those of its offers: each with the key of a price category as its `category` (`stalls/child` for
-//! another concession), or one price for everything; where they do not say what costs how much, what the caller gives counts. One
-//! that says when it was to be before is the performance that took place then, moved. An event without a `startDate` is made without performances, and
-//! one that the catalog knows by its identifier is left as it is. What we wrote ourselves says by its `@id` which performance it
-//! is.
+//! The import accepts a single event, a list, a `@graph`, or a web page with embedded JSON-LD:
+//!
+//! - Entries with the same `identifier` (or else `@id` or `url`) are performances of one event.
+//! - Each performance needs an existing hall: the one that the caller specifies, else the `identifier` of the
+//!   `location`, else the only hall of the venue with the location's name.
+//! - Prices come from the offers. Either each offer has a price category's key as its `category`
+//!   (`stalls/child` for a non-default concession), or one price applies to all seats. If the offers cannot
+//!   be mapped to categories, the caller's prices are used.
+//! - An entry with a `previousStartDate` reschedules the performance that had that start.
+//! - An entry without a `startDate` creates an event without performances. If its identifier is already in
+//!   the catalog, it refers to that event.
+//! - In files exported by Marquee, `@id` identifies the performance.
 
 mod facts;
 mod page;

@@ -1,16 +1,16 @@
-//! Events that a web page has for search engines.
+//! Extracts embedded JSON-LD from an HTML page.
 
-/// The type of the scripts that have them.
+/// MIME type of JSON-LD script elements.
 const TYPE: &str = "application/ld+json";
 
-/// Whether a text is a web page.
+/// Returns whether the text looks like an HTML page.
 #[must_use]
 pub fn is_page(text: &str) -> bool {
     text.trim_start().starts_with('<')
 }
 
-/// The data of a page as one list. Everything else is blank, so that each thing has the line and the column that it has in the page.
-/// None if there is no data.
+/// Returns the page's JSON-LD scripts as one JSON array, or `None` if there are none. All other text is
+/// replaced with spaces, so lines and columns match the page.
 pub(super) fn data_of(page: &str) -> Option<String> {
     let lower = page.to_ascii_lowercase();
     let find = |word: &str, from: usize| lower[from..].find(word).map(|at| from + at);

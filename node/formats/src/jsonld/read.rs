@@ -1,4 +1,4 @@
-//! From JSON-LD to what the catalog understands.
+//! Imports JSON-LD.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,24 +28,24 @@ use crate::import::{Checked, Mistake, place_of};
 use crate::moments;
 use crate::status::NotSold;
 
-/// The longest key that an event can have.
+/// Maximum length of an event key, in characters.
 const KEY_CHARS_MAX: usize = 200;
 
-/// What a file leaves to who imports it.
+/// Import parameters that supplement the file.
 #[derive(Debug, Clone, Default)]
 pub struct Given {
-    /// Key or id of the hall of all performances.
+    /// Key or id of the hall to use for all performances.
     pub hall: Option<String>,
-    /// The currency of prices that have none.
+    /// Default currency for prices that specify none.
     pub currency: Option<String>,
-    /// The terms of performances without offers.
+    /// Sale terms for performances without offers.
     pub terms: Option<TermsForm>,
 }
 
-/// Reads events with their performances.
+/// Parses events and their performances.
 ///
 /// # Errors
-/// Everything that is wrong, each with its line and its JSON pointer.
+/// Returns all errors, each with its line and JSON pointer.
 pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result<Checked, Vec<Mistake>> {
     let mut intake = Intake::new(reader, file);
     let data = is_page(text).then(|| data_of(text));
@@ -88,18 +88,18 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     intake.finish()
 }
 
-/// The things of a document.
+/// Returns the top-level objects of a document, flattening `@graph` and item lists.
 fn things<'v>(node: &Node<'v>) -> Vec<Node<'v>> {
     node.get("@graph").unwrap_or_else(|| node.clone()).each().iter().flat_map(listed).collect()
 }
 
-/// The things of a list, or the thing itself.
+/// Returns the items of an `ItemList`, or else the node itself.
 fn listed<'v>(node: &Node<'v>) -> Vec<Node<'v>> {
     let Some(list) = node.get("itemListElement") else { return vec![node.clone()] };
     list.each().into_iter().map(|element| element.get("item").unwrap_or(element)).collect()
 }
 
-/// Tells of something that is left out: an event of a kind that is not known.
+/// Adds a note if the node is skipped because it has an unknown event type.
 fn note_unknown(text: &str, node: &Node<'_>, intake: &mut Intake<'_>) {
     let types = node.get("@type").map_or_else(Vec::new, |types| types.each());
     let mut types = types.iter().filter_map(|node| node.value.as_str());
@@ -109,13 +109,13 @@ fn note_unknown(text: &str, node: &Node<'_>, intake: &mut Intake<'_>) {
 }
 
 fn note(text: &str, node: &Node<'_>, words: String, intake: &mut Intake<'_>) {
-    // Looking a place up takes as long as the text.
+    // Locating a pointer scans the whole text, so skip it once the note limit is reached.
     let (line, column) = if intake.takes_notes() { place_of(text, &node.pointer) } else { (1, 1) };
     intake.note(&Spot { line, column, field: node.pointer.clone() }, words);
 }
 
-/// The names by which events are known again: what identifies them; and their own name as well, where several share that, as the
-/// address of a programme.
+/// Returns the key of each event: its identifier, or else its name. If events with different names share an
+/// identifier, such as the URL of a season's listing, the key combines both.
 fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
     let name = |node: &Node<'_>| node.get("name").and_then(|name| name.value.as_str()).map(facts::decoded);
     let named = |node: &Node<'_>| {
@@ -143,7 +143,7 @@ fn keys_of(events: &[(&Node<'_>, EventKind)]) -> Vec<String> {
 }
 
 fn tell(text: &str, fault: &Fault, intake: &mut Intake<'_>) {
-    // Looking a place up takes as long as the text.
+    // Locating a pointer scans the whole text, so skip it once the error limit is reached.
     if intake.is_full() {
         return;
     }
@@ -151,7 +151,7 @@ fn tell(text: &str, fault: &Fault, intake: &mut Intake<'_>) {
     intake.mistake(&Spot { line, column, field: fault.pointer.clone() }, &*fault.detail);
 }
 
-/// What an event is by its types; none if it is no event.
+/// Returns the event kind for the node's `@type`, or `None` if it is not an event.
 fn kind_of(node: &Node<'_>) -> Option<EventKind> {
     let types = node.get("@type")?.each();
     let kinds = types.iter().filter_map(|node| node.value.as_str()).filter_map(|name| {
@@ -171,7 +171,7 @@ fn kind_of(node: &Node<'_>) -> Option<EventKind> {
             _ => return None,
         })
     });
-    // The one that says most.
+    // Prefer the most specific type.
     kinds.min_by_key(|kind| *kind == EventKind::Other)
 }
 
@@ -187,7 +187,7 @@ fn read_event(
     let name = facts::decoded(&name);
     let known = intake.event(&key).ok();
     if let Some(why) = marked(&name, known.map(|known| intake.facts(known))) {
-        // The marked name must neither make an event nor become the title of one.
+        // A name with a status marker must not create an event or become an event's title.
         let title = NotSold::bare_title(&name);
         let event = known.or_else(|| intake.event_called(&title).ok());
         let on_sale = event.and_then(|event| on_sale(node, event, given, intake));
@@ -239,7 +239,7 @@ fn read_event(
         );
     }
     let doors_minutes = doors(node, &starts_at, intake.zone(hall));
-    // What was exported knows which performance it is.
+    // In our own exports, `@id` ends with the performance id.
     let id = node.get("@id").and_then(|node| node.value.as_str()?.rsplit('/').next()?.parse().ok());
     let starts_at = whole_day(node).filter(|_day| id.is_none()).unwrap_or(starts_at);
     let id = id.or_else(|| moved(node, (event, hall), &starts_at, intake));
@@ -252,7 +252,8 @@ fn read_event(
     }
 }
 
-/// What a name says of its date, unless the event itself is called so: in the catalog, or since the name has no other words.
+/// Returns the status marker in a name, such as "CANCELLED". Ignores it if it is part of the existing event's
+/// title, or is the whole name of a new event.
 pub(super) fn marked(name: &str, known: Option<&EventFacts>) -> Option<NotSold> {
     NotSold::in_title(name).filter(|why| match known {
         Some(known) => NotSold::in_title(&known.title) != Some(*why),
@@ -260,7 +261,8 @@ pub(super) fn marked(name: &str, known: Option<&EventFacts>) -> Option<NotSold> 
     })
 }
 
-/// The first day of an entry from 00:00 until 23:59, which is how calendar plug-ins write one without a time of day.
+/// Returns the first date of an entry that runs from 00:00 to 23:59, which is how calendar plugins export
+/// all-day entries.
 pub(super) fn whole_day(node: &Node<'_>) -> Option<String> {
     let written = |name: &str| {
         let text = moments::moment(node.get(name)?.value.as_str()?, None);
@@ -271,7 +273,7 @@ pub(super) fn whole_day(node: &Node<'_>) -> Option<String> {
         .then(|| start.date().to_string())
 }
 
-/// The performance of the catalog that an entry stands for: by its id, or by hall and start.
+/// Finds the existing performance for an entry, by id or by hall and start.
 fn on_sale(node: &Node<'_>, event: usize, given: &Given, intake: &mut Intake<'_>) -> Option<PerformanceId> {
     let by_id = node.get("@id").and_then(|id| intake.on_sale(id.value.as_str()?.rsplit('/').next()?));
     by_id.or_else(|| {
@@ -286,7 +288,7 @@ fn is_sold_out(node: &Node<'_>) -> bool {
     !offers.is_empty() && offers.iter().all(|offer| says(offer) == Some(NotSold::SoldOut))
 }
 
-/// The performance that had another start before, if none has the new one.
+/// Finds the performance at the entry's `previousStartDate`, unless one already exists at the new start.
 fn moved(
     node: &Node<'_>,
     (event, hall): (usize, usize),
@@ -301,7 +303,7 @@ fn moved(
     before.find_map(|before| intake.performance_at(event, hall, before))
 }
 
-/// What the work that is shown has for those who need it, if that is said; what the catalog has no word for is left out.
+/// Reads the work's `accessibilityFeature` list, if present. Unknown features are ignored.
 fn accessibility(node: &Node<'_>) -> Option<Vec<String>> {
     let work = node.get("workPerformed").or_else(|| node.get("workPresented"))?;
     let named = work.get("accessibilityFeature")?.each();
@@ -309,7 +311,7 @@ fn accessibility(node: &Node<'_>) -> Option<Vec<String>> {
     Some(named.iter().filter_map(known).map(|aid| aid.word().to_owned()).collect())
 }
 
-/// A text, or the name of the thing that stands there.
+/// Returns the node's `name`, or the node itself if it is a string.
 pub(super) fn name_of(node: &Node<'_>, faults: &mut Faults) -> Option<String> {
     match node.get("name") {
         Some(name) => name.text(faults),
@@ -317,7 +319,7 @@ pub(super) fn name_of(node: &Node<'_>, faults: &mut Faults) -> Option<String> {
     }
 }
 
-/// Which property a field of ours comes from.
+/// Maps a catalog field to the JSON pointer of its source property.
 fn property(node: &Node<'_>, field: &str) -> String {
     let name = match field.split('/').nth(1).unwrap_or_default() {
         "" => return node.pointer.clone(),
@@ -326,25 +328,25 @@ fn property(node: &Node<'_>, field: &str) -> String {
         "id" => "@id",
         fact_or_terms => facts::property(fact_or_terms).unwrap_or("offers"),
     };
-    // What is not there is told where it should be.
+    // A missing property is reported on the enclosing object.
     if node.get(name).is_some() { format!("{}/{name}", node.pointer) } else { node.pointer.clone() }
 }
 
-/// An instant; a local time as if it were UTC, which is enough to subtract.
+/// Parses a timestamp. A local time is treated as UTC, which is sufficient for computing durations.
 pub(super) fn instant(text: &str) -> Option<Timestamp> {
     let text = moments::moment(text, None);
     let local = || text.parse::<DateTime>().ok()?.in_tz("UTC").ok().map(|zoned| zoned.timestamp());
     text.parse().ok().or_else(local)
 }
 
-/// When the first of the offers can be bought, if that is still to come. What cannot be read is handed on to be refused, lest the
-/// sale begin at once.
+/// Returns the earliest `validFrom` of the offers if it is in the future. An unparsable value is returned
+/// too, so that validation rejects it instead of starting the sale immediately.
 fn on_sale_from(offers: &Node<'_>, zone: &TimeZone, now_ms: u64) -> Option<String> {
     let each = offers.each().into_iter();
     let from = each
         .filter_map(|offer| offer.get("validFrom")?.value.as_str())
         .filter(|text| !text.trim().is_empty());
-    // Some plug-ins write the beginning of 1970 for "always", which the checks may refuse.
+    // Some plugins write the Unix epoch to mean "always", which validation might reject.
     let read = |text: &str| {
         moments::instant(text, zone)
             .ok()
@@ -354,7 +356,7 @@ fn on_sale_from(offers: &Node<'_>, zone: &TimeZone, now_ms: u64) -> Option<Strin
     at_ms.is_none_or(|at_ms| at_ms > now_ms).then(|| text.to_owned())
 }
 
-/// Minutes from `doorTime`, which may be a time without a day, to the start.
+/// Returns the minutes from `doorTime` to the start. `doorTime` may omit the date.
 fn doors(node: &Node<'_>, starts_at: &str, zone: &TimeZone) -> Option<u32> {
     let text = node.get("doorTime")?.value.as_str()?;
     let starts_ms = moments::instant(starts_at, zone).ok()?;
@@ -379,8 +381,8 @@ fn hall_of(node: &Node<'_>, given: &Given, intake: &mut Intake<'_>, faults: &mut
     faults.take(&location.pointer, intake.hall_at(&name))
 }
 
-/// What the offers say. Without any, and where they do not say what costs how much, what was given; or on which terms the event was
-/// sold before.
+/// Returns the sale terms from the offers. Falls back to the caller's terms if the offers are missing or
+/// unusable. Without offers or caller's terms, uses those of the event's last performance in the hall.
 fn terms_of(
     text: &str,
     node: &Node<'_>,
@@ -415,7 +417,7 @@ fn terms_of(
     None
 }
 
-/// The terms that offers name.
+/// Converts offers to sale terms.
 fn offered(
     offers: &Node<'_>,
     categories: &[Category],
@@ -483,8 +485,8 @@ fn offered(
     Some(terms)
 }
 
-/// The key of an offer's price category, and its concession. Others say that an offer is a `primary` one, which is no category of a
-/// hall; and they call it what people read.
+/// Returns an offer's price category key and concession. Display names are accepted for keys. The category
+/// `primary`, which other systems use, is not a price category and is ignored.
 fn place_of_offer(offer: &Node<'_>, categories: &[Category]) -> Option<(String, Option<String>)> {
     let text = |name: &str| offer.get(name).and_then(|node| node.value.as_str().map(str::to_owned));
     let named = |word: &str| {
@@ -504,7 +506,8 @@ fn place_of_offer(offer: &Node<'_>, categories: &[Category]) -> Option<(String, 
     })
 }
 
-/// Where a price stands, and the price. What it costs at least is the price where there is one category only.
+/// Returns the JSON pointer and text of an offer's price. `lowPrice` alone is accepted if the hall has only
+/// one category (`is_only`).
 fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String, String)> {
     if let Some(node) = offer.get("price") {
         return Some((node.pointer.clone(), node.text(faults)?));
@@ -527,10 +530,10 @@ fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String
     }
 }
 
-/// The terms that are given beside a file: a currency and prices as a table has them.
+/// Parses sale terms supplied with a file: a currency, and prices in the syntax of the CSV column.
 ///
 /// # Errors
-/// In words, when they are none.
+/// Returns a message if the prices are invalid.
 pub fn given_terms(currency: &str, text: &str) -> Result<TermsForm, String> {
     let currency = currency_code(currency);
     let (concessions, prices) = prices(text, &currency)?;

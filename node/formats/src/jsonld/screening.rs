@@ -1,4 +1,4 @@
-//! What schema.org says of films only: the `trailer` of a `Movie`, and the `videoFormat` of a `ScreeningEvent`.
+//! Movie-only schema.org properties: the `trailer` of a `Movie` and the `videoFormat` of a `ScreeningEvent`.
 
 use marquee_state::catalog::checks::{self, Faults};
 use marquee_state::catalog::entity::{EventFacts, Format, Performance};
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::node::Node;
 
-/// The address of the trailer, if one is named that the catalog takes: no screening is refused for its trailer.
+/// Returns the first valid trailer URL. Invalid ones are ignored so that they never fail an import.
 pub(super) fn trailer(screening: &Node<'_>) -> Option<String> {
     let trailer = screening.get("workPresented")?.get("trailer")?.each().first()?.value;
     let named = [trailer, &trailer["url"], &trailer["embedUrl"], &trailer["contentUrl"]];
@@ -17,7 +17,7 @@ pub(super) fn trailer(screening: &Node<'_>) -> Option<String> {
     })
 }
 
-/// The words of the versions in a free text, such as `IMAX 3D`; none if nothing is said.
+/// Extracts the known formats from free text such as `IMAX 3D`. Returns `None` if `videoFormat` is missing.
 pub(super) fn formats(screening: &Node<'_>) -> Option<Vec<String>> {
     let named = screening.get("videoFormat")?.each();
     let texts = named.iter().filter_map(|node| node.value.as_str());

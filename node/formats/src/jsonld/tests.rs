@@ -1,4 +1,4 @@
-//! What is written is schema.org's vocabulary, and what others write beside it is understood.
+//! Checks exported JSON-LD against the schema.org vocabulary, and tests common deviations in imported data.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,12 +19,12 @@ use super::{Told, graph};
 use crate::node::Node;
 use crate::status::NotSold;
 
-/// Classes with their parents and properties, and enumerations with their members.
+/// Loads the vocabulary: classes with their parents and properties, and enumerations with their members.
 fn vocabulary() -> Value {
     serde_json::from_str(include_str!("vocabulary.json")).unwrap()
 }
 
-/// A class and all above it.
+/// Returns `class` and all its ancestors.
 fn line_of<'v>(vocabulary: &'v Value, class: &'v str) -> Vec<&'v str> {
     let known = &vocabulary["classes"][class];
     assert!(known.is_object(), "{class} is no class of schema.org that is known here");
@@ -32,7 +32,8 @@ fn line_of<'v>(vocabulary: &'v Value, class: &'v str) -> Vec<&'v str> {
     std::iter::once(class).chain(parents.flat_map(|parent| line_of(vocabulary, parent))).collect()
 }
 
-/// Checks a thing and everything in it: its class is known, and its properties are allowed there with such values.
+/// Checks recursively that an object's class is known and that its properties and their values are allowed
+/// for that class.
 fn check(vocabulary: &Value, thing: &Value, at: &str) {
     let class = thing["@type"].as_str().unwrap_or_else(|| panic!("{at} has no @type"));
     let line = line_of(vocabulary, class);

@@ -1,4 +1,4 @@
-//! From the catalog to JSON-LD.
+//! Exports the catalog as JSON-LD.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,16 +14,16 @@ use serde_json::{Value, json};
 use super::facts;
 use crate::amount::decimal;
 
-/// For whom it is written.
+/// Level of detail of the export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Told {
-    /// For search engines: what people look for.
+    /// Summary for search engines.
     Briefly,
-    /// For other systems, and for reading it back: identifiers, and every price by itself.
+    /// Full detail for other systems and for reimport: adds identifiers and one offer per price.
     Fully,
 }
 
-/// An event for each performance; nothing is free in those that are `full`.
+/// Builds a JSON-LD graph with one schema.org event per performance. Performances in `full` are sold out.
 #[must_use]
 pub fn graph<'p>(
     catalog: &CatalogIndex,
@@ -41,7 +41,7 @@ pub fn graph<'p>(
     json!({"@context": "https://schema.org", "@graph": told.collect::<Vec<_>>()})
 }
 
-/// A performance with what is around it.
+/// A performance with the context needed to export it.
 struct Shown<'s> {
     catalog: &'s CatalogIndex,
     event: &'s Event,
@@ -105,7 +105,8 @@ impl Shown<'_> {
         written
     }
 
-    /// Names poster, hero and the first of the gallery: a page repeats them for every date.
+    /// Adds the URLs of the poster, the hero image and the first gallery image. The rest are omitted because
+    /// a page repeats the list for every performance.
     fn illustrate(&self, thing: &mut Value, pictures: &[Picture]) {
         let [.., widest] = WIDTHS;
         let roles = [PictureRole::Poster, PictureRole::Hero, PictureRole::Gallery];
@@ -117,7 +118,7 @@ impl Shown<'_> {
         }
     }
 
-    /// An instant by the clock of the venue.
+    /// Formats a timestamp in the venue's time zone.
     fn at(&self, ms: u64) -> String {
         let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let at = ZonedDateTime::new(at.unwrap_or(Timestamp::MAX), self.catalog.zone(self.venue.id));
@@ -174,7 +175,7 @@ impl Shown<'_> {
         if self.told == Told::Fully {
             let hall = self.catalog.hall(self.performance.hall);
             let summary = hall.and_then(|hall| hall.map(self.performance.seat_map_version));
-            // What somebody gets who chooses no concession comes first.
+            // Prices of the default concession come first.
             let mut prices: Vec<_> = sale.prices.iter().collect();
             prices.sort_by_key(|price| price.concession);
             let each = prices.into_iter().filter_map(|price| {
@@ -210,7 +211,7 @@ impl Shown<'_> {
     }
 }
 
-/// What schema.org calls a kind of event.
+/// Returns the schema.org type for an event kind.
 pub(super) const fn type_of(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Movie => "ScreeningEvent",
@@ -226,7 +227,8 @@ pub(super) const fn type_of(kind: EventKind) -> &'static str {
     }
 }
 
-/// What a performance has for those who need it. The first three are words of the vocabulary that schema.org points to.
+/// Returns the `accessibilityFeature` value for an accessibility aid. The first three values come from the
+/// vocabulary that schema.org refers to.
 pub(super) const fn feature(aid: Aid) -> &'static str {
     match aid {
         Aid::Captions => "captions",

@@ -1,12 +1,13 @@
-//! A time of day, by the clock of twelve hours or that of twenty-four.
+//! Parses a time of day on the 12-hour or 24-hour clock.
 
 use jiff::civil::Time;
 
 use super::{Unclear, excerpt};
 
-/// No clock is further behind UTC, although ISO 8601 takes the end of `20:00-24:00` for an offset.
+/// Largest real offset behind UTC, in hours. ISO 8601 would also accept the end of `20:00-24:00` as an
+/// offset.
 const HOURS_BEHIND_MAX: u8 = 12;
-/// What may follow the digits, without blanks and points, and the clock that it stands for.
+/// Suffixes allowed after the digits, without spaces and periods, and the clock that each implies.
 const SUFFIXES: [(&str, Clock); 13] = [
     ("", Clock::Unsaid),
     ("am", Clock::Morning),
@@ -23,28 +24,28 @@ const SUFFIXES: [(&str, Clock); 13] = [
     ("noon", Clock::Afternoon),
 ];
 
-/// How the hours of a time are counted.
+/// The clock convention of a time: AM, PM, 24-hour or unspecified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Clock {
     Morning,
     Afternoon,
-    /// From 0 to 23.
+    /// The 24-hour clock.
     WholeDay,
     Unsaid,
 }
 
-/// A time as it is written.
+/// A parsed time that may still be ambiguous.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct WrittenTime<'t> {
     text: &'t str,
     time: Time,
     pub(super) clock: Clock,
-    /// Whether it is like `7:30`, which is in the evening for many.
+    /// Whether it has a one-digit hour and no suffix, like `7:30`, which often means the evening.
     may_be_evening: bool,
 }
 
 impl<'t> WrittenTime<'t> {
-    /// The time that a whole plain text is.
+    /// Parses a normalized text that consists of exactly one time.
     pub(super) fn of(text: &'t str) -> Option<Self> {
         let lower =
             if text.eq_ignore_ascii_case("noon") { "12 noon".to_owned() } else { text.to_lowercase() };
@@ -62,7 +63,7 @@ impl<'t> WrittenTime<'t> {
         let [hours, minutes, seconds] = match parts[..] {
             [hours] if clock != Clock::Unsaid => [hours, "00", "00"],
             [hours, minutes] => [hours, minutes, "00"],
-            // With points it would be a day.
+            // Three numbers separated by periods would be a date.
             [hours, minutes, seconds] if !digits.contains('.') => [hours, minutes, seconds],
             _ => return None,
         };
@@ -82,7 +83,7 @@ impl<'t> WrittenTime<'t> {
         Some(Self { text, time, clock, may_be_evening: clock == Clock::Unsaid && hours.len() == 1 })
     }
 
-    /// The time that is meant by somebody who is known to count to 24, or is not.
+    /// Resolves the time. `counts_to_24` is whether the author is known to use the 24-hour clock.
     pub(super) fn time(self, counts_to_24: bool) -> Result<Time, Unclear> {
         if self.may_be_evening && !counts_to_24 {
             let (hour, minute) = (self.time.hour(), self.time.minute());
@@ -92,7 +93,8 @@ impl<'t> WrittenTime<'t> {
         Ok(self.time)
     }
 
-    /// Both readings of an hour before noon, for a writer who says AM or PM elsewhere and does not here.
+    /// Returns an ambiguity error for an hour before noon without AM or PM. Used when the author writes AM or
+    /// PM elsewhere.
     pub(super) fn in_either_half(self) -> Option<Unclear> {
         let [morning, evening] = ["AM", "PM"].map(|half| format!("{} {half}", self.time.strftime("%-H:%M")));
         (self.clock == Clock::Unsaid && self.time.hour() < 12).then(|| Unclear::MorningOrEvening {
@@ -103,20 +105,20 @@ impl<'t> WrittenTime<'t> {
     }
 }
 
-/// The clock that a word in small letters stands for.
+/// Returns the clock that a lowercase suffix implies.
 fn suffix(word: &str) -> Option<Clock> {
     let word = word.replace([' ', '.'], "");
     SUFFIXES.iter().find(|(known, _clock)| *known == word).map(|(_word, clock)| *clock)
 }
 
-/// A time without its offset from UTC, and that offset as ISO 8601 has it; empty if there is none.
+/// Splits off the UTC offset and normalizes it to ISO 8601. The offset is empty if there is none.
 pub(super) fn without_offset(text: &str) -> (&str, String) {
     fn before_utc(text: &str) -> Option<&str> {
         ["UTC", "GMT", "Z"].into_iter().find_map(|name| text.strip_suffix(name)).map(str::trim_end)
     }
     let numbered = text.rfind(['+', '-']).and_then(|at| {
         let (time, sign, digits) = (text[..at].trim_end(), &text[at..=at], &text[at + 1..]);
-        // `20:00 +12` is an age, and `01:00 +1` the next day.
+        // These are not offsets: `20:00 +12` is an age rating, and `01:00 +1` means the next day.
         if digits.len() <= 2 && before_utc(time).is_none() && time.matches(':').count() < 2 {
             return None;
         }
@@ -128,8 +130,8 @@ pub(super) fn without_offset(text: &str) -> (&str, String) {
     numbered.or_else(|| Some((before_utc(text)?, "Z".to_owned()))).unwrap_or((text, String::new()))
 }
 
-/// Whether a text reads as from a time until another: `19:30-21:30`, `19:30-22`. Programs that mean an offset write seconds
-/// in the time, and none in the offset.
+/// Returns whether the text is a time range such as `19:30-21:30` or `19:30-22`. Machine-generated offsets
+/// differ: the time has seconds and the offset does not.
 pub(super) fn is_span(text: &str) -> bool {
     text.split_once('-').is_some_and(|(from, until)| {
         let is_time = |text: &str| WrittenTime::of(text.trim()).is_some();

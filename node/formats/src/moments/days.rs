@@ -1,10 +1,10 @@
-//! The day at the beginning of a text, in numbers or with the name of its month in a language of the pages.
+//! Parses a date at the start of a text, either numeric or with a month name in a supported language.
 
 use jiff::civil::Date;
 
 use super::{Order, Unclear, excerpt};
 
-/// From January on: English, German and Spanish.
+/// Month names in English, German and Spanish, starting with January.
 const MONTHS: [&str; 12] = [
     "january jan januar jänner jän enero ene",
     "february feb februar febr febrero",
@@ -19,7 +19,7 @@ const MONTHS: [&str; 12] = [
     "november nov noviembre",
     "december dec dezember dez diciembre dic",
 ];
-/// From Monday on.
+/// Weekday names, starting with Monday.
 const WEEKDAYS: [&str; 7] = [
     "monday mon montag mo lunes lun",
     "tuesday tue tues dienstag di martes mar",
@@ -29,36 +29,36 @@ const WEEKDAYS: [&str; 7] = [
     "saturday sat samstag sonnabend sa sábado sabado sáb sab",
     "sunday sun sonntag so domingo dom",
 ];
-/// What stands between the parts of a day and says nothing.
+/// Filler words that are ignored between the parts of a date.
 const FILLERS: [&str; 12] = [",", "st", "nd", "rd", "th", "the", "of", "den", "de", "del", "el", "º"];
-/// A weekday, three numbers and two signs.
+/// Enough for a weekday, three numbers and two separators.
 const TOKENS_MAX: usize = 6;
 
-/// A day as it is written, which may not exist.
+/// A parsed date that may be invalid or ambiguous.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct WrittenDay<'t> {
     pub(super) text: &'t str,
     year: i16,
     pub(super) month: i8,
     pub(super) day: i8,
-    /// Whether day and month may be meant the other way round.
+    /// Whether day and month could be swapped.
     pub(super) may_swap: bool,
     /// Days after Monday.
     weekday: Option<i8>,
 }
 
 impl<'t> WrittenDay<'t> {
-    /// The day with which a plain text begins, and what follows it.
+    /// Parses the date at the start of a normalized text and returns it with the remaining text.
     pub(super) fn leading(text: &'t str) -> Option<(Self, &'t str)> {
         let tokens = tokens(text);
         let (first, others) = tokens.split_first()?;
-        // `mar` is a Tuesday if a whole day follows, and else March.
+        // `mar` is Spanish for Tuesday if a complete date follows. Otherwise it is March.
         let named = weekday(first.0).and_then(|day| Self::of(text, others, Some(day)));
         let day = named.or_else(|| Self::of(text, &tokens, None))?;
         Some((day, text[day.text.len()..].trim_start_matches(['日', '일'])))
     }
 
-    /// The date that is meant. A weekday says more than `order`.
+    /// Resolves the date. A weekday takes precedence over `order`.
     pub(super) fn date(self, order: Option<Order>) -> Result<Date, Unclear> {
         let day_first = Date::new(self.year, self.month, self.day).ok();
         let month_first = Date::new(self.year, self.day, self.month).ok().filter(|_date| self.may_swap);
@@ -89,7 +89,7 @@ impl<'t> WrittenDay<'t> {
             [year, "年" | "년", month, "月" | "월", day, ..] => (5, [year, month, day], false),
             [first, sign @ ("." | "/" | "-"), month, again, last, ..] if sign == again => match sign {
                 _any if first.len() == 4 => (5, [first, month, last], false),
-                // Of `27-02-06` not even the year is known.
+                // In `27-02-06`, even the position of the year is ambiguous.
                 "-" if last.len() != 4 && !is_month(month) => return None,
                 _ => (5, [last, month, first], sign != "." && !is_month(month)),
             },
@@ -112,7 +112,7 @@ impl<'t> WrittenDay<'t> {
     }
 }
 
-/// How many days after Monday the weekday of this name is.
+/// Parses a weekday name to the number of days after Monday.
 pub(super) fn weekday(word: &str) -> Option<i8> {
     position(&WEEKDAYS, word)
 }
@@ -123,7 +123,7 @@ fn position(names: &[&str], word: &str) -> Option<i8> {
     i8::try_from(nth).ok()
 }
 
-/// The first numbers, words and signs of a text, each with the byte at which it ends.
+/// Returns the first numbers, words and separators of a text, each with its end offset in bytes.
 fn tokens(text: &str) -> Vec<(&str, usize)> {
     let mut tokens = Vec::with_capacity(TOKENS_MAX);
     let mut rest = text.trim_start();
@@ -137,7 +137,7 @@ fn tokens(text: &str) -> Vec<(&str, usize)> {
         if !FILLERS.iter().any(|filler| filler.eq_ignore_ascii_case(word)) {
             tokens.push((word, text.len() - after.len()));
         }
-        // The point of an abbreviation parts nothing.
+        // The period after an abbreviation is not a separator.
         rest = after.strip_prefix('.').filter(|_rest| first.is_alphabetic()).unwrap_or(after).trim_start();
     }
     tokens

@@ -17,7 +17,7 @@ fn moments_are_read_as_people_write_them() {
     ] {
         assert_eq!(moment(text, order), read, "{text}");
     }
-    // What is not clear, and what the checks read themselves, stays.
+    // Ambiguous or invalid input is unchanged, and so is input that is already ISO 8601.
     for text in [
         "2/6/2027 19:30",
         "06.02.2027 7:30",
@@ -124,7 +124,7 @@ fn what_is_unclear_is_named() {
         let said = start(text, &york).unwrap_err();
         assert!(said.starts_with(told), "{text}: {said}");
     }
-    // With the venue's own offset both readings begin alike.
+    // With the venue's own offset, both interpretations have the same start.
     assert_eq!(start("2027-11-07 01:30-05:00", &york), start("2027-11-07T06:30Z", &york));
 }
 

@@ -1,4 +1,4 @@
-//! From a plan to a drawing.
+//! Converts a pretix plan to a drawing.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -16,34 +16,34 @@ use crate::drawing::bounds::{CATEGORIES, SECTIONS_MAX};
 use crate::drawing::form::{CategoryForm, RowForm, SeatForm, SectionForm, StageForm};
 use crate::drawing::{Drawing, draw};
 
-/// The most mistakes that are told at once.
+/// Maximum number of errors reported.
 const FAULTS_MAX: usize = 100;
-/// The longest texts, in characters: what is written on a seat, a row, a zone.
+/// Maximum lengths of seat, row and zone labels, in characters.
 const SEAT_CHARS_MAX: usize = 20;
 const ROW_CHARS_MAX: usize = 40;
 const NAME_CHARS_MAX: usize = 300;
-/// What every row and every seat is called, in the languages of the pages.
+/// The generic words for "row" and "seat" in the supported languages.
 const ROW_WORDS: [&str; 3] = ["row", "reihe", "fila"];
 const SEAT_WORDS: [&str; 5] = ["seat", "platz", "sitz", "asiento", "butaca"];
-/// The longest `seat_guid`.
+/// Maximum length of a `seat_guid`.
 const GUID_CHARS_MAX: usize = 200;
 const CATEGORIES_MAX: usize = *CATEGORIES.end();
-/// What the only category is called of a plan that has none, and its colour.
+/// Name and color of the default category for a plan that has none.
 const CATEGORY_USUAL: &str = "Seats";
 const CATEGORY_COLOR: &str = "#cccccc";
-/// The largest cell in which seats are looked for that stand on each other, in pixels: some forty seats.
+/// Maximum cell size of the overlap detection grid, in pixels. A cell holds about forty seats.
 const CELL_MAX: f64 = 200.0;
-/// The largest plan, in pixels.
+/// Maximum size of a plan, in pixels.
 const PIXELS_MAX: f64 = 1e6;
-/// How large a seat is drawn, in pixels, unless it says so.
+/// Default seat radius, in pixels.
 const RADIUS: f64 = 10.0;
-/// Neighbours stand so far apart in most plans; what is beyond is another scale.
+/// Normal range of seat spacing, in pixels. Plans outside it are rescaled.
 const USUAL_PIXELS: std::ops::RangeInclusive<f64> = 12.0..=60.0;
-/// An aisle begins where neighbours are so many times farther apart than is usual in the plan.
+/// A gap counts as an aisle if it exceeds the plan's median seat spacing by this factor.
 const AISLE_FACTOR: f64 = 1.6;
-/// How many corners a circle gets.
+/// Number of points used to approximate a circle.
 const CIRCLE_POINTS: u32 = 24;
-/// What an area is called that everyone looks at, and what that is.
+/// Words that identify an area as the stage, each with the resulting stage shape.
 const STAGES: [(&str, &str); 14] = [
     ("stage", "stage"),
     ("bühne", "stage"),
@@ -61,25 +61,26 @@ const STAGES: [(&str, &str); 14] = [
     ("cancha", "pitch"),
 ];
 
-/// What a plan says.
+/// An imported seating plan.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Plan {
-    /// Its name. May be empty.
+    /// Name of the plan. May be empty.
     pub name: String,
-    /// The hall as it is written down.
+    /// The hall as a drawing.
     pub drawing: Drawing,
-    /// The same as it is kept.
+    /// The seat map built from the drawing.
     pub map: SeatMap,
-    /// What a seat map does not have, each with its place.
+    /// Elements that a seat map cannot represent, each with its JSON pointer.
     pub left_out: Vec<Fault>,
-    /// What else is to be known of the hall: what was read otherwise than it is written, and last, of the whole plan, what none says.
+    /// Notes about input that was adjusted. The last one lists the information that pretix plans never
+    /// contain.
     pub notes: Vec<Fault>,
 }
 
-/// Reads a plan.
+/// Parses a plan.
 ///
 /// # Errors
-/// Everything that is wrong, each with its JSON pointer, up to a hundred.
+/// Returns up to 100 errors, each with its JSON pointer.
 pub fn read(plan: &Value) -> Result<Plan, Vec<Fault>> {
     let mut faults = Faults::default();
     let read = read_all(&Node::root(plan), &mut faults);
@@ -120,13 +121,13 @@ fn read_all(root: &Node<'_>, faults: &mut Faults) -> Option<Plan> {
     let mut own = Faults::default();
     let map = draw(&drawing, "", &mut own);
     if let Err(list) = own.finish() {
-        // What the drawing still minds is told where the plan has it.
+        // Map errors in the drawing back to their positions in the plan.
         list.into_iter().for_each(|fault| faults.add(origins.of(&fault.pointer), fault.detail));
     }
     Some(Plan { name: name.unwrap_or_default(), drawing, map: map?, left_out, notes })
 }
 
-/// Width and height, in pixels.
+/// Reads the width and height, in pixels.
 fn read_size(size: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
     let mut side = |name: &str| {
         let node = size.need(name, faults)?;
@@ -155,7 +156,7 @@ fn position(node: &Node<'_>, faults: &mut Faults) -> Option<[f64; 2]> {
     Some([x?, y?])
 }
 
-/// A position that may be left out.
+/// Reads an optional position, which defaults to the origin.
 fn offset(node: &Node<'_>, faults: &mut Faults) -> [f64; 2] {
     node.get("position").and_then(|node| position(&node, faults)).unwrap_or_default()
 }
@@ -169,7 +170,8 @@ fn line(node: &Node<'_>, chars_max: usize, faults: &mut Faults) -> Option<String
     Some(text.trim().to_owned())
 }
 
-/// What rows or seats are called on the plan, with `%s` for their number; none if that is said of all of them anyway.
+/// Reads a row or seat label template, in which `%s` is the number. Returns `None` for generic templates such
+/// as `Row %s`.
 fn called<'v>(row: &Node<'v>, name: &str, usual: &[&str], faults: &mut Faults) -> Option<(Node<'v>, String)> {
     let node = row.get(name)?;
     let words = line(&node, NAME_CHARS_MAX, faults)?;
@@ -186,7 +188,7 @@ fn add([x, y]: [f64; 2], [dx, dy]: [f64; 2]) -> [f64; 2] {
 struct Categories {
     forms: Vec<CategoryForm>,
     keys: BTreeMap<String, String>,
-    /// Whether the plan has none, so that they are those that its seats name.
+    /// Whether the plan defines no categories, so that they are collected from its seats.
     are_named_by_seats: bool,
 }
 
@@ -216,7 +218,7 @@ impl Categories {
                 written
             });
             let Some(name) = name else { continue };
-            // Seats of a category whose colour is wrong are not wrong themselves.
+            // Keep a category with an invalid color, so that its seats are not reported too.
             let color = color.unwrap_or_default();
             let key = unique(slug(&name, "category"), &mut taken);
             if read.keys.insert(name.clone(), key.clone()).is_some() {
@@ -230,7 +232,8 @@ impl Categories {
         read
     }
 
-    /// The key of a category by its name; none if the plan has others.
+    /// Returns the key for a category name, or `None` if it is unknown. If the plan defines no categories,
+    /// new names are added.
     fn key_of(&mut self, name: &str) -> Option<String> {
         let name = if self.are_named_by_seats && name.is_empty() { CATEGORY_USUAL } else { name };
         let known = self.keys.get(name).cloned();
@@ -246,7 +249,7 @@ impl Categories {
     }
 }
 
-/// `#ccc` and `#CCCCCC` as `#cccccc`.
+/// Normalizes colors such as `#ccc` and `#CCCCCC` to `#cccccc`.
 fn color(text: &str) -> Option<String> {
     let digits = text.trim().strip_prefix('#')?.to_ascii_lowercase();
     if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
@@ -259,7 +262,7 @@ fn color(text: &str) -> Option<String> {
     }
 }
 
-/// A key of letters and digits that says what a name says.
+/// Derives a key of letters, digits and hyphens from a name.
 fn slug(name: &str, otherwise: &str) -> String {
     let mut slug = String::new();
     for letter in name.to_lowercase().chars() {
@@ -273,7 +276,7 @@ fn slug(name: &str, otherwise: &str) -> String {
     if slug.is_empty() { otherwise.to_owned() } else { slug }
 }
 
-/// The word, or with a number if it is taken.
+/// Returns `word`, with a number appended if it is already taken.
 fn unique(word: String, taken: &mut BTreeSet<String>) -> String {
     let numbered = (2..).map(|number| format!("{word} {number}"));
     let free = std::iter::once(word.clone()).chain(numbered).find(|word| !taken.contains(word));
@@ -282,19 +285,19 @@ fn unique(word: String, taken: &mut BTreeSet<String>) -> String {
     free
 }
 
-/// A seat where it stands on the plan, in pixels.
+/// A seat's position on the plan, in pixels.
 struct PlacedSeat {
     at: [f64; 2],
     radius: f64,
     pointer: String,
 }
 
-/// Which zones and rows of the plan the drawing's sections and rows are.
+/// Maps the drawing's sections and rows to the plan's zones and rows.
 #[derive(Default)]
 struct Origins(Vec<(usize, Vec<usize>)>);
 
 impl Origins {
-    /// The plan's pointer for a drawing's pointer.
+    /// Translates a JSON pointer into the drawing to a pointer into the plan.
     fn of(&self, pointer: &str) -> String {
         let mut segments = pointer.split('/').skip(1);
         let mut index = |name: &str| {
@@ -324,9 +327,9 @@ struct Reader {
     names: BTreeSet<String>,
     seats: Vec<PlacedSeat>,
     guids: HashSet<String>,
-    /// Where a `seat_guid` is that another seat has too, and how many there are.
+    /// Pointer of the first duplicate `seat_guid`, and the number of duplicates.
     guids_again: Option<(String, usize)>,
-    /// Zones that have another name here, since there are several of theirs.
+    /// Notes about zones that were renamed because of a duplicate name.
     renamed: Vec<Fault>,
     stage: Option<(&'static str, String, Vec<[f64; 2]>)>,
     left_out: Vec<Fault>,
@@ -336,7 +339,7 @@ struct Reader {
 impl Reader {
     fn zone(&mut self, nth: usize, zone: &Node<'_>, faults: &mut Faults) {
         if self.sections.len() > SECTIONS_MAX {
-            // Their number is told, and no time is spent on the others.
+            // The section limit is reported later, so skip the remaining zones.
             return;
         }
         let name = zone.get("name").and_then(|node| line(&node, NAME_CHARS_MAX, faults));
@@ -352,14 +355,14 @@ impl Reader {
                 rows.push(nth);
             }
         }
-        // What everyone looks at is called otherwise in many halls: a plan that we wrote says it by its zone.
+        // Stages can have any label, so our exports mark the stage by its zone id.
         let id = zone.get("zone_id").and_then(|node| node.value.as_str().map(str::to_owned));
         let shape =
             id.and_then(|id| STAGES.iter().map(|(_word, shape)| *shape).find(|shape| id == zone_of(shape)));
         for area in zone.get("areas").map_or_else(Vec::new, |areas| areas.items(faults)) {
             self.area(&area, origin, shape, faults);
         }
-        // A zone that has only areas is no section: nothing of it is sold.
+        // A zone with only areas has nothing to sell and does not become a section.
         if section.rows.is_empty() {
             return;
         }
@@ -387,7 +390,7 @@ impl Reader {
     ) -> Option<RowForm> {
         let label = row.need("row_number", faults).and_then(|node| line(&node, ROW_CHARS_MAX, faults));
         let label = label.filter(|label| !label.is_empty()).unwrap_or_else(|| (nth + 1).to_string());
-        // `Table %s` is what a table is called here, too.
+        // Apply a custom template such as `Table %s` to the row label.
         let label = called(row, "row_label", &ROW_WORDS, faults)
             .map_or_else(|| label.clone(), |(_node, words)| words.replace("%s", &label));
         if let Some((node, words)) = called(row, "seat_label", &SEAT_WORDS, faults) {
@@ -490,7 +493,7 @@ impl Reader {
     fn area(&mut self, area: &Node<'_>, origin: [f64; 2], shape: Option<&'static str>, faults: &mut Faults) {
         let text = area.get("text").map(|text| match text.value {
             Value::Object(_) => text.get("text").and_then(|text| line(&text, NAME_CHARS_MAX, faults)),
-            // Older plans have the words themselves here.
+            // Older plans store the text directly as a string.
             Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
                 line(&text, NAME_CHARS_MAX, faults)
             }
@@ -515,7 +518,7 @@ impl Reader {
         }
     }
 
-    /// What else is to be known of the hall.
+    /// Returns the notes about adjusted and missing information.
     fn notes(&mut self) -> Vec<Fault> {
         let mut notes = std::mem::take(&mut self.renamed);
         if self.categories.are_named_by_seats {
@@ -535,7 +538,7 @@ impl Reader {
         notes
     }
 
-    /// Tells of seats whose middle lies within another seat. A grid keeps it fast for a stadium.
+    /// Reports seats whose center lies inside another seat. A spatial grid keeps the check fast for stadiums.
     fn check_overlaps(&self, faults: &mut Faults) {
         let cell = self.seats.iter().map(|seat| seat.radius).fold(1.0, f64::max).min(CELL_MAX);
         let cell_of = |[x, y]: [f64; 2]| ((x / cell).floor() as i64, (y / cell).floor() as i64);
@@ -560,7 +563,7 @@ impl Reader {
         }
     }
 
-    /// The drawing, with lengths in seats.
+    /// Builds the drawing, converting pixels to seat spacings.
     fn finish(mut self, size: Option<[f64; 2]>) -> Drawing {
         let gap = self.usual_gap();
         let scale = if USUAL_PIXELS.contains(&gap) { SEAT_PIXELS } else { gap };
@@ -595,7 +598,7 @@ impl Reader {
         }
     }
 
-    /// How far neighbours of a row mostly stand from each other, in pixels.
+    /// Returns the median distance between adjacent seats in a row, in pixels.
     fn usual_gap(&self) -> f64 {
         let rows = self.sections.iter().flat_map(|section| &section.rows);
         let pairs = rows.flat_map(|row| row.seats.windows(2));
@@ -614,7 +617,7 @@ fn distance([x, y]: [f64; 2], [to_x, to_y]: [f64; 2]) -> f64 {
     (x - to_x).hypot(y - to_y)
 }
 
-/// The outline of an area, in pixels of the plan; none if it is only a text.
+/// Returns the outline of an area in plan pixels, or `None` if the area is only text.
 fn outline(area: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<Vec<[f64; 2]>> {
     let mut length = |node: &Node<'_>, name: &str| {
         let node = node.need(name, faults)?;
@@ -635,7 +638,7 @@ fn outline(area: &Node<'_>, origin: [f64; 2], faults: &mut Faults) -> Option<Vec
         let radius = of.need("radius", faults)?;
         ellipse(position(&radius, faults)?.map(f64::abs))
     } else {
-        // Older plans have the sides in the area itself.
+        // Older plans store width and height directly on the area.
         let of = area.get("rectangle").or_else(|| area.get("width").map(|_sides| area.clone()))?;
         let (width, height) = (length(&of, "width"), length(&of, "height"));
         let (width, height) = (width?, height?);

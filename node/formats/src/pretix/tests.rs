@@ -1,4 +1,4 @@
-//! Plans there and back, and what is told of plans that are none.
+//! Round-trip and error tests for pretix plans.
 
 use marquee_state::catalog::SeatMap;
 use marquee_state::catalog::seat_map::{MapArea, SeatFlags};
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{Lost, read};
 use crate::import::{Source, check};
 
-/// A plan as pretix's editor writes it: two zones, rows at places of their own, a stage, a bar.
+/// Returns a plan as pretix's editor writes it: two zones, rows with their own positions, a stage and a bar.
 fn plan() -> Value {
     let seat = |guid: &str, number: &str, x: f64, y: f64, category: &str| {
         json!({"seat_guid": guid, "seat_number": number, "uuid": "b1", "radius": 10, "start_direction": null,
@@ -36,7 +36,7 @@ fn plan() -> Value {
     })
 }
 
-/// What a plan means: see the module's documentation.
+/// Extracts the parts of a plan that a round trip preserves. See the module documentation.
 fn meaning(plan: &Value) -> Value {
     let list = |value: &Value, name: &str| value[name].as_array().cloned().unwrap_or_default();
     let at = |value: &Value, axis: &str| value["position"][axis].as_f64().unwrap_or_default();
@@ -93,7 +93,7 @@ fn a_plan_comes_back_with_the_same_meaning() {
     assert_eq!(apart, [false, false, true, false, false, false]);
     let left_out: Vec<_> = read_once.left_out.iter().map(|fault| fault.pointer.as_str()).collect();
     assert_eq!(left_out, ["/zones/0/areas/1"]);
-    // From then on nothing changes at all.
+    // A second round trip is exact.
     let read_again = read(&written).unwrap();
     assert_eq!((&read_again.map, read_again.left_out.len()), (&SeatMap { ..read_once.map }, 0));
     assert_eq!(write(&read_again.name, &read_again.map), written);
@@ -132,7 +132,7 @@ fn a_plan_of_another_scale_comes_back_larger_by_one_factor() {
     let usual = read(&plan).unwrap();
     each(&mut plan, &scale);
     let large = read(&plan).unwrap();
-    // The usual distance of the large plan is 75 pixels and a bit, which is one seat.
+    // The large plan's median spacing, just over 75 pixels, becomes the unit of length.
     assert_eq!(large.map.seats.labels, usual.map.seats.labels);
     for (large, usual) in large.map.seats.x.iter().zip(&usual.map.seats.x) {
         assert!(large.abs_diff(*usual) <= 5, "{large} {usual}");
@@ -155,7 +155,7 @@ fn every_hall_of_the_demo_comes_back() {
                 );
                 count += 1;
             }
-            // A floor without a seat is nothing that a plan can sell.
+            // A plan cannot represent a hall without seats.
             Err(faults) => assert!(map.seats.is_empty(), "{name}: {faults:?}"),
         }
     }
@@ -209,7 +209,7 @@ fn everything_that_is_wrong_is_told_with_its_place() {
         many.iter().any(|(pointer, words)| pointer == "/categories" && words.contains("at most 50")),
         "{many:?}"
     );
-    // Two rows of one name: told once, with what to do.
+    // Two rows with the same name produce one error that explains the fix.
     check_fault(
         "/zones/0/rows/1/seats/0/seat_number",
         "and 1 more such seats: two tickets would say",
@@ -237,7 +237,7 @@ fn what_a_plan_leaves_open_is_filled_in_and_told() {
     });
     assert!(notes[0].starts_with("/zones/1/name there is another zone \"Ground floor\""), "{notes:?}");
     assert!(notes[1].starts_with("/zones/0/rows/0/seats/1/seat_guid 1 seats have"), "{notes:?}");
-    // The seats name their categories, or there is one for all.
+    // Categories are collected from the seats, or a single default is used.
     let none = |plan: &mut Value| plan["categories"] = json!([]);
     assert_eq!(told(&none).0, ["Stalls", "Reduced <view>"]);
     let (categories, notes) = told(&|plan| {
@@ -270,7 +270,7 @@ fn what_a_plan_cannot_say_of_a_hall_is_counted() {
         [("accessible", 1), ("companion", 1), ("restricted_view", 1), ("standing", 900)]
     );
     assert!(lost.to_string().ends_with("1 seats with a restricted view, 900 standing places"), "{lost}");
-    // A stage stays one, whatever is written on it.
+    // The stage is recognized whatever its label.
     map.stage.as_mut().unwrap().label = "Orchestra".to_owned();
     let back = read(&write("Hall", &map)).unwrap();
     assert_eq!(back.map.stage.map(|stage| stage.label).as_deref(), Some("Orchestra"));

@@ -1,4 +1,4 @@
-//! From a seat map to a plan.
+//! Converts a seat map to a pretix plan.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -12,26 +12,26 @@ use serde_json::{Value, json};
 
 use super::{SEAT_PIXELS, zone_of};
 
-/// Areas are drawn pale, with a border.
+/// Areas have a pale fill and a border.
 const AREA_COLOR: &str = "#eeeeee";
 const AREA_BORDER: &str = "#888888";
 const TEXT_COLOR: &str = "#333333";
 
-/// What a plan has no words for, in numbers.
+/// Counts of the seat map features that a pretix plan cannot represent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Lost {
-    /// Places for wheelchairs: they are seats like others.
+    /// Wheelchair spaces, which are exported as ordinary seats.
     pub accessible: usize,
-    /// Seats for companions.
+    /// Companion seats.
     pub companion: usize,
-    /// Seats from which not all is seen.
+    /// Seats with a restricted view.
     pub restricted_view: usize,
-    /// How many people stand in areas, which are only drawn.
+    /// Total capacity of general-admission areas, which are exported as decorative areas.
     pub standing: u32,
 }
 
 impl Lost {
-    /// What is lost of a seat map.
+    /// Counts the features that exporting `map` would lose.
     #[must_use]
     pub fn of(map: &SeatMap) -> Self {
         let count = |kind: SeatKind| map.seats.flags.iter().filter(|flags| flags.kind() == kind).count();
@@ -43,7 +43,7 @@ impl Lost {
         }
     }
 
-    /// What there is of it, with its names in the API.
+    /// Returns the non-zero counts with their API names.
     #[must_use]
     pub fn counts(&self) -> Vec<(&'static str, usize)> {
         let all = [
@@ -71,8 +71,9 @@ impl fmt::Display for Lost {
     }
 }
 
-/// A seat map as a plan of this name. Positions are those of the plan: zones and rows stand at its corner. Rows are made one by one
-/// while they are written: a stadium's plan would take a hundred megabytes as a whole.
+/// Converts a seat map to a plan called `name`. Zones and rows are placed at the origin, so all positions are
+/// absolute. Rows are generated during serialization, because a whole stadium plan would take about 100 MB of
+/// memory.
 pub fn write<'m>(name: &'m str, map: &'m SeatMap) -> impl Serialize + 'm {
     let mut zones: Vec<Zone<'m>> = map.sections.iter().map(|section| Zone::of(map, section)).collect();
     let mut next = 0;
@@ -89,7 +90,7 @@ pub fn write<'m>(name: &'m str, map: &'m SeatMap) -> impl Serialize + 'm {
     }
     if let Some(stage) = &map.stage {
         let label = if stage.label.is_empty() { &stage.shape } else { &stage.label };
-        // What everyone looks at is of no section.
+        // The stage belongs to no section, so it gets its own zone.
         zones.push(Zone {
             areas: vec![polygon(label, &stage.outline, AREA_COLOR)],
             name: label,
@@ -102,7 +103,7 @@ pub fn write<'m>(name: &'m str, map: &'m SeatMap) -> impl Serialize + 'm {
     Plan {
         categories: categories.map(|known| json!({"name": known.name, "color": known.color})).collect(),
         name,
-        // The schema has whole pixels here.
+        // The schema requires integers here.
         size: json!({"width": pixels(map.width).ceil() as u64, "height": pixels(map.height).ceil() as u64}),
         zones,
     }
@@ -125,7 +126,7 @@ struct Zone<'m> {
     zone_id: Cow<'m, str>,
 }
 
-/// The plan's own.
+/// The origin of the plan.
 #[derive(Default, Serialize)]
 struct Corner {
     x: u8,
@@ -186,7 +187,8 @@ fn position((x, y): (u32, u32)) -> Value {
     json!({"x": pixels(x), "y": pixels(y)})
 }
 
-/// An area with its name in its middle; points are relative to the area's position, which is the plan's corner.
+/// Builds an area with its label at the center. The area is placed at the plan's origin, so its points are
+/// absolute.
 fn polygon(text: &str, outline: &[(u32, u32)], color: &str) -> Value {
     let count = outline.len().max(1) as f64;
     let sum =

@@ -1,4 +1,4 @@
-//! The line with the names of a table's columns: where it stands, what parts its fields, and what the names mean.
+//! Finds the CSV header row, detects its delimiter and maps its column names.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -13,12 +13,12 @@ use crate::forms::amount::{SIGNS, currency_named};
 use crate::import::intake::Intake;
 use crate::reading::Given;
 
-/// What is read instead of the start.
+/// Columns accepted in place of `starts_at`.
 pub(super) const DATE: &str = "date";
 pub(super) const TIME: &str = "time";
-/// Read, and never written.
+/// An import-only column.
 pub(super) const STATUS: &str = "status";
-/// What others call columns, as calendar plug-ins and ticket shops write them.
+/// Column names used by calendar plugins and ticket shops, with their canonical names.
 pub const ALIASES: [(&str, &str); 21] = [
     ("event name", "event"),
     ("event title", "event"),
@@ -42,7 +42,8 @@ pub const ALIASES: [(&str, &str); 21] = [
     ("event currency code", "currency"),
     ("currency code", "currency"),
 ];
-/// What people call columns in the languages of the pages, folded. These count only where no name above does.
+/// Folded informal column names in the supported languages. They apply only if no canonical name or alias
+/// maps to the same column.
 const EVERYDAY: [(&str, &str); 8] = [
     ("event", "show,film,movie,veranstaltung,titel,stuck,evento,titulo,obra,pelicula"),
     ("hall", "room,screen,auditorium,saal,ort,spielstatte,sala,lugar,recinto"),
@@ -53,30 +54,31 @@ const EVERYDAY: [(&str, &str); 8] = [
     ("currency", "wahrung,moneda"),
     (STATUS, "event status,estado"),
 ];
-/// A name for the start that also heads a deadline or a remark, folded. It counts only where other columns lack day or time.
+/// A folded German name that can mean the start, a deadline or a remark. It means the start only if other
+/// columns lack the date or the time.
 const VAGUE_START: &str = "termin";
-/// The longest sign of a currency with its country: `CA$`.
+/// Maximum length of a currency symbol with its country prefix: `CA$`.
 const SIGN_CHARS_MAX: usize = 3;
-/// Within so many lines stand the names of the columns.
+/// Number of lines searched for the header row.
 const LINES_ABOVE_MAX: usize = 30;
-/// What may part fields. Of several that are there as often, the last.
+/// Candidate delimiters. In a tie, the last one wins.
 const SEPARATORS: [u8; 4] = *b"|\t;,";
-/// Columns beyond these are left out.
+/// Columns beyond this limit are ignored.
 const COLUMNS_MAX: usize = 1_000;
 
-/// Whether a text has a line with the names of columns.
+/// Returns whether the text has a recognizable header row.
 pub(crate) fn is_table(text: &str) -> bool {
     text.lines().take(LINES_ABOVE_MAX).any(|line| known_names(line) >= 2)
 }
 
-/// How many lines stand above the one that names most columns, and what parts its fields.
+/// Returns the index of the line with the most known column names, and its delimiter.
 pub(super) fn begins(text: &str) -> (usize, u8) {
     let lines = text.lines().take(LINES_ABOVE_MAX).enumerate();
     let (nth, line) = lines.min_by_key(|(_nth, line)| Reverse(known_names(line))).unwrap_or_default();
     (nth, separator(line))
 }
 
-/// The names of the columns as they are called here; empty for those that are left out.
+/// Returns the canonical name of each column, or an empty string for ignored columns.
 pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>) -> Vec<String> {
     let meant: Vec<_> = header.iter().take(COLUMNS_MAX).map(column).collect();
     let has_better = |ours: &str, naming: Naming| {
@@ -111,21 +113,22 @@ pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>
     named
 }
 
-/// A column's name without its currency, and that as it is written: `Price (EUR)`, `Preis in €`, `Preis/€`, `$ Price`.
+/// Splits a column name from its currency, which is returned as written: `Price (EUR)`, `Preis in €`,
+/// `Preis/€`, `$ Price`.
 pub(super) fn priced_in(name: &str) -> Option<(String, String)> {
     let name = plain(name);
     let is_unit = |unit: &str| {
         currency_named(unit).is_some() || unit.ends_with(SIGNS) && unit.chars().count() <= SIGN_CHARS_MAX
     };
     let last = name.trim_end_matches([')', ']']).rsplit_once([' ', '(', '[', '_', '/']);
-    // Folding drops a sign wherever it stands, so the name is known with it.
+    // Folding drops symbols anywhere in the name, so the symbol need not be removed here.
     let anywhere = || Some((name.as_str(), name.matches(SIGNS).next()?));
     let (name, unit) = last.filter(|(_name, unit)| is_unit(unit)).or_else(anywhere)?;
     let name = name.trim_end_matches(|letter: char| !letter.is_alphanumeric());
     Some((name.trim_end_matches(" in").trim_end_matches(" en").to_owned(), unit.to_owned()))
 }
 
-/// Whether the columns that are needed are there, each once.
+/// Checks that the required columns are present and that no column is duplicated.
 pub(super) fn check_header(header: &[String], above: u64, given: &Given, intake: &mut Intake<'_>) -> bool {
     let mut is_sound = true;
     for (nth, name) in header.iter().enumerate().filter(|(_nth, name)| !name.is_empty()) {
@@ -154,7 +157,7 @@ pub(super) fn check_header(header: &[String], above: u64, given: &Given, intake:
     is_sound
 }
 
-/// How a column is named. Of two that mean the same, the one that comes first here counts.
+/// How a column name matched. If two columns have the same meaning, the earlier variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Naming {
     Ours,
@@ -162,7 +165,7 @@ enum Naming {
     Everyday,
 }
 
-/// What a column is called here.
+/// Maps a column name to its canonical name.
 fn column(name: &str) -> Option<(&'static str, Naming)> {
     let mut own = COLUMNS.into_iter().chain([DATE, TIME, STATUS, "image"]);
     if let Some(ours) = own.clone().find(|ours| ours.eq_ignore_ascii_case(name)) {

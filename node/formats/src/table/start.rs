@@ -1,4 +1,4 @@
-//! When a line of a table begins, by its columns for start, date and time.
+//! Combines a row's start, date and time cells into one start time.
 
 use jiff::tz::TimeZone;
 use marquee_state::quoted::Quoted;
@@ -6,28 +6,28 @@ use marquee_state::quoted::Quoted;
 use crate::import::intake::local;
 use crate::moments::{self, Hand, Order};
 
-/// The cells of a line that tell its start. A column that is called "start" may have a day, a time, or both.
+/// The cells that determine a row's start. A "start" column may hold a date, a time or both.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct StartCells<'r> {
     pub(super) start: &'r str,
     pub(super) date: &'r str,
-    /// None if the table has no such column.
+    /// `None` if the file has no time column.
     pub(super) time: Option<&'r str>,
 }
 
 impl<'r> StartCells<'r> {
-    /// Day and time in one text.
+    /// Returns the date and time as one string.
     pub(super) fn text(self) -> String {
         let (day, time) = self.day_and_time();
         format!("{day} {time}").trim().to_owned()
     }
 
-    /// Whether the start has a time, and the column for times another one.
+    /// Returns whether the start cell has a time that overrides a different one in the time column.
     pub(super) fn overrules_time(self) -> bool {
         self.time.is_some_and(|time| !self.text().ends_with(time.trim()))
     }
 
-    /// What is wrong with the cells although their [text](Self::text) may read as a start, in words.
+    /// Returns an error message for cells that are invalid even though their [text](Self::text) might parse.
     pub(super) fn mistake(self, hand: Hand, zone: &TimeZone) -> Option<String> {
         if self.names_two_days(zone) {
             let (start, date) = (Quoted(self.start), Quoted(self.date));
@@ -38,7 +38,7 @@ impl<'r> StartCells<'r> {
         no_time.or_else(|| hand.doubt(&self.text())).map(|unclear| unclear.to_string())
     }
 
-    /// The time is empty if no cell of its own has it.
+    /// Returns the date and the time. The time is empty unless it comes from a separate cell.
     fn day_and_time(self) -> (String, &'r str) {
         let time = self.time.unwrap_or_default();
         let (day, time, is_start) = match self.start {
@@ -49,7 +49,8 @@ impl<'r> StartCells<'r> {
             start => (start, time, true),
         };
         match moments::leading_day(day) {
-            // Spreadsheets give a day its midnight. Only a start without a column for times means it.
+            // Spreadsheets append midnight to plain dates. Treat it as a real time only in a start column
+            // when there is no time column.
             Some((alone, false)) if !is_start || self.time.is_some() => (alone, time),
             Some(_whole) if is_start => (day.to_owned(), ""),
             Some(_) | None => (day.to_owned(), time),
@@ -57,7 +58,7 @@ impl<'r> StartCells<'r> {
     }
 
     fn names_two_days(self, zone: &TimeZone) -> bool {
-        // A start in UTC may be written with another day than the venue's clock shows.
+        // A start in UTC may fall on a different date than the venue's local date.
         let there = || Some(local(moments::instant(self.start, zone).ok()?, zone));
         [Order::DayFirst, Order::MonthFirst].into_iter().all(|order| {
             let day = |text: &str| moments::read_day(&moments::leading_day(text)?.0, Some(order)).ok();

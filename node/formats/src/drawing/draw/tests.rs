@@ -1,4 +1,4 @@
-//! Halls from drawings, and what is told of drawings that are none.
+//! Tests for building seat maps from drawings and for the errors of invalid drawings.
 
 use marquee_state::catalog::seat_map::layout_of;
 
@@ -24,7 +24,7 @@ fn faults_of(json: &str) -> Vec<(String, String)> {
     faults.finish().unwrap_err().into_iter().map(|fault| (fault.pointer, fault.detail)).collect()
 }
 
-/// One block of a hall with the categories `gold` and `blue`.
+/// Returns a drawing with one block and the categories `gold` and `blue`.
 fn block(fields: &str) -> String {
     format!(
         r##"{{"price_categories": [{{"key": "gold", "name": "Gold", "color": "#b8860b"}},
@@ -34,7 +34,7 @@ fn block(fields: &str) -> String {
     )
 }
 
-/// Row by row: the row's label, and each seat's number with what is particular about it.
+/// Renders each row as text: its label, then the seat numbers with their gaps and kinds.
 fn picture(map: &SeatMap) -> Vec<String> {
     let layout = layout_of(map);
     let rows = layout.rows.iter().map(|row| {
@@ -61,7 +61,7 @@ fn a_block_has_rows_aisles_and_particular_seats() {
     ));
     assert_eq!(picture(&map), ["A: 1 2 | 3 | 4", "B: 1 2 | 3 | 5", "C: 1a 2c | 3 4 5 | 6a"]);
     assert_eq!(map.seats.categories, [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1]);
-    // The front row's middle is the block's; an aisle takes 1.5.
+    // The front row is centered on the block, and an aisle is 1.5 wide.
     assert_eq!(map.seats.x[..4], [100, 200, 450, 700].map(|x| x + map.seats.x[0] - 100));
     assert_eq!(map.seats.y[4] - map.seats.y[0], 200);
     assert_eq!(map.rows.iter().map(|row| row.rank).collect::<Vec<_>>(), [0, 1, 2]);
@@ -122,11 +122,12 @@ fn a_theatre_is_numbered_from_its_middle() {
 #[test]
 fn a_curved_block_has_all_seats_of_a_row_equally_far_from_its_focus() {
     let map = drawn(&block(r#""rows": "1-2", "wedge": 90, "curve": 20, "facing": 180, "aisle": 0"#));
-    // A quarter of a circle with a radius of 20 is 31.4 long, and of 21.2 33.3.
+    // A quarter circle is 31.4 long at radius 20, and 33.3 long at radius 21.2.
     assert_eq!(map.rows.iter().map(|row| row.seats).collect::<Vec<_>>(), [31, 33]);
     let (first, last) = (0, 30);
     let middle = 15;
-    // The audience looks down: its left is to the right of the drawing, and the row bends towards the focus below.
+    // The audience faces down, so its left is on the drawing's right, and the row curves toward the focus
+    // below.
     assert!(map.seats.x[first] > map.seats.x[last]);
     assert!(map.seats.y[first] > map.seats.y[middle] && map.seats.y[last] > map.seats.y[middle]);
     let focus = (f64::from(map.seats.x[middle]), f64::from(map.seats.y[middle]) + 2_000.0);
@@ -153,7 +154,7 @@ fn a_bowl_goes_around_the_field_without_two_seats_in_one_place() {
     assert!(map.seats.len() > 13_000, "{}", map.seats.len());
     let accessible = map.seats.flags.iter().filter(|flags| flags.kind() == SeatKind::Accessible).count();
     assert_eq!(accessible, 2 * map.sections.len());
-    // Cells of 80 by 80 hundredths: neighbours are 100 apart, so two in a cell are nearly one.
+    // Cells are 60 by 60 hundredths. Neighboring seats are 100 apart, so two seats in one cell might overlap.
     let mut cells = std::collections::HashMap::new();
     for seat in 0..map.seats.len() {
         let at = (map.seats.x[seat], map.seats.y[seat]);

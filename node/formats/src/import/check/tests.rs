@@ -1,4 +1,4 @@
-//! Documents that are right, and every kind of mistake with its line.
+//! Tests for valid documents, and for each kind of error with its position.
 
 use super::*;
 
@@ -32,7 +32,7 @@ fn mistakes(texts: &[&str]) -> Vec<String> {
     told.iter().map(ToString::to_string).collect()
 }
 
-/// The mistakes of the document above with something replaced.
+/// Returns the errors for `HALL` after replacing `from` with `to`.
 fn with(from: &str, to: &str) -> Vec<String> {
     assert!(HALL.contains(from), "{from}");
     mistakes(&[&HALL.replacen(from, to, 1)])
@@ -74,7 +74,8 @@ fn what_is_no_catalog_is_told() {
 
 #[test]
 fn every_mistake_has_its_line_and_field() {
-    // What is replaced by what; the line, the text that the column points to, the field and the words.
+    // Each case: old text, new text, then the expected line, text at the reported column, pointer and
+    // message.
     let cases = [
         ("\"name\": \"Fox Theater\"", "\"name\": 7", 4, "7,", "/venues/0/name", "invalid type"),
         ("\"city\"", "\"town\"", 4, "\"Oakland\"", "/venues/0/town", "unknown field `town`"),
@@ -190,6 +191,6 @@ fn the_demo_catalog_is_whole_and_as_large_as_it_is_said_to_be() {
     assert!((1_400..1_800).contains(&seats("majestic-main")), "{}", seats("majestic-main"));
     assert_eq!(checked.halls.iter().filter(|hall| hall.key.starts_with("grand-lake")).count(), 3);
     assert!(sources.iter().map(|source| source.text.len()).sum::<usize>() < 400_000);
-    // Every description is some sentences.
+    // Every description has at least two sentences.
     assert!(checked.events.iter().all(|event| event.facts.description.matches(['.', '?']).count() >= 2));
 }

@@ -1,4 +1,4 @@
-//! The performances of a plan as they were understood, to be looked at before anything is written.
+//! Preview of a plan's performances, for review before anything is written.
 
 use std::fmt;
 
@@ -11,31 +11,31 @@ use crate::import::check::CheckedPerformance;
 use crate::import::intake::local;
 use crate::moments::in_words;
 
-/// A performance as it would be sold. Times are ISO 8601, by the clock of the venue.
+/// Preview of one performance as it would be sold. Times are ISO 8601, local to the venue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Understood {
-    /// What another import knows it by.
+    /// The key that identifies the performance in later imports.
     pub key: String,
     /// The event's title.
     pub title: String,
     /// The hall's name.
     pub hall: String,
-    /// `2027-05-07T19:30`
+    /// Start time, such as `2027-05-07T19:30`.
     pub starts_at: String,
-    /// None if nothing is said of the doors.
+    /// Door time, if there is one.
     pub doors_at: Option<String>,
-    /// None unless the file says it.
+    /// Start of the sale, if the file specifies it.
     pub on_sale_from: Option<String>,
-    /// The IANA name of the venue's zone.
+    /// IANA name of the venue's time zone.
     pub time_zone: String,
     /// ISO 4217 code.
     pub currency: String,
-    /// `stalls/adult=45.00`, each.
+    /// Prices in the format `stalls/adult=45.00`.
     pub prices: Vec<String>,
 }
 
 impl Plan<'_> {
-    /// Every performance, in the order of [`Self::steps`].
+    /// Returns a preview of every performance, in the order of [`Self::steps`].
     pub fn understood(&self) -> impl Iterator<Item = Understood> {
         let both = self.checked.performances.iter().zip(&self.performances);
         both.map(|(checked, planned)| self.understand(checked, planned))
@@ -64,7 +64,7 @@ impl Plan<'_> {
     }
 }
 
-/// Two lines: what, where and when; and what it costs.
+/// Prints two lines: title, hall and time, then the prices.
 impl fmt::Display for Understood {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}, {}: {} ({})", self.title, self.hall, in_words(&self.starts_at), self.time_zone)?;
