@@ -1,8 +1,9 @@
-//! How many hold commands a second the commit pipeline takes, on disk and without HTTP.
+//! Measures hold commands per second through the commit pipeline, on disk and without HTTP.
 //!
-//! `cargo bench -p marquee-simulations --bench pipeline`. So many callers hold one seat after another, all over a stadium
-//! of 50,000 seats; a caller asks for the next seat when it is answered. Every command carries an idempotency key.
-//! `capacity` tells how the figures change with what is booked already.
+//! Run with `cargo bench -p marquee-simulations --bench pipeline`. Concurrent callers hold single seats
+//! across a stadium of 50,000. Each caller waits for its response before sending the next command, and every
+//! command has an idempotency key. The `capacity` program shows how the results change with the number of
+//! booked tickets.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
@@ -20,7 +21,7 @@ fn main() {
     divan::main();
 }
 
-/// A group on disk, and the stadiums that it sells.
+/// A group stored on disk and the stadiums that it sells.
 struct Bench {
     runtime: Runtime,
     pipeline: Pipeline,
@@ -31,7 +32,7 @@ struct Bench {
 
 impl Bench {
     fn new() -> Self {
-        // By convention on disk, unlike /tmp.
+        // Unlike /tmp, /var/tmp is conventionally on disk.
         let folder = tempfile::tempdir_in("/var/tmp").expect("/var/tmp can be written");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
         let pipeline = runtime.block_on(Pipeline::open(folder.path())).expect("an empty folder opens");
@@ -44,7 +45,7 @@ impl Bench {
         self.runtime.block_on(Stadium::open(&self.pipeline.home(), nth)).expect("a stadium opens")
     }
 
-    /// Makes `count` holds with `callers` at a time.
+    /// Places `count` holds from `callers` concurrent callers.
     fn hold(&self, stadium: Stadium, callers: u32, count: u32, best: bool) {
         self.runtime.block_on(async {
             let next = Arc::new(AtomicU32::new(0));
@@ -67,7 +68,7 @@ impl Bench {
     }
 }
 
-/// Chosen seats. One caller waits for the disk each time; many share its writes.
+/// Holds specific seats. A single caller waits for every disk write, while concurrent callers share them.
 #[divan::bench(args = [1, 64, 1_024], sample_count = 10, sample_size = 1)]
 fn hold_one_chosen_seat(bencher: Bencher<'_, '_>, callers: u32) {
     let bench = Bench::new();
@@ -78,7 +79,7 @@ fn hold_one_chosen_seat(bencher: Bencher<'_, '_>, callers: u32) {
         .bench_local_values(|stadium| bench.hold(stadium, callers, count, false));
 }
 
-/// The best seat of a hot performance.
+/// Holds the best available seat of one contended performance.
 #[divan::bench(args = [1, 64, 1_024], sample_count = 10, sample_size = 1)]
 fn hold_best_seat(bencher: Bencher<'_, '_>, callers: u32) {
     let bench = Bench::new();
@@ -89,7 +90,7 @@ fn hold_best_seat(bencher: Bencher<'_, '_>, callers: u32) {
         .bench_local_values(|stadium| bench.hold(stadium, callers, count, true));
 }
 
-/// Enough to take about a second.
+/// Returns a number of holds that takes about a second.
 fn count(callers: u32) -> u32 {
     STADIUM_SEATS.min(callers * 1_000)
 }

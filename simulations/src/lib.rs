@@ -1,21 +1,24 @@
-//! The cluster simulator, load generators and capacity models.
+//! The cluster simulator, load generators and benchmarks.
 //!
-//! The binary `cluster` runs whole clusters on one thread and on virtual time, by seed, through whatever can go wrong, and
-//! audits every step: [`cluster`].
+//! | Binary | Purpose |
+//! |---|---|
+//! | `cluster` | Simulates whole clusters deterministically, with faults and invariant checks. See [`cluster`]. |
+//! | `onsale` | Load-tests a new or running node over real HTTP, then reads every order and seat back. |
+//! | `capacity` | Measures the commit pipeline's speed and startup time, from ten thousand to ten million tickets. |
+//! | `scale` | Measures change propagation in simulated clusters of up to a thousand nodes. See [`scale`]. |
+//! | `search` | Benchmarks the search index against Postgres on a generated catalog. See [`search`]. |
+//! | `boxoffice` | Disconnects a real box office during sales and scans, and measures it. See [`fleet::office`]. |
+//! | `failover` | Measures outages when the leader of a real cluster fails. See [`fleet::sale`]. |
+//! | `consensus` | Compares the replicated commit rate with etcd's. See [`consensus`]. |
 //!
-//! The binary `onsale` is a crowd of buyers over real HTTP: it starts a node (or is given one), puts a house on sale, lets
-//! the crowd in, and afterwards reads every order and every seat back, since a figure of a sale that sold a seat twice is
-//! worth nothing. The binary `capacity` fills a ledger through the commit pipeline, without HTTP, and tells how its speed
-//! and its opening change from ten thousand to ten million booked tickets. The binary `scale` runs clusters of up to a
-//! thousand nodes on virtual time, to see how their spreading grows: [`scale`]. The binary `search` makes up a large catalog,
-//! and measures the search index over it, beside Postgres: [`search`]. The binary `boxoffice` cuts the line of a real box office
-//! while it sells and scans, and measures its node: [`fleet::office`].
+//! [`load`] is the load generator. It shares the machine with the node that it measures, so its
+//! [`connection`](load::connection) is a plain socket with minimal HTTP/1.1 parsing. A
+//! [`Crowd`](load::crowd::Crowd) of [`Customer`](load::customer::Customer)s sends requests either as fast as
+//! the node responds or at a fixed rate. The [`Meter`](load::meter::Meter) records results over time, and the
+//! [`report`](load::report) prints them. The [`audit`](load::audit) reads everything back, because a
+//! throughput figure is worthless if a seat was sold twice.
 //!
-//! [`load`] is the crowd. It shares the machine with the node that it measures, so its [`connection`](load::connection)
-//! is a plain socket and as little parsing as HTTP/1.1 allows. A [`Crowd`](load::crowd::Crowd) of
-//! [`Customer`](load::customer::Customer)s acts, either as fast as it is answered or by a schedule; the
-//! [`Meter`](load::meter::Meter) counts, also over time; the [`audit`](load::audit) reads back; the
-//! [`report`](load::report) tells. [`node`] is the node under load, [`stage`] the house that it sells.
+//! [`node`] manages the node under test, and [`stage`] creates the venue that it sells.
 
 pub mod cluster;
 pub mod consensus;

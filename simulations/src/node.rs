@@ -1,4 +1,4 @@
-//! A node under load: one that runs already, or one of our own in a child process.
+//! The node under test: either one that is already running or a child process.
 
 use std::io::{BufRead as _, BufReader};
 use std::net::{SocketAddr, ToSocketAddrs as _};
@@ -8,13 +8,13 @@ use std::process::{Child, Command, Stdio};
 use anyhow::{Context as _, bail};
 use serde::Deserialize;
 
-/// The first argument that makes a program of this crate the node itself; the arguments of `marquee` follow.
+/// First argument that makes a program of this crate run as `marquee`. The arguments for `marquee` follow.
 pub const SUBCOMMAND: &str = "__node";
 
-/// A login of the organizer.
+/// Credentials of an account.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Login {
-    /// Whom the node takes them for.
+    /// The account's role.
     #[serde(default)]
     pub role: String,
     /// The e-mail address.
@@ -35,34 +35,34 @@ impl std::str::FromStr for Login {
 /// The line that `marquee demo --json` prints when it is ready.
 #[derive(Debug, Deserialize)]
 pub struct Ready {
-    /// The nodes; a demo has one.
+    /// The started nodes. A single-node demo has one.
     pub nodes: Vec<ReadyNode>,
-    /// Who can sign in.
+    /// The demo accounts.
     pub accounts: Vec<Login>,
 }
 
 /// A node that is ready.
 #[derive(Debug, Deserialize)]
 pub struct ReadyNode {
-    /// Its address, such as `http://127.0.0.1:8080`.
+    /// The node's base URL, such as `http://127.0.0.1:8080`.
     pub http: String,
-    /// Its process.
+    /// The node's process id.
     pub pid: u32,
 }
 
-/// A node that we started; it is stopped when this is dropped.
+/// A node running in a child process. It is killed on drop.
 #[derive(Debug)]
 pub struct OwnNode {
     child: Child,
-    /// What it said when it was ready.
+    /// The information that the node printed when it became ready.
     pub ready: Ready,
 }
 
 impl OwnNode {
-    /// Starts a demo node by running this very program again, with [`SUBCOMMAND`], and waits until it is ready.
+    /// Starts a demo node by running the current executable with [`SUBCOMMAND`], and waits until it is ready.
     ///
     /// # Errors
-    /// If it does not become ready; the end of its log is in the error.
+    /// Fails if the node does not become ready. The error includes the end of its log.
     pub fn start(data: &Path) -> anyhow::Result<Self> {
         let log = data.with_extension("log");
         let errors =
@@ -82,7 +82,7 @@ impl OwnNode {
         let ready = match (read, serde_json::from_str::<Ready>(&line)) {
             (Ok(_bytes), Ok(ready)) if !ready.nodes.is_empty() => ready,
             _otherwise => {
-                // It may be alive and merely misunderstood.
+                // The process may still be running if its output could not be parsed.
                 let _killed = child.kill();
                 let _status = child.wait();
                 bail!("the node did not become ready; it said:\n{line}{}", last_lines(&log));
@@ -91,10 +91,10 @@ impl OwnNode {
         Ok(Self { child, ready })
     }
 
-    /// Stops it and waits until it has ended.
+    /// Shuts the node down and waits for it to exit.
     ///
     /// # Errors
-    /// If it does not end well.
+    /// Fails if it exits unsuccessfully.
     pub fn stop(mut self) -> anyhow::Result<()> {
         terminate(&self.child)?;
         let status = self.child.wait()?;
@@ -104,7 +104,7 @@ impl OwnNode {
 
 impl Drop for OwnNode {
     fn drop(&mut self) {
-        // Nothing more can be done about a process that cannot be ended; one that has ended is no harm.
+        // Ignore errors: the process has either exited or cannot be killed.
         if matches!(self.child.try_wait(), Ok(None)) {
             let _killed = self.child.kill();
             let _status = self.child.wait();
@@ -124,10 +124,11 @@ fn last_lines(log: &Path) -> String {
     lines[lines.len().saturating_sub(20)..].join("\n")
 }
 
-/// Where a node with this address listens.
+/// Resolves a node's URL to a socket address.
 ///
 /// # Errors
-/// If it is not a plain `http://HOST:PORT`: the generator speaks no TLS, which would be most of what it does.
+/// Fails unless the URL is a resolvable `http://HOST:PORT`. TLS is unsupported because it would dominate the
+/// load generator's CPU time.
 pub fn address(url: &str) -> anyhow::Result<SocketAddr> {
     let host = url.strip_prefix("http://").context("the address must begin with http://")?;
     let host = host.split('/').next().unwrap_or_default();
@@ -136,12 +137,12 @@ pub fn address(url: &str) -> anyhow::Result<SocketAddr> {
     found.next().with_context(|| format!("{host} has no address"))
 }
 
-/// Lets this process and its children open as many sockets as the system allows; returns how many.
+/// Raises the open-file limit of this process and its children to the maximum, and returns the new limit.
 #[must_use]
 pub fn raise_socket_limit() -> u64 {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
-    // Without a maximum there is no limit.
+    // A maximum of `None` means unlimited.
     let wanted = Rlimit { current: limit.maximum, maximum: limit.maximum };
     let raised = setrlimit(Resource::Nofile, wanted).is_ok();
     let reached = if raised { limit.maximum } else { limit.current };

@@ -1,4 +1,4 @@
-//! The commit pipeline without HTTP: commands of the ledger, proposed to a node's own group, on disk.
+//! Drives the commit pipeline without HTTP by proposing ledger commands to a group stored on disk.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -26,17 +26,17 @@ pub const STADIUM_SEATS: u32 = ROW_SEATS * ROWS;
 const HALL: HallId = HallId::from_parts(1, 1, 1);
 const PRICE: i64 = 4_500;
 
-/// A node's group over a folder, with one hall in which performances are put on sale.
+/// A group stored in a directory, with one hall in which performances can be put on sale.
 pub struct Pipeline {
     store: Store,
     replica: Replica,
 }
 
 impl Pipeline {
-    /// Opens the folder, or makes it.
+    /// Opens or creates a single-node group in `folder`.
     ///
     /// # Errors
-    /// If the storage cannot be opened.
+    /// Fails if the storage cannot be opened.
     pub async fn open(folder: &Path) -> anyhow::Result<Self> {
         let store = Store::open(StoreOptions {
             cache_bytes: 1 << 30,
@@ -46,10 +46,10 @@ impl Pipeline {
         Self::over(store, NodeId(1), GroupNetwork::alone(), true).await
     }
 
-    /// A replica of the group on a node, which founds the group or waits for its home.
+    /// Opens a replica that founds the group if `founds` is set, and otherwise waits for the leader.
     ///
     /// # Errors
-    /// If the storage cannot be opened.
+    /// Fails if the storage cannot be opened.
     pub async fn over(
         store: Store,
         node: NodeId,
@@ -72,16 +72,16 @@ impl Pipeline {
         Ok(Self { store, replica })
     }
 
-    /// What commands are proposed to; cheap to clone.
+    /// Returns the replica that commands are proposed to. It is cheap to clone.
     #[must_use]
     pub fn home(&self) -> Replica {
         self.replica.clone()
     }
 
-    /// Closes the folder, so that it can be opened again.
+    /// Closes the store, so that the directory can be reopened.
     ///
     /// # Errors
-    /// If what is in memory cannot be written.
+    /// Fails if buffered data cannot be written.
     pub async fn close(self) -> anyhow::Result<()> {
         self.replica.close().await;
         Ok(self.store.close().await?)
@@ -91,15 +91,15 @@ impl Pipeline {
 fn system_clock() -> Clock {
     Arc::new(|| {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        // Half a million years fit.
+        // Milliseconds since the epoch fit in a `u64`.
         since.as_millis() as u64
     })
 }
 
-/// Proposes a command that must be granted.
+/// Proposes a command that is expected to succeed.
 ///
 /// # Errors
-/// If it has no answer, or a refusal for one.
+/// Fails if there is no response or the ledger rejects the command.
 pub async fn ask(replica: &Replica, key: Option<Key>, command: Command) -> anyhow::Result<Outcome> {
     match replica.ledger(Request { key, command }).await?.result {
         Ok(outcome) => Ok(outcome),
@@ -107,7 +107,7 @@ pub async fn ask(replica: &Replica, key: Option<Key>, command: Command) -> anyho
     }
 }
 
-/// A stadium that is on sale.
+/// A performance in a stadium.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stadium {
     performance: PerformanceId,
@@ -117,7 +117,7 @@ impl Stadium {
     /// Puts the `nth` performance on sale.
     ///
     /// # Errors
-    /// If the ledger refuses.
+    /// Fails if the ledger rejects a command.
     pub async fn open(replica: &Replica, nth: u64) -> anyhow::Result<Self> {
         ask(replica, None, Command::DefineLayout { hall: HALL, version: 1, layout: layout() }).await?;
         let stadium = Self::nth(nth);
@@ -126,32 +126,32 @@ impl Stadium {
         Ok(stadium)
     }
 
-    /// The `nth` performance, on sale or not.
+    /// Returns the `nth` performance, whether or not it is on sale.
     #[must_use]
     pub const fn nth(nth: u64) -> Self {
         Self { performance: PerformanceId::from_parts(2 + nth, 1, nth) }
     }
 
-    /// A hold of the best seat.
+    /// Returns a command that holds the best available seat.
     #[must_use]
     pub fn hold_best(self) -> Command {
         let wish = BestAvailable { concessions: vec![0], section: None, category: None, accessible: false };
         Command::Hold(self.hold(Selection::BestAvailable(wish)))
     }
 
-    /// A hold of the `nth` seat of an order that visits every seat once, all over the stadium.
+    /// Returns a command that holds the `nth` seat of a permutation that is scattered across the stadium.
     #[must_use]
     pub fn hold_chosen(self, nth: u32) -> Command {
-        // 24,001 has no factor in common with the number of seats.
+        // 24,001 is coprime to the number of seats, so every seat is visited once.
         let seat = u64::from(nth) * 24_001 % u64::from(STADIUM_SEATS);
-        // Less than the number of seats.
+        // The remainder is below the number of seats, so it fits.
         Command::Hold(self.hold(Selection::Seats(vec![(seat as SeatIndex, 0)])))
     }
 
-    /// Buys `tickets` seats from the `first` on, and pays them.
+    /// Orders and pays for `tickets` consecutive seats, starting at `first`.
     ///
     /// # Errors
-    /// If the ledger refuses.
+    /// Fails if the ledger rejects a command.
     pub async fn purchase(
         self,
         replica: &Replica,
@@ -190,7 +190,7 @@ impl Stadium {
     }
 }
 
-/// Idempotency keys, each once, as random as the hashes that they stand for.
+/// Generates unique idempotency keys, distributed like the hashes that real requests use.
 #[derive(Debug)]
 pub struct KeySource {
     base: u128,
@@ -198,17 +198,17 @@ pub struct KeySource {
 }
 
 impl KeySource {
-    /// Keys that no other source gives.
+    /// Creates a source with a random base, so that its keys differ from those of other sources.
     ///
     /// # Errors
-    /// If the system has no randomness.
+    /// Fails if the system cannot provide random bytes.
     pub fn new() -> anyhow::Result<Self> {
         let mut bytes = [0; 16];
         getrandom::fill(&mut bytes).ok().context("the system has no randomness")?;
         Ok(Self { base: u128::from_le_bytes(bytes), next: std::sync::atomic::AtomicU64::new(1) })
     }
 
-    /// The next one.
+    /// Returns the next key.
     pub fn next(&self) -> Key {
         let nth = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let id = self.base ^ u128::from(nth).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);

@@ -1,9 +1,9 @@
-//! How much processor time a process has used.
+//! CPU time used by a process.
 
 use std::time::Duration;
 
-/// The processor time of a process since it began, in user and kernel mode, of all its threads; none if there is no such
-/// process (or no `/proc`).
+/// Returns the total user and kernel CPU time of all threads of a process, or `None` if the process or
+/// `/proc` does not exist.
 #[must_use]
 pub fn time_used(pid: u32) -> Option<Duration> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
@@ -11,7 +11,8 @@ pub fn time_used(pid: u32) -> Option<Duration> {
     Some(Duration::from_secs_f64(ticks as f64 / rustix::param::clock_ticks_per_second() as f64))
 }
 
-/// Fields 14 and 15 of `proc_pid_stat(5)`. The second field, the program's name, may contain anything.
+/// Sums fields 14 and 15 of `proc_pid_stat(5)`. The second field, the executable's name, may contain any
+/// character.
 fn ticks(stat: &str) -> Option<u64> {
     let (_name, fields) = stat.rsplit_once(") ")?;
     let mut fields = fields.split(' ').skip(11);

@@ -1,4 +1,4 @@
-//! The house that is put on sale: a venue, a hall and performances, made through the API as an organizer would.
+//! Creates the venue, halls and performances for a load test through the API, as an organizer would.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -9,16 +9,16 @@ use serde_json::{Value, json};
 
 use crate::load::session::Session;
 
-/// Seats in a row, of which an aisle parts the halves.
+/// Seats per row. An aisle splits each row in half.
 const ROW_SEATS: u32 = 50;
 /// Rows in a section.
 const SECTION_ROWS: u32 = 40;
-/// The most seats that a hall can have.
+/// Maximum number of seats in a hall.
 pub const SEATS_MAX: u32 = 120_000;
 /// Day of the first performance; far enough ahead that it is on sale whenever this runs.
 const FIRST_DAY: Date = date(2099, 1, 1);
 
-/// A venue and an event, to which halls and performances are added.
+/// A venue and an event, to which halls and performances can be added.
 #[derive(Debug)]
 pub struct Stage {
     venue: String,
@@ -29,17 +29,17 @@ pub struct Stage {
     days: AtomicI64,
 }
 
-/// A hall of the stage.
+/// A hall of the venue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hall {
     id: String,
 }
 
 impl Stage {
-    /// Makes the venue and the event.
+    /// Creates the venue and the event.
     ///
     /// # Errors
-    /// If the node refuses: the account must be an organizer's.
+    /// Fails if the node rejects a request. The session must belong to an organizer.
     pub async fn build(session: &mut Session, run: &str) -> anyhow::Result<Self> {
         let venue = json!({
             "name": format!("Load Hall {run}"), "kind": "arena", "address": "1 Queue Street", "city": "Chicago",
@@ -56,16 +56,16 @@ impl Stage {
         Ok(Self { venue, event, run: run.to_owned(), halls: 0, days: AtomicI64::new(0) })
     }
 
-    /// The venue's id.
+    /// Returns the venue's id.
     #[must_use]
     pub fn venue(&self) -> &str {
         &self.venue
     }
 
-    /// Adds a hall with so many numbered seats.
+    /// Adds a hall with `seats` numbered seats.
     ///
     /// # Errors
-    /// If the node refuses.
+    /// Fails if `seats` is out of range or the node rejects the request.
     pub async fn hall(&mut self, session: &mut Session, seats: u32) -> anyhow::Result<Hall> {
         anyhow::ensure!(
             (1..=SEATS_MAX).contains(&seats),
@@ -78,10 +78,10 @@ impl Stage {
         Ok(Hall { id: id(&session.call("POST", &path, Some(&hall)).await?)? })
     }
 
-    /// Puts so many performances in the hall on sale; returns their ids.
+    /// Puts `count` performances on sale in the hall and returns their ids.
     ///
     /// # Errors
-    /// If the node refuses.
+    /// Fails if the node rejects a request.
     pub async fn performances(
         &self,
         session: &mut Session,
@@ -107,14 +107,14 @@ fn id(entity: &Value) -> anyhow::Result<String> {
     Ok(entity["id"].as_str().with_context(|| format!("the node gave no id: {entity}"))?.to_owned())
 }
 
-/// Blocks of up to forty rows of fifty seats, a section each; the last row takes what is left.
+/// Draws sections of up to forty rows of fifty seats. The last row holds the remainder.
 fn seat_map(seats: u32) -> Value {
     let rows = seats.div_ceil(ROW_SEATS);
     let section = |nth: u32| {
         let first = nth * SECTION_ROWS;
         let last = rows.min(first + SECTION_ROWS);
         let by_row: Vec<u32> = (first..last).map(|row| (seats - row * ROW_SEATS).min(ROW_SEATS)).collect();
-        // Some metres of passage between the sections; the rows stand 1.2 seats apart.
+        // Rows are 1.2 seat widths apart, with a walkway between sections.
         let front = f64::from(first) * 1.2 + f64::from(nth) * 3.0 + 4.0;
         json!({
             "key": format!("block-{}", nth + 1), "name": format!("Block {}", nth + 1), "rank": first,

@@ -1,1 +1,2 @@
-//! End-to-end tests: everything is under `tests/`. The browser tests are in `browser/`.
+//! End-to-end tests. This library is empty: the Rust tests are in `tests/` and the browser tests in
+//! `browser/`.

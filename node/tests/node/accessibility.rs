@@ -1,4 +1,4 @@
-//! Captions, sign language and the like: said by the organizer, shown to everybody, and found.
+//! Accessibility features such as captions and sign language: setting, displaying and searching for them.
 
 use marquee_node::accounts::Role;
 use marquee_node::catalog::entity::Aid;
@@ -11,7 +11,7 @@ use crate::pages::{field, text};
 use crate::searching::{found, titles, until};
 use crate::show::{ORGANIZER, Show};
 
-/// The performance, written down as its organizer would.
+/// Builds the request body that updates the performance with the given accessibility features.
 fn form(known: &Value, accessibility: &[&str]) -> Value {
     json!({
         "starts_at": known["starts_at"], "currency": "USD", "concessions": known["concessions"],
@@ -34,7 +34,7 @@ async fn what_a_performance_has_for_who_needs_it_is_told_everywhere() {
     let written = show.send("PUT", &path, &headers, &wish).await.json();
     assert_eq!(written["accessibility"], json!(["captions", "sign_language", "hearing"]), "{written}");
 
-    // People read it, search engines too.
+    // The event page shows the features as text and as structured data.
     let page = show.get(&format!("/events/{}", show.event), &[("accept", "text/html")]).await;
     for words in ["Captions", "Sign language", "Hearing loop or headsets"] {
         assert_eq!(text(&page).matches(&format!("data-testid=\"aid\">{words}<")).count(), 1, "{words}");
@@ -42,7 +42,7 @@ async fn what_a_performance_has_for_who_needs_it_is_told_everywhere() {
     let told = r#""accessibilityFeature":["captions","signLanguage","assistiveListening"]"#;
     assert!(text(&page).contains(told), "{}", text(&page));
 
-    // It is searched for, alone or together.
+    // Search filters by one feature or several.
     let found_with = async |words: &str| {
         let found = found(&show, &format!("q=harbour&accessibility={words}")).await;
         titles(&found).len()
@@ -53,7 +53,7 @@ async fn what_a_performance_has_for_who_needs_it_is_told_everywhere() {
     assert!(text(&page).contains("value=\"captions\" selected"), "{}", text(&page));
     assert!(text(&page).contains("data-testid=\"result\""), "{}", text(&page));
 
-    // Other programs get it.
+    // Exports include the features.
     tell_programs(&show);
     show.close().await;
 }
@@ -72,7 +72,7 @@ fn tell_programs(show: &Show) {
 async fn an_organizer_ticks_it_for_one_date_and_not_for_those_that_follow() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
-    // New dates are like the last one.
+    // Edit the last performance, because it is the template for new ones.
     let last = {
         let catalog = show.house.app.replica.catalog_copy().read();
         catalog.performances_of(show.event).last().unwrap().id
@@ -98,7 +98,7 @@ async fn an_organizer_ticks_it_for_one_date_and_not_for_those_that_follow() {
     let page = browser.get(&path).await;
     assert!(text(&page).contains("value=\"relaxed\" checked"), "{}", text(&page));
     assert!(!text(&page).contains("value=\"hearing\" checked"), "{}", text(&page));
-    // Its terms are taken over for new ones, not its captions.
+    // The form for a new performance inherits the sale terms but not the accessibility features.
     let blank = browser.get(&format!("/organizer/events/{}/performances/new", show.event)).await;
     assert!(text(&blank).contains("name=\"accessibility\""), "{}", text(&blank));
     assert!(!text(&blank).contains("\" checked"), "{}", text(&blank));

@@ -35,7 +35,7 @@ async fn open() -> House {
     House::with(settings(), None, |_app, router| router).await
 }
 
-/// Somebody who is signed in.
+/// A signed-in user.
 struct Person {
     id: String,
     access: String,
@@ -376,7 +376,7 @@ async fn an_address_is_one_account_however_it_is_sent() {
         assert_eq!(try_sign_in(&house, email, PASSWORD).await.status, 201, "{email:?}");
     }
 
-    // Accounts of earlier versions have what came.
+    // Accounts created by earlier versions store the e-mail address without normalization.
     for (kept, other) in [
         ("ida@bücher.example", "ida@xn--bcher-kva.example"),
         ("lea@example.org\u{200b}", "lea@example.org\u{200b} "),
@@ -485,14 +485,14 @@ async fn a_deletion_leaves_no_trace_of_the_person() {
     house.close().await;
 }
 
-/// Waits until the outbox has done its work.
+/// Waits until the condition holds, which the outbox brings about asynchronously.
 async fn until(mut so: impl FnMut() -> bool) {
     while !so() {
         tokio::task::yield_now().await;
     }
 }
 
-/// An order of a place that costs nothing.
+/// Creates an order for one free general-admission ticket.
 async fn free_order(house: &House, account: AccountId) -> OrderId {
     let (hall, performance) = (HallId::from_parts(1, 1, 1), PerformanceId::from_parts(2, 1, 2));
     let area = Area { section: 0, name: "Floor".to_owned(), category: 0, capacity: 10 };

@@ -1,4 +1,4 @@
-//! From a drawing to the seats that a buyer is given, and what the checkout says of them.
+//! Best-available seat selection, from the seat map drawing to the checkout page.
 
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::pages::{Browser, check_page, text};
 use crate::show::{ORGANIZER, Show};
 
-/// Ten rows of ten before a stage of this shape; `block` and `drawing` say what is particular.
+/// Draws ten rows of ten seats facing a stage of the given shape. `block` and `drawing` supply extra fields.
 fn auditorium(shape: &str, mut block: Value, mut drawing: Value) -> Value {
     (block["rows"], block["seats"], block["at"]) = (json!("A-J"), json!(10), json!([0, 5]));
     drawing["stage"] = json!({"shape": shape, "outline": [[-4, 0], [4, 0], [4, 1], [-4, 1]]});
@@ -14,7 +14,7 @@ fn auditorium(shape: &str, mut block: Value, mut drawing: Value) -> Value {
     drawing
 }
 
-/// Puts a drawing on sale in a venue of its own; gives the ids of hall and performance.
+/// Puts a drawing on sale in a new venue. Returns the hall id and the performance id.
 async fn on_sale(show: &Show, country: &str, mut drawing: Value) -> (String, String) {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let make = async |path: &str, body: Value| {
@@ -32,7 +32,7 @@ async fn on_sale(show: &Show, country: &str, mut drawing: Value) -> (String, Str
     (hall, make("/v1/performances", date).await)
 }
 
-/// The first seat of each party, one after the other: `G5 F4`.
+/// Holds seats for each party in turn and returns the first seat of each, such as `G5 F4`.
 async fn seated(show: &Show, performance: &str, parties: &[u32]) -> String {
     let mut firsts = Vec::new();
     for quantity in parties {

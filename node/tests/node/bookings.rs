@@ -44,7 +44,7 @@ async fn a_guest_holds_pays_and_has_tickets_with_a_code() {
     assert_eq!(claims.ticket.to_string(), order["tickets"][1]["id"].as_str().unwrap());
     assert_eq!((claims.performance, claims.serial), (show.performance, 0));
 
-    // Others do not even learn that the order is there.
+    // Unauthorized callers cannot even tell that the order exists.
     let token = [("x-order-token", order["token"].as_str().unwrap())];
     assert_eq!(show.get(&booking(&order), &token).await.json()["tickets"], order["tickets"]);
     show.get(&booking(&order), &[]).await.problem(404, "unknown-order");
@@ -141,7 +141,7 @@ async fn an_account_books_without_tokens_and_lists_what_it_booked() {
     show.post("/v1/bookings", &[], &body).await.problem(422, "invalid");
     let order = show.post("/v1/bookings", &headers, &body).await.json();
     assert_eq!((&order["status"], &order["token"]), (&json!("booked"), &NOTHING));
-    // The hold is gone, and yet a repetition is answered as the first was.
+    // The hold no longer exists, but a retry still gets the original response.
     let again = show.post("/v1/bookings", &headers, &body).await;
     assert_eq!((again.status.as_u16(), &again.json()["id"]), (201, &order["id"]));
     let elsewhere = [("authorization", &*buyer), ("idempotency-key", "another-tab")];
@@ -165,7 +165,7 @@ async fn an_account_books_without_tokens_and_lists_what_it_booked() {
     }
     let other_organizer = show.bearer(STRANGER, &[Role::Organizer]);
     show.get(&booking(&order), &[("authorization", &other_organizer)]).await.problem(404, "unknown-order");
-    // The account learns of its orders from the outbox, soon after.
+    // The outbox adds the orders to the account's list shortly afterward.
     let list = "/v1/accounts/me/bookings";
     let mut page = show.get(&format!("{list}?limit=1"), &headers[..1]).await.json();
     while page["next"].is_null() {
@@ -243,7 +243,7 @@ async fn money_goes_back_when_the_seller_says_so() {
     assert_eq!(refunded["refunds"][0]["by"], ORGANIZER.to_string());
     let seen_by_buyer = show.get(&booking(&order), &token).await.json();
     assert_eq!(seen_by_buyer["refunds"][0]["by"], NOTHING);
-    // The seller cancels at any time, and everything that is left comes back.
+    // The seller may cancel at any time, which refunds the full remaining amount.
     let cancelled = show.post(&format!("{}/cancellation", booking(&order)), &seller, &json!({})).await.json();
     assert_eq!(
         (&cancelled["status"], &cancelled["refunds"][1]["amount"]["amount"]),
@@ -316,7 +316,7 @@ async fn what_cannot_be_booked_is_told_and_changes_nothing() {
     }
     show.get("/v1/tickets/tkt_00000000000000000000000000", &[]).await.problem(404, "unknown-ticket");
 
-    // One call holds and orders, or does neither.
+    // The single-call purchase creates both the hold and the order, or neither.
     let path = format!("/v1/events/{}/bookings", show.event);
     let purchase = |quantity: u64, email: &str| {
         json!({"performance_id": show.performance.to_string(), "best_available": {"quantity": quantity},

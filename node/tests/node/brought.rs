@@ -1,4 +1,4 @@
-//! Files as people bring them: tables of spreadsheets, calendars of other programs, prices in words.
+//! Importing real-world files: spreadsheet tables, third-party calendars and prices written as text.
 
 use marquee_config::Selling;
 use marquee_node::formats::jsonld::given_terms;
@@ -9,13 +9,13 @@ use serde_json::json;
 use crate::documents::{import, read, told};
 use crate::show::{ORGANIZER, Show};
 
-/// The keys of the performances that a file would make, and what is told beside them.
+/// Plans an import and returns the keys of its performances and the import notes.
 fn dates(show: &Show, name: &str, text: &str, given: &Given) -> (Vec<String>, Vec<String>) {
     let checked = read(&show.house, name, text, given).unwrap_or_else(|wrong| panic!("{name}: {wrong:#?}"));
     let replica = &show.house.app.replica;
     let plan = Plan::new(&checked, replica, ORGANIZER, replica.now_ms(), &Selling::default(), false).unwrap();
     let keys = plan.steps().filter(|(kind, _key, _step)| *kind == "performance");
-    // The key of a date that has none ends in its start by the clock of the venue.
+    // A performance without an explicit key gets one that ends in its local start time.
     let starts = keys.map(|(_kind, key, _step)| key.rsplit('/').next().unwrap().to_owned());
     (starts.collect(), checked.notes().iter().map(ToString::to_string).collect())
 }
@@ -37,7 +37,7 @@ async fn tables_are_read_as_spreadsheets_write_them() {
 
     let german = format!("{head}{}", row("06.02.2198 12:00", "best=45,00; floor=15,00"));
     assert_eq!(dates(&show, "a.csv", &german, &none), (vec!["2198-02-06T12:00".to_owned()], Vec::new()));
-    // Without a day that tells, the country of the venue does.
+    // If every date is ambiguous, the venue's country determines the day and month order.
     let american = format!("{head}{}", row("2/6/2198 7:30 PM", "best=$45"));
     let (starts, notes) = dates(&show, "b.csv", &american, &none);
     assert_eq!(starts, ["2198-02-06T19:30"]);
@@ -50,7 +50,7 @@ async fn tables_are_read_as_spreadsheets_write_them() {
             .contains(":2:1: starts_at: 2/6/2198 may be 2198-06-02 or")
     );
 
-    // What others call columns, and what who brings the table adds.
+    // Column names from other tools are recognized, and the importing user supplies the missing values.
     let plug_in = "Event Name,Event Start Date,Event Start Time,Event Venue Name,Event Cost,Organiser\n\
                    The lights,2198-03-01,7:00 PM,Harbour,20,Ada\n";
     let (starts, notes) = dates(&show, "e.csv", plug_in, &given);
@@ -60,7 +60,7 @@ async fn tables_are_read_as_spreadsheets_write_them() {
     {
         assert!(notes.iter().any(|note| note.contains(words)), "{words}: {notes:?}");
     }
-    // Of two unknown ones nobody knows which is meant.
+    // With two unknown titles, it is ambiguous which one the supplied event stands for.
     let two = format!("{plug_in}Staff meeting,2198-03-02,7:00 PM,Harbour,20,Ada\n");
     assert!(told(read(&show.house, "f.csv", &two, &given))[0].contains("there is no event \"The lights\""));
     let titled = format!("title,hall,date,time\nHARBOUR LIGHTS,{hall},2198-03-01,7pm\n");
@@ -87,7 +87,7 @@ async fn calendars_repeat_and_keep_their_own_clocks() {
     let moved =
         entry("UID:set\nRECURRENCE-ID:21980419T200000\nDTSTART:21980420T210000\nSUMMARY:Harbour Lights");
     let (keys, notes) = dates(&show, "a.ics", &calendar(&(weekly + &moved)), &given);
-    // Those of a series are known by the date that they had there.
+    // Occurrences of a series are keyed by their original start time.
     assert_eq!(
         (keys.join(" "), notes.len()),
         ("21980405T200000 21980426T200000 21980419T200000".to_owned(), 0)
@@ -95,7 +95,7 @@ async fn calendars_repeat_and_keep_their_own_clocks() {
     let once = calendar(&entry("DTSTART:21980405T200000\nRRULE:FREQ=WEEKLY;COUNT=1"));
     assert_eq!(dates(&show, "b.ics", &once, &given).0, ["2198-04-05T20:00"]);
 
-    // An office in London calls its clock GMT; the venue is eight hours behind.
+    // A calendar from London defines its own zone named GMT. The venue is eight hours behind.
     let change = |kind: &str, start: &str, to: &str, month: u8| {
         format!(
             "BEGIN:{kind}\nDTSTART:{start}\nTZOFFSETTO:{to}\nRRULE:FREQ=YEARLY;BYDAY=-1SU;BYMONTH={month}\nEND:{kind}\n"
@@ -124,7 +124,7 @@ async fn events_of_pages_are_read_with_what_their_prices_say() {
     let first = event("2198-03-12T20:00", price("12,50")).to_string();
     let checked = read(&show.house, "a.jsonld", &first, &given).unwrap();
     assert_eq!(import(&show.house, &checked).await.created.performances, 1);
-    // The same evening a week later is the one that is on sale.
+    // An event rescheduled by a week matches the performance already on sale.
     let later = json!({"previousStartDate": "2198-03-12T20:00", "eventStatus": "https://schema.org/EventRescheduled"});
     let mut moved = event("2198-03-19T20:00", later);
     moved.as_object_mut().unwrap().extend(price("12,50").as_object().unwrap().clone());
@@ -142,7 +142,7 @@ async fn events_of_pages_are_read_with_what_their_prices_say() {
             .contains("no events for search engines")
     );
 
-    // What offers do not say is asked for, and given.
+    // If the offers lack a currency or usable prices, the import asks for them and accepts supplied terms.
     let words = json!({"offers": {"price": "20€, 16€, 12€"}});
     let named = json!({"offers": [{"name": "Students", "price": 12, "priceCurrency": "USD"},
                                   {"name": "Members", "price": 10, "priceCurrency": "USD"}]});
@@ -156,7 +156,7 @@ async fn events_of_pages_are_read_with_what_their_prices_say() {
         assert_eq!(starts, ["2198-03-20T20:00"]);
         assert!(notes[0].contains("the prices that were given count"), "{notes:?}");
     }
-    // An offer that is called as a price category is its price.
+    // An offer named after a price category sets that category's price.
     let called = json!({"offers": [{"name": "Best", "price": 12, "priceCurrency": "USD"},
                                    {"name": "FLOOR", "price": 10, "priceCurrency": "USD"}]});
     dates(&show, "c.jsonld", &event("2198-03-20T20:00", called).to_string(), &given);

@@ -1,4 +1,4 @@
-//! The home page's shelves, showtimes, people, and what is followed from afar.
+//! Home page shelves, showtimes, performer pages, and followed items that are far away.
 
 use marquee_ledger::{EventId, HallId, PerformanceId, VenueId};
 use marquee_node::catalog::Action;
@@ -11,7 +11,7 @@ use crate::show::{Show, Terms, create, event_facts, offer, rows_of_ten, venue_fa
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// A house of ten seats in Tokyo.
+/// Creates a ten-seat venue in Tokyo.
 async fn far_away(show: &Show) -> (VenueId, HallId) {
     let (point, time_zone) = (Point::from_degrees(35.7, 139.7), "Asia/Tokyo".to_owned());
     let facts = VenueFacts { point, time_zone, ..venue_facts("Kabuki-za") };
@@ -35,7 +35,7 @@ async fn date(show: &Show, event: EventId, hall: HallId, hours_later: u64) -> Pe
     create(&show.house, action).await.performance().unwrap()
 }
 
-/// What stands between each `before` and the next quotation mark.
+/// Returns the text between each occurrence of `before` and the next quotation mark.
 fn all<'p>(page: &'p str, before: &str) -> Vec<&'p str> {
     page.split(before).skip(1).filter_map(|rest| rest.split('"').next()).collect()
 }

@@ -13,7 +13,7 @@ use crate::house::{Answer, House, ask};
 
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 
-/// A house and somebody who asks it.
+/// An API client for a test node, with an optional access token.
 struct Desk<'h> {
     house: &'h House,
     token: Option<String>,
@@ -73,7 +73,7 @@ impl<'h> Desk<'h> {
         self.ask("DELETE", path, &[], None).await
     }
 
-    /// Makes something and tells its id.
+    /// Creates a resource and returns its id.
     async fn make(&self, path: &str, body: Value) -> String {
         let made = self.post(path, body).await;
         assert_eq!(made.status, 201, "{made:?}");
@@ -83,7 +83,7 @@ impl<'h> Desk<'h> {
         id
     }
 
-    /// A hall in Oakland, an event, and a performance of it at 19:30 on a day far away.
+    /// Creates a hall in Oakland, an event, and a performance at 19:30 on a day far in the future.
     async fn opening(&self) -> Opening {
         let venue = self.make("/v1/venues", venue("Fox Theater", "Oakland", "94612")).await;
         let hall = self.make(&format!("/v1/venues/{venue}/halls"), hall()).await;
@@ -226,7 +226,7 @@ async fn a_change_names_the_version_that_it_changes() {
         (format!("/v1/performances/{}", made.performance), performance(&made.event, &made.hall)),
     ] {
         host.ask("PUT", &path, &[], Some(body.clone())).await.problem(428, "precondition-required");
-        // The tag of what was read, whatever else stands in it.
+        // The `ETag` of a read is accepted even if it contains more than the version.
         let etag = host.get(&path).await.header("etag").to_owned();
         let written = host.put(&path, &etag, body.clone()).await;
         assert_eq!((written.status.as_u16(), written.header("etag")), (200, "\"2\""), "{written:?}");
@@ -411,7 +411,7 @@ async fn bad_input_is_told_field_by_field_and_changes_nothing() {
         body
     };
     for (field, value, pointer) in [
-        // The clocks of California go forward on 8 March 2099 and back on 1 November.
+        // In California, daylight saving time starts on 8 March 2099 and ends on 1 November.
         ("starts_at", json!("2099-03-08T02:30"), "/starts_at"),
         ("starts_at", json!("2099-11-01T01:30"), "/starts_at"),
         ("starts_at", json!("soon"), "/starts_at"),
@@ -527,7 +527,7 @@ async fn lists_come_in_pages_and_places_are_known() {
         .await;
     let found = guest.get("/v1/venues?zip=SW7%202AP").await.json();
     assert_eq!((found["items"].as_array().unwrap().len(), &found["items"][0]["id"]), (1, &json!(abroad)));
-    // A form sends what was left empty.
+    // HTML forms send empty fields too.
     assert_eq!(guest.get("/v1/venues?city=&zip=&q=").await.json()["items"].as_array().unwrap().len(), 2);
     house.close().await;
 }
@@ -547,7 +547,7 @@ async fn a_hall_has_one_show_at_a_time() {
         form
     };
 
-    // Hamlet's length is not known: it has the hall for two hours.
+    // Hamlet has no duration, so it occupies the hall for two hours.
     let refused = host.post("/v1/performances", at("2099-06-05T21:00", json!({}))).await;
     let problem = refused.problem(409, "hall-taken");
     assert_eq!(problem["errors"][0]["pointer"], "/starts_at");

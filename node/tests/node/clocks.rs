@@ -1,4 +1,4 @@
-//! A node that stands alone, and ran by another clock the last time.
+//! A standalone node whose clock has jumped since its last run.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::house::House;
 
 const ANN: &str = r#"{"email": "ann@example.com", "password": "correct horse", "name": "Ann"}"#;
 
-/// A house whose last entry was written so many hours from now.
+/// Opens a node whose last log entry is dated `hours` from now.
 async fn last_open_in(hours: i64) -> House {
     let folder = tempfile::tempdir().unwrap();
     let then_ms = (Timestamp::now() + SignedDuration::from_hours(hours)).as_millisecond().unsigned_abs();

@@ -1,4 +1,4 @@
-//! The operators' side: a lone node, the first of a cluster, and one that joins.
+//! The cluster administration API on a standalone node and on the first node of a cluster.
 
 use std::net::UdpSocket;
 
@@ -26,7 +26,7 @@ pub(crate) fn settings(name: &str) -> Settings {
     settings
 }
 
-/// The settings of a node that has peers, at a port that is free.
+/// Returns the settings of a clustered node that listens on a free port.
 pub(crate) fn with_network(name: &str) -> Settings {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     Settings {
@@ -35,7 +35,7 @@ pub(crate) fn with_network(name: &str) -> Settings {
     }
 }
 
-/// The first node of a cluster, once it knows that.
+/// Starts the first node of a cluster and waits until it appears in its own cluster view.
 async fn founded() -> House {
     let folder = tempfile::tempdir().unwrap();
     Belonging::found(folder.path(), "stage", LIFETIME).unwrap();
@@ -44,7 +44,7 @@ async fn founded() -> House {
     house
 }
 
-/// Waits until a node knows of so many nodes.
+/// Waits until the node knows at least `count` nodes.
 async fn until_nodes(house: &House, count: usize) {
     let views = &house.app.replica.context().views;
     let mut changes = views.changes();
@@ -53,7 +53,7 @@ async fn until_nodes(house: &House, count: usize) {
     }
 }
 
-/// Somebody's access token.
+/// Creates an account, signs in and returns the access token.
 pub(crate) async fn signed_in(house: &House, email: &str, role: Option<Role>) -> String {
     let account = NewAccount {
         email: email.parse().unwrap(),
@@ -69,7 +69,7 @@ pub(crate) async fn signed_in(house: &House, email: &str, role: Option<Role>) ->
     session.json()["access_token"].as_str().unwrap().to_owned()
 }
 
-/// Asks with an access token; a body that is null is none.
+/// Sends a request with an access token. A null `body` sends no body.
 async fn send(house: &House, token: &str, method: &str, path: &str, body: &Value) -> Answer {
     let request = ask(method, path).header("authorization", format!("Bearer {token}"));
     house.send(with_body(request, body)).await

@@ -1,4 +1,4 @@
-//! A box office that joined with a token for one sells its venues, and has and may nothing else.
+//! A confined box office sells its own venues, but holds no cluster secrets and has no other permissions.
 
 use std::fs;
 use std::process::ExitCode;
@@ -50,7 +50,7 @@ impl Fair {
         self.app(node).selling.keys().verify(code, 0)
     }
 
-    /// The numbers of the keys that a door of a venue trusts.
+    /// Returns the numbers of the signing keys that the venue's door scanners trust.
     fn trusted_at(&self, on_sale: &OnSale) -> Vec<u32> {
         self.app(1).selling.keys().public_of(on_sale.venue.partition()).iter().map(|key| key.0).collect()
     }
@@ -59,7 +59,7 @@ impl Fair {
         KeyFolder::open(&self.trio.town.settings(node).storage.data_dir).unwrap()
     }
 
-    /// A code by the key on the box office's disk, of a ticket that is sold at an instant.
+    /// Signs a code for a ticket sold at `sold_ms`, using the key on the box office's disk.
     fn signed_there(&self, on_sale: &OnSale, sold_ms: u64) -> String {
         let ticket = OrderId::from_parts(sold_ms, on_sale.venue.partition(), 9).ticket(0);
         let claims =
@@ -122,14 +122,14 @@ async fn it_has_no_secret_of_the_cluster_and_its_key_is_good_for_its_venues_only
     assert_eq!(office.replica.context().replicas().len(), 1);
     assert!(!fair.findings(1).await.contains(&"too-few-replicas".to_owned()));
 
-    // A newcomer does not even show it a token.
+    // A joining node aborts before sending its join token to a confined box office.
     let ((_folder, settings), at) = (folder(4, 3), office.net.as_ref().unwrap().address);
     let joined = joining::join(&settings, facts(&settings, at, at), at, &town.token().await).await;
     assert!(matches!(joined, Err(JoinError::Transport { source, .. }) if !source.may_have_arrived()));
     fair.trio.close().await;
 }
 
-/// What full nodes may ask of the first group, which sells this.
+/// Returns commands that only full nodes may submit to the first group, which sells `other`.
 fn foreign_commands(other: &OnSale) -> Vec<Command> {
     let (venue, performance) = (other.venue.partition(), other.performance);
     let order = OrderId::from_parts(1, venue, 1);
@@ -173,7 +173,7 @@ async fn peers_take_from_it_what_concerns_its_venues_and_nothing_else() {
     assert!(matches!(office.context().query(DIRECTORY, account).await, Err(Failure::Confined)));
     fair.operator(COUNTER, "POST", "/v1/cluster/tokens", &json!({})).await.problem(403, "forbidden");
 
-    // A stream of appends without any: one that is taken ends in silence, and one that is not is answered with a refusal.
+    // Open an empty append stream. An accepted stream ends without a reply; a rejected one gets a refusal.
     for (from, group, is_refused) in [(COUNTER, 1, true), (COUNTER, COUNTER, false), (2, 1, false)] {
         let opening = Bytes::from([&[1, 2], &group.to_le_bytes()[..]].concat());
         let transport = &*fair.app(from).net.as_ref().unwrap().transport;
@@ -181,7 +181,7 @@ async fn peers_take_from_it_what_concerns_its_venues_and_nothing_else() {
         assert_eq!(answer.is_ok(), is_refused, "n{from} of g{group}: {answer:?}");
     }
 
-    // Its own log has a venue that the directory does not give it, until that does.
+    // A venue in the office's own log is ignored by peers until the directory assigns it to the office.
     let number = other.venue.partition() + 1;
     let action = Action::CreateVenue { number: Some(number), key: None, facts: show::venue_facts("Early") };
     let create = Command::Catalog { key: None, command: catalog::Command { by: BY, action } };
@@ -255,7 +255,7 @@ async fn a_browser_stays_signed_in_on_its_pages_and_the_order_reaches_the_accoun
             str::from_utf8(&page.body).unwrap().split_once("name=\"csrf-token\" content=\"").unwrap();
         format!("csrf={}&{fields}", token.split('"').next().unwrap())
     };
-    // One node shows a form and another takes it, either way.
+    // A form rendered by one node is accepted by another, in both directions.
     let home = browse("GET", "/", &cookies, String::new()).await;
     let held = browse("POST", &format!("{path}/hold"), &cookies, form(&home, "quantity=1")).await;
     assert_eq!(held.status, 303, "{held:?}");
@@ -341,7 +341,7 @@ async fn one_command_shuts_a_stolen_one_out_and_what_it_sold_still_admits() {
     assert_eq!(fair.app(1).selling.keys().codes(&claims), [fair.code(&order).await, honest]);
     fair.hold(1, 0).await.problem(409, "seats-taken");
 
-    // Also when it forgets that it was told so, and its peers were started anew.
+    // The office stays barred even if its own record of the removal is erased and its peers have restarted.
     for node in [1, 2] {
         fair.trio.town.stop(node).await;
         fair.trio.town.start(node).await;

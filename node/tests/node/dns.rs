@@ -1,4 +1,4 @@
-//! The DNS responder on real sockets, asked by messages that hickory writes and reads, and by bytes that are none.
+//! The DNS responder on real sockets, tested with messages encoded by hickory and with malformed bytes.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -72,7 +72,7 @@ impl Candidates for World {
     }
 }
 
-/// A responder that runs.
+/// A running DNS responder.
 struct Names {
     geo: Arc<Geo>,
     address: SocketAddr,
@@ -145,7 +145,7 @@ fn question(name: &str, kind: RecordType) -> Message {
     message
 }
 
-/// A question for a client in `subnet`, such as `198.51.100.0/24`.
+/// Builds a query with an EDNS Client Subnet option, such as `198.51.100.0/24`.
 fn question_for(name: &str, kind: RecordType, subnet: &str) -> Message {
     let (address, bits) = subnet.split_once('/').unwrap();
     let mut edns = Edns::new();
@@ -157,7 +157,7 @@ fn question_for(name: &str, kind: RecordType, subnet: &str) -> Message {
     message
 }
 
-/// The addresses of an answer, in order, or what else its records say.
+/// Returns the data of the answer records in order, separated by spaces.
 fn addresses(answer: &Message) -> String {
     answer.answers.iter().map(|record| record.data.to_string()).collect::<Vec<_>>().join(" ")
 }
@@ -175,7 +175,8 @@ async fn a_client_is_told_the_healthy_nodes_of_the_nearest_region() {
     for (subnet, expected, expected_scope) in [
         ("198.51.100.0/25", "192.0.2.2 192.0.2.3", 25),
         ("198.51.100.128/25", "192.0.2.4", 25),
-        // Half of this network is in another region: what is known of the client does not suffice, and the scope says so.
+        // Half of this subnet is in another region. The longer scope prefix shows that the subnet is too
+        // coarse.
         ("198.51.100.0/24", "192.0.2.2 192.0.2.3", 25),
         ("203.0.113.7/32", "192.0.2.4", 24),
         ("192.0.2.0/24", "192.0.2.1", 6),
@@ -191,7 +192,7 @@ async fn a_client_is_told_the_healthy_nodes_of_the_nearest_region() {
         );
         assert!(answer.answers.iter().all(|record| record.ttl == 20 && record.name.to_string() == ZONE));
     }
-    // Without a subnet, or with one that says that the client wants to stay unknown, the resolver's own address counts.
+    // Without a client subnet, or with a /0 subnet that opts out, the resolver's own IP address is used.
     let answer = names.ask(&question(ZONE, RecordType::A)).await;
     assert_eq!((addresses(&answer).as_str(), answer.edns.is_some()), ("192.0.2.4", false));
     let answer = names.ask(&question_for(ZONE, RecordType::A, "0.0.0.0/0")).await;
@@ -210,7 +211,7 @@ async fn a_node_that_is_down_is_not_in_the_answer() {
     names.geo.follow(World::without(&[1, 2, 3, 4]));
     let answer = names.ask(&europe).await;
     assert_eq!(answer.metadata.response_code, ResponseCode::ServFail, "another name server may know better");
-    // A name server must be found, whatever this node thinks of it.
+    // A node's own name always resolves, even if it is considered down, because it may be a name server.
     let answer = names.ask(&question("london-1.tickets.example.com.", RecordType::A)).await;
     assert_eq!(addresses(&answer), "192.0.2.2");
     names.close().await;
@@ -315,7 +316,7 @@ async fn answers_come_from_the_address_that_was_asked() {
         let mut names = Names::with(&SETTINGS.replace("127.0.0.1:0", listen)).await;
         let from = if asked.contains(':') { "[::1]:0" } else { "127.0.0.1:0" };
         names.address = SocketAddr::new(asked.parse().unwrap(), names.address.port());
-        // What comes from elsewhere does not reach a socket that is connected.
+        // A connected socket only receives datagrams from the IP address it is connected to.
         let socket = UdpSocket::bind(from).await.unwrap();
         socket.connect(names.address).await.unwrap();
         socket.send(&question(ZONE, RecordType::SOA).to_vec().unwrap()).await.unwrap();
@@ -335,10 +336,10 @@ async fn edns_is_answered_by_its_rules() {
     let answer = names.ask(&newer).await;
     assert_eq!(u16::from(answer.metadata.response_code), 16, "BADVERS");
     assert_eq!(answer.edns.unwrap().version(), 0);
-    // Bits beyond the prefix.
+    // The subnet has bits set beyond its prefix length.
     let answer = names.ask(&question_for(ZONE, RecordType::A, "198.51.100.7/25")).await;
     assert_eq!(answer.metadata.response_code, ResponseCode::FormErr);
-    // An answer that is the same for all says so.
+    // A response that is the same for all clients has scope 0.
     let answer = names.ask(&question_for("no.tickets.example.com.", RecordType::A, "198.51.100.0/25")).await;
     assert_eq!((answer.metadata.response_code, scope(&answer)), (ResponseCode::NXDomain, Some(0)));
     names.close().await;
@@ -374,7 +375,7 @@ async fn what_does_not_fit_a_datagram_is_cut_and_comes_by_tcp() {
 async fn garbage_harms_nobody() {
     let names = Names::open("").await;
     let socket = names.socket().await;
-    // None of these is a question: no answer comes, but the next question is answered.
+    // None of these is a query. They get no reply, and the next query is still answered.
     let mut response = question(ZONE, RecordType::A);
     response.metadata.message_type = MessageType::Response;
     let silent: [&[u8]; 4] = [&[], &[0; 11], &[0xff; 500], &response.to_vec().unwrap()];
@@ -383,7 +384,7 @@ async fn garbage_harms_nobody() {
         socket.send(&question(ZONE, RecordType::A).to_vec().unwrap()).await.unwrap();
         assert_eq!(addresses(&received(&socket).await), "192.0.2.4");
     }
-    // These look as if they were meant as one. What comes back is no longer than they are.
+    // These are malformed or unsupported queries. The error reply is no longer than the query.
     let asked = question(ZONE, RecordType::A).to_vec().unwrap();
     let mut thousands = asked.clone();
     thousands[4..6].copy_from_slice(&[0xff, 0xff]);
@@ -405,13 +406,13 @@ async fn garbage_harms_nobody() {
         assert!(length <= garbage.len());
         assert_eq!(Message::from_vec(&answer[..length]).unwrap().metadata.response_code, code);
     }
-    // A connection with something else than questions is closed.
+    // A TCP connection that sends anything other than queries is closed.
     for garbage in [&[0xff; 64][..], b"GET / HTTP/1.1\r\n\r\n", &[0, 3, 1, 2, 3], &[0, 0]] {
         let mut stream = TcpStream::connect(names.address).await.unwrap();
         stream.write_all(garbage).await.unwrap();
         stream.shutdown().await.unwrap();
         let mut rest = Vec::new();
-        // It may be reset, since not all of it was read.
+        // The connection may be reset, because the responder did not read all of the input.
         let _reset = stream.read_to_end(&mut rest).await;
         assert!(rest.is_empty(), "{rest:02x?}");
     }
@@ -431,7 +432,7 @@ async fn whoever_asks_too_much_is_not_answered() {
     for id in 0..3 {
         assert_eq!(received(&socket).await.metadata.id, id);
     }
-    // A connection counts as well, and ends.
+    // TCP queries count toward the same limit, and the connection is closed.
     let mut stream = TcpStream::connect(names.address).await.unwrap();
     send(&mut stream, &asked.to_vec().unwrap()).await;
     assert_eq!(stream.read(&mut [0]).await.unwrap(), 0);

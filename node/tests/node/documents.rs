@@ -1,4 +1,4 @@
-//! What people take along and programs exchange: tickets as PDF, calendars, seating plans.
+//! Downloads, imports and exports: PDF tickets, calendars and seating plans.
 
 use axum::http::Request;
 use bytes::Bytes;
@@ -39,7 +39,7 @@ async fn tickets_are_printed_for_who_may_have_them() {
     }
     show.get(&format!("{path}?size=poster"), &token).await.problem(400, "invalid-query");
 
-    // Others do not learn that there is something to print; the event's organizer can print it again.
+    // Other callers cannot tell that the order exists. The event's organizer can reprint it.
     show.get(&path, &[]).await.problem(404, "unknown-order");
     show.get(&path, &[("x-order-token", "AAAAAAAAAAAAAAAAAAAAAA")]).await.problem(404, "unknown-order");
     let bearer = |account: AccountId, roles: &[Role]| show.bearer(account, roles);
@@ -48,7 +48,7 @@ async fn tickets_are_printed_for_who_may_have_them() {
     let organizer = bearer(ORGANIZER, &[Role::Organizer]);
     assert_eq!(show.get(&path, &[("authorization", &organizer)]).await.status, 200);
 
-    // What is on offer can be printed by nobody, and what was cancelled neither.
+    // Nobody can print a ticket that has a pending transfer or was cancelled.
     let ticket = order["tickets"][0]["id"].as_str().unwrap();
     let to = json!({"email": "grace@example.com", "name": "Grace"});
     show.post(&format!("/v1/tickets/{ticket}/transfer"), &token, &to).await;
@@ -86,7 +86,7 @@ async fn a_booking_goes_into_its_buyer_s_calendar() {
     show.close().await;
 }
 
-/// The show's hall as a plan, by its path.
+/// Exports the show's hall. Returns the plan's path, the plan and the hall's `ETag`.
 async fn plan_of(show: &Show) -> (String, Value, String) {
     let performance = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let hall = performance["hall"]["id"].as_str().unwrap().to_owned();
@@ -116,7 +116,7 @@ async fn halls_go_out_as_plans_and_come_back() {
     assert_eq!((written.status.as_u16(), &written.json()["seat_map_version"]), (200, &json!(2)));
     let again = show.get(&path, &[]).await.json();
     assert_eq!(again["zones"][0]["rows"], plan["zones"][0]["rows"]);
-    // The floor is only drawn in a plan.
+    // In a plan, the standing area is only a shape, so it is not imported.
     assert_eq!(written.json()["standing"], 0);
     assert_eq!(written.json()["left_out"][0]["pointer"], "/zones/0/areas/0");
     let wheelchairs = &written.json()["notes"][0];
@@ -204,7 +204,7 @@ async fn a_plan_of_200_megabytes_is_refused_before_it_is_read() {
     let show = Show::open().await;
     let (path, _plan, tag) = plan_of(&show).await;
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
-    // The answer comes while the body is still awaited: only its length was announced.
+    // The node responds to the declared length, without waiting for the body.
     let request = ask("PUT", &path)
         .header("authorization", &organizer)
         .header("if-match", &tag)
@@ -224,7 +224,7 @@ async fn a_plan_of_200_megabytes_is_refused_before_it_is_read() {
     show.close().await;
 }
 
-/// What a file says, for the show's organizer.
+/// Parses and validates an import file as the show's organizer.
 pub(crate) fn read(house: &House, name: &str, text: &str, given: &Given) -> Result<Checked, Vec<Mistake>> {
     let source = Source { name: name.to_owned(), text: text.to_owned() };
     let replica = &house.app.replica;
@@ -264,7 +264,7 @@ async fn a_table_of_performances_is_imported_once_however_often_it_is_imported()
     let again = import(&show.house, &checked).await;
     assert_eq!((again.created.performances, again.unchanged.performances), (0, 2));
 
-    // What is written is read back as what there is, the performances of others' making too.
+    // Importing an export changes nothing, including for performances that were not created by an import.
     let written = {
         let catalog = show.house.app.replica.catalog_copy().read();
         let performances: Vec<_> = catalog.performances_of(show.event).cloned().collect();
@@ -304,7 +304,7 @@ async fn a_table_of_performances_is_imported_once_however_often_it_is_imported()
     let smoke = format!("{header},accessibility\n{event},{hall},2199-12-05T19:30,USD,best=45.00,,smoke\n");
     let told_of = self::told(read(&show.house, "dates.csv", &smoke, &Given::default()));
     assert!(told_of[0].starts_with("dates.csv:2:1: accessibility: write one of: captions "), "{told_of:?}");
-    // One of the catalog has the hall at half past seven, and the file's own at noon.
+    // The hall is taken at 19:30 by an existing performance and at noon by another row of the file.
     let line = |time: &str| format!("{event},{hall},2199-12-05T{time},USD,best=45.00,");
     let twice = format!(
         "{header},shares_hall\n{},\n{},\n{},\n{},yes\n",
@@ -332,7 +332,7 @@ async fn a_table_of_performances_is_imported_once_however_often_it_is_imported()
     show.close().await;
 }
 
-/// What makes a document wrong.
+/// A mutation that makes a document invalid.
 type Change<'c> = &'c dyn Fn(&mut Value);
 
 #[tokio::test]
@@ -359,7 +359,7 @@ async fn calendars_and_json_ld_become_performances() {
     let fewer = read(&show.house, "weekly.ics", &weekly("EXDATE:21990312T193000\r\n"), &given).unwrap();
     let notes = format!("{:?}", fewer.notes());
     assert!(notes.contains("does not take place on 21990312T193000 and is still on sale as"), "{notes}");
-    // On the terms on which the event was sold in this hall before, at the venue's half past seven.
+    // The import reuses the event's earlier terms in this hall and converts the start to 19:30 venue time.
     let all = show.get(&format!("/v1/events/{}/performances", show.event), &[]).await.json();
     let last = all["items"].as_array().unwrap().last().unwrap();
     assert_eq!(last["local_starts_at"], "2199-12-05T19:30:00");
@@ -391,7 +391,8 @@ async fn calendars_and_json_ld_become_performances() {
     let checked = read(&show.house, "hamlet.json", &event(&|_same| ()), &Given::default()).unwrap();
     let again = import(&show.house, &checked).await;
     assert_eq!((again.created.events, again.created.performances, again.unchanged.performances), (0, 0, 1));
-    // What is written is known again. Structured data does not tell all terms: those that there are stay.
+    // Exported performances are recognized on import. Terms that structured data cannot express keep their
+    // values.
     let written = {
         let catalog = show.house.app.replica.catalog_copy().read();
         let event = catalog.event(show.event).unwrap();
@@ -469,7 +470,7 @@ async fn everything_that_is_kept_about_a_person_is_told_to_them_alone() {
     assert_eq!(told["follows"][0]["id"], show.event.to_string());
     assert_eq!((told["sessions"].as_array().unwrap().len(), &told["reviews"]), (1, &json!([])));
     assert!(!told.to_string().contains("argon2") && !told.to_string().contains("refresh"), "{told}");
-    // Others are told about themselves, and guests nothing.
+    // Other users can only export their own account, and guests nothing.
     let other = show.bearer(STRANGER, &[Role::Customer]);
     show.get("/v1/accounts/me/export", &[("authorization", &other)]).await.problem(404, "unknown-account");
     show.get("/v1/accounts/me/export", &[]).await.problem(401, "unauthenticated");
@@ -496,7 +497,7 @@ async fn who_bought_a_lot_is_told_all_of_it() {
         let bought = show.post(&path, &headers, &body).await;
         assert_eq!(bought.status, 201, "{bought:?}");
     }
-    // The account's home hears of an order a moment after it was made.
+    // Orders reach the account's group shortly after they are placed.
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
     loop {
         let told = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
@@ -530,7 +531,7 @@ async fn links_are_shared_with_a_picture() {
     show.close().await;
 }
 
-/// A file of others and what is to come of it: words of a mistake or a note, or what is on sale then.
+/// A third-party file, the text expected in its errors or notes, and whether it is accepted.
 struct Case {
     name: &'static str,
     text: String,
@@ -621,7 +622,7 @@ async fn what_would_sell_wrongly_is_refused_or_told() {
         assert!(said.iter().any(|said| said.to_string().contains(told)), "{name}: {said:?}");
     }
 
-    // What a file does not say stays: when the sale begins, who may buy how many, what comes back.
+    // An update keeps the terms that the file omits: sale start, ticket limit and refund policy.
     let first = format!(
         "event,hall,starts_at,currency,prices,ticket_limit,refund_until_hours,on_sale_from\n\
          {event},{hall},2199-06-01T19:30,USD,best/child=20; best=45,4,72,2199-04-07T10:00\n"
@@ -639,7 +640,7 @@ async fn what_would_sell_wrongly_is_refused_or_told() {
     assert_eq!(sold["refund_policy"]["until_hours_before"], 72);
     assert_eq!(sold["concessions"], json!(["adult", "child"]), "who chooses nothing pays as a grown-up");
 
-    // An entry with another time is the same performance.
+    // A calendar entry with the same UID and a new time updates the same performance.
     let moved = |hour: &str| {
         format!(
             "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:gala\nDTSTART:21990701T{hour}\nEND:VEVENT\nEND:VCALENDAR\n"

@@ -2,7 +2,7 @@
 
 use crate::house::House;
 
-/// The specification's name, and ours.
+/// Each endpoint of the specification and the routes that implement it.
 const ENDPOINTS: &[(&str, &[(&str, &str)])] = &[
     ("POST /SignUp", &[("post", "/v1/accounts")]),
     ("POST /Login", &[("post", "/v1/sessions")]),

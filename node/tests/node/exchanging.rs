@@ -1,4 +1,5 @@
-//! Support and organizers help in place: they find bookings without a number, mend names and addresses, and hear of questions.
+//! Support agents and organizers find bookings without a number, correct names and e-mail addresses, and are
+//! notified of questions.
 
 use marquee_config::{Mail, MailServer, Settings};
 use marquee_node::accounts::{Role, SessionId};
@@ -8,7 +9,7 @@ use crate::pages::{Browser, field, text};
 use crate::show::{BUYER, ORGANIZER, STRANGER, Show, Terms};
 use crate::writing::{letter, link, open};
 
-/// A browser in which somebody with a name helps.
+/// Returns a browser signed in as a support agent who has a real account.
 async fn ben(show: &Show) -> Browser<'_> {
     let signed = show.sign_up("ben@example.com", "Ben Baker").await;
     let me = show.get("/v1/accounts/me", &[("authorization", &signed)]).await.json();
@@ -120,7 +121,7 @@ async fn bookings_are_found_by_who_may_see_them() {
         assert!(text(&nobody).contains("data-testid=\"no-orders\""));
     }
 
-    // A guest who names no booking has theirs beside the question.
+    // If a guest's question names no booking, the agent still sees that guest's bookings.
     let question = json!({"subject": "Ill", "message": "I cannot come", "email": "ada@example.com"});
     let asked = show.post("/v1/support", &[], &question).await.json();
     let mut ben = ben(&show).await;
@@ -162,7 +163,7 @@ async fn whoever_has_a_conversation_hears_that_somebody_asks_on() {
 #[tokio::test]
 async fn a_letter_that_waits_can_be_stopped() {
     let mut settings = Settings::default();
-    // Nobody listens there.
+    // Nothing listens on this port.
     let url = "smtp://127.0.0.1:1".to_owned();
     let server = MailServer { url, user: None, password: None, per_second: None };
     let from = "Marquee <tickets@example.com>".to_owned();
@@ -176,7 +177,7 @@ async fn a_letter_that_waits_can_be_stopped() {
     let waits = async {
         loop {
             let page = browser.get(&at).await;
-            // The first attempt has failed: no other is under way.
+            // Wait until the first attempt has failed, so that no delivery is in progress.
             if text(&page).contains("data-testid=\"letter-stop\"") && text(&page).contains("127.0.0.1") {
                 return page;
             }

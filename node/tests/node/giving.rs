@@ -1,4 +1,4 @@
-//! Tickets that go from one person to another: who sees which code, and whose link is good for how long.
+//! Ticket transfers: who can see which code, and how long each link stays valid.
 
 use std::time::Duration;
 
@@ -15,7 +15,8 @@ fn text_of(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("{value} is no text"))
 }
 
-/// Asks until the answer is as it will be: the outbox of the venue tells the account's home.
+/// Polls `path` until the response satisfies `is_so`. The venue's outbox updates the account's group
+/// asynchronously.
 async fn until(show: &Show, path: &str, by: &str, is_so: impl Fn(&Value) -> bool) -> Value {
     let asked = async {
         loop {
@@ -28,13 +29,13 @@ async fn until(show: &Show, path: &str, by: &str, is_so: impl Fn(&Value) -> bool
     tokio::time::timeout(Duration::from_secs(30), asked).await.unwrap()
 }
 
-/// A ticket that Ada, a guest, bought.
+/// An order placed by Ada, a guest.
 struct Gift {
     show: Show,
     order: Value,
-    /// Ada's token of the order.
+    /// Ada's order token.
     token: String,
-    /// Of the first ticket.
+    /// API path of the first ticket.
     path: String,
 }
 
@@ -73,7 +74,7 @@ impl Gift {
         self.show.house.app.selling.keys().verify(text_of(&ticket["code"]), now_ms).unwrap().serial
     }
 
-    /// Everything that somebody is told about the ticket, and that its code is nowhere in it.
+    /// Asserts that no endpoint reveals the ticket's code to this caller.
     async fn is_without_code(&self, by: &[(&str, &str)]) {
         assert_eq!(self.read(by).await["code"], Value::Null);
         self.show.get(&format!("{}/qr.svg", self.path), by).await.problem(404, "unknown-ticket");
@@ -98,7 +99,7 @@ async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
     let (organizer, support) = ([("authorization", &*organizer)], [("authorization", &*support)]);
     assert_eq!(gift.serial(&gift.read(&organizer).await), 0, "what was not given away can be printed again");
 
-    // While it is on offer, its code is nobody's.
+    // While the transfer is pending, nobody can see the code.
     let offered = gift.offer(&gift.ada(), "Grace").await;
     assert_eq!(
         (&offered["code"], &offered["offer"]["name"], &offered["offer"]["email"]),
@@ -117,7 +118,7 @@ async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
     assert_eq!((&invited["offer"]["name"], &invited["offer"]["email"]), (&json!("Grace"), &Value::Null));
     show.get(&gift.path, &grace).await.problem(404, "unknown-ticket");
 
-    // Who accepts it has it, with a code that nobody saw; who asks again by the same key is told the same.
+    // Accepting issues a new code. A retry with the same idempotency key gets the same response.
     let with_key = [grace[0], ("idempotency-key", "grace-accepts")];
     let accepted = gift.accept(&with_key, &offer, None).await.json();
     assert_eq!((gift.serial(&accepted), &accepted["token"]), (2, &Value::Null));
@@ -142,7 +143,7 @@ async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
     let words = String::from_utf8(words).unwrap();
     assert!(words.contains("Grace Hopper") && !words.contains(text_of(&gift.order["number"])), "{words}");
 
-    // It is in her list and her export; the order stays the buyer's.
+    // The ticket appears in the recipient's list and export. The order still belongs to the buyer.
     let listed = until(show, "/v1/accounts/me/tickets", grace[0].1, |list| list["items"] != json!([])).await;
     assert_eq!(listed["items"], json!([gift.read(&grace).await]));
     let told = show.get("/v1/accounts/me/export", &grace).await.json();
@@ -168,7 +169,7 @@ async fn an_offer_s_link_is_good_until_it_is_used_overtaken_or_called_back() {
     assert_ne!(first, second);
     gift.accept(&bob, &first, None).await.problem(404, "unknown-ticket");
 
-    // Called back, it is Ada's again, with a code that was not seen before; sent again, the same is answered.
+    // Cancelling the transfer returns the ticket to Ada with a new code. A retry gets the same response.
     let with_key = [gift.ada()[0], ("idempotency-key", "ada-calls-back")];
     let back = show.send("DELETE", &transfer, &with_key, &Value::Null).await.json();
     assert_eq!((gift.serial(&back), &back["offer"]), (3, &Value::Null));
@@ -185,7 +186,8 @@ async fn an_offer_s_link_is_good_until_it_is_used_overtaken_or_called_back() {
     }
     assert_eq!(gift.serial(&gift.read(&bob).await), 5);
 
-    // It is Bob's to give on. Ada and the organizer cannot, and Ada does not learn to whom.
+    // Only Bob can transfer it further. Ada and the organizer cannot, and Ada does not see the next
+    // recipient.
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let to = json!({"email": "eve@example.com", "name": "Eve"});
     for by in [&gift.ada()[..], &[("authorization", &organizer)]] {
@@ -218,13 +220,13 @@ async fn a_guest_has_a_given_ticket_by_a_token_of_their_own() {
     assert_eq!(gift.serial(&gift.read(&gus).await), 2);
     assert_eq!(gift.read(&gus).await["token"], Value::Null, "it is told once");
 
-    // It is a token of this ticket only; and the offer's, and the order's, are none of it.
+    // The token is valid for this ticket only. The transfer token and the order token cannot replace it.
     let other = format!("/v1/tickets/{}", text_of(&gift.order["tickets"][1]["id"]));
     gift.show.get(&other, &gus).await.problem(404, "unknown-ticket");
     gift.show.get(&gift.path, &[("x-ticket-token", text_of(&offer))]).await.problem(404, "unknown-ticket");
     gift.show.get(&gift.path, &[("x-ticket-token", &gift.token)]).await.problem(404, "unknown-ticket");
 
-    // What the buyer cancels, the guest loses, and sees so.
+    // If the buyer cancels the ticket, the recipient loses it and sees it as cancelled.
     let order = format!("/v1/bookings/{}", text_of(&gift.order["id"]));
     let tickets = json!({"tickets": [gift.order["tickets"][0]["id"]]});
     gift.show.post(&format!("{order}/cancellation"), &gus, &tickets).await.problem(404, "unknown-order");
@@ -253,14 +255,14 @@ async fn who_deletes_their_account_takes_no_ticket_and_no_order_away() {
     gift.accept(&bob, &offer, None).await;
     until(&gift.show, "/v1/accounts/me/tickets", bob[0].1, |list| list["items"] != json!([])).await;
 
-    // The one who bought goes: the ticket is Bob's still, from nobody.
+    // The buyer deletes her account. Bob keeps the ticket, and the sender's name is erased.
     let gone = json!({"current_password": PASSWORD});
     assert_eq!(gift.show.send("DELETE", "/v1/accounts/me", &ada, &gone).await.status, 204);
     let ticket = |ticket: &Value| ticket["given_by"] == "";
     let kept = until(&gift.show, &gift.path, bob[0].1, ticket).await;
     assert_eq!((&kept["holder"]["name"], gift.serial(&kept)), (&json!("Bob"), 2));
 
-    // The one who has it goes: the organizer sees the order with nobody's name in it.
+    // The holder deletes his account. The organizer sees the ticket without personal data.
     assert_eq!(gift.show.send("DELETE", "/v1/accounts/me", &bob, &gone).await.status, 204);
     let organizer = gift.show.bearer(ORGANIZER, &[Role::Organizer]);
     let nobody = |ticket: &Value| ticket["holder"] == json!({"name": "", "email": ""});
@@ -269,13 +271,13 @@ async fn who_deletes_their_account_takes_no_ticket_and_no_order_away() {
     gift.show.close().await;
 }
 
-/// What stands between a mark and the next quotation mark.
+/// Returns the text between `mark` and the next quotation mark.
 fn after<'p>(page: &'p Answer, mark: &str) -> &'p str {
     let (_before, rest) = text(page).split_once(mark).unwrap_or_else(|| panic!("{mark}: {}", text(page)));
     rest.split('"').next().unwrap()
 }
 
-/// The link of an offer on a page, without the site.
+/// Returns the transfer link on a page, without its origin.
 fn link_of(page: &Answer) -> String {
     let field = text(page).split_once("id=\"offer-1\" value=\"").unwrap().1.split('"').next().unwrap();
     field[field.find("/tickets/").unwrap()..].to_owned()
@@ -291,7 +293,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     let through = ada.get(&format!("{booking}?key={}", text_of(&order["token"]))).await;
     let page = ada.follow(&through).await;
 
-    // What is wrong is told beside the form.
+    // Validation errors are shown with the form.
     let transfer = format!("{booking}/tickets/0/transfer");
     let wrong = ada.submit(&page, &transfer, &[("name", "Grace"), ("email", "grace")]).await;
     check_page(&wrong, 422, "Your tickets");
@@ -304,7 +306,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     assert_eq!(text(&page).matches("data-testid=\"qr\"").count(), 1);
     let first = link_of(&page);
 
-    // Called back, the link leads nowhere, and says so; the next one is good.
+    // After the transfer is cancelled, its link shows an error page. The next transfer's link works.
     let back = ada.submit(&page, &format!("{booking}/tickets/0/call-back"), &[]).await;
     assert_eq!(back.status, 303);
     let page = ada.get(&booking).await;
@@ -313,7 +315,8 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     ada.submit(&page, &transfer, &to).await;
     let link = link_of(&ada.get(&booking).await);
 
-    // A guest accepts: the link leaves no token in the address, and what is wrong is told beside the form.
+    // A guest accepts. The link redirects to a URL without the token, and validation errors are shown with
+    // the form.
     let mut grace = Browser::new(&show.house);
     let through = grace.get(&link).await;
     assert_eq!(through.header("location"), format!("/tickets/{id}"));
@@ -347,7 +350,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
         assert_eq!((paper.status.as_u16(), paper.header("content-type")), (200, kind), "{link}");
     }
 
-    // The offer's link is spent for everyone, and takes nothing away from who has the ticket.
+    // The transfer link is now used up, but following it again does not lock out the holder.
     check_page(&Browser::new(&show.house).get(&link).await, 410, "This link is no longer valid");
     let stays = grace.get(&link).await;
     check_page(&grace.follow(&stays).await, 200, "Your ticket");
@@ -363,7 +366,8 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     let choose = ada.get(&format!("{booking}/cancel")).await;
     assert!(text(&choose).contains("Grace has this ticket and will lose it."));
 
-    // Given on to somebody with an account, it is in their bookings; who has no session here is asked to sign in.
+    // A ticket transferred to an account appears in its bookings. Visitors without a session are asked to
+    // sign in.
     let on = format!("/tickets/{id}/transfer");
     let on = grace.submit(&ticket, &on, &[("name", "Bob"), ("email", "bob@example.org")]).await;
     assert_eq!(on.header("location"), format!("/tickets/{id}"));
@@ -397,7 +401,7 @@ async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
     show.close().await;
 }
 
-/// Asks one of three nodes, as nobody or with a header.
+/// Sends a request to one of the three nodes, with an optional authentication header.
 async fn ask_node(
     trio: &Trio,
     node: u64,
@@ -440,7 +444,7 @@ async fn a_ticket_is_given_and_had_at_any_node_also_after_its_venue_moved() {
     let transfer = format!("{path}/transfer");
     let offered = ask_node(&trio, 3, ("POST", &transfer), Some(("x-order-token", token)), &to).await.json();
 
-    // The offer goes along with the venue.
+    // The pending transfer moves with the venue.
     trio.move_venue(&on_sale, 2).await;
     let link = text_of(&offered["offer"]["link"]).to_owned();
     let followed = ask_node(&trio, 1, ("GET", &link), None, &Value::Null).await;
@@ -453,7 +457,7 @@ async fn a_ticket_is_given_and_had_at_any_node_also_after_its_venue_moved() {
     let giver = ask_node(&trio, 3, ("GET", &path), Some(("x-order-token", token)), &Value::Null).await.json();
     assert_eq!((&giver["code"], &giver["holder"]["name"]), (&Value::Null, &json!("Grace")));
 
-    // Every node shows it to her, and her export has it.
+    // Every node lists the ticket for the recipient and includes it in her export.
     let listed = async {
         while ask_node(&trio, 3, ("GET", "/v1/accounts/me/tickets"), grace, &Value::Null).await.json()["items"]
             == json!([])

@@ -1,4 +1,4 @@
-//! Who needs help, and who gives it: by the API, on the pages and by mail.
+//! Customer support conversations through the API, the pages and e-mail.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::pages::{Browser, field, text};
 use crate::show::{BUYER, ORGANIZER, PASSWORD, STRANGER, Show};
 use crate::writing::{letter, link, open};
 
-/// A browser in which support is signed in.
+/// Returns a browser signed in with the given staff roles.
 fn support<'s>(show: &'s Show, roles: &[Role]) -> Browser<'s> {
     let mut browser = Browser::new(&show.house);
     let now_ms = show.house.app.now_ms();
@@ -40,7 +40,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     assert_eq!(wrong.status, 422);
     assert!(text(&wrong).contains("Write your message.") && text(&wrong).contains("lamp"));
     assert!(!text(&wrong).contains("<b>lamp"), "{}", text(&wrong));
-    // The number that people see at their booking.
+    // The booking number that customers see also works.
     let number = booked["number"].as_str().unwrap();
     (asked[2].1, asked[4].1) = (number, "Where do I sit?\n\nAda");
     let sent = ada.submit(&wrong, "/conversations/new", &asked).await;
@@ -78,7 +78,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     assert_eq!(helper.submit(&desk, &at, &answer).await.status, 303);
     assert!(text(&helper.get("/support").await).contains("data-testid=\"queue-empty\""));
 
-    // In a browser that has never seen the conversation.
+    // Open the answer in a browser that has never seen the conversation.
     let answered = letter(&catcher, "ada@example.com", "The answer to your question").await;
     assert!(answered.contains("In row A.\n\nBen"), "{answered}");
     let mut other = Browser::new(&show.house);
@@ -90,7 +90,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     let more = [("seen", "3"), ("message", "Thank you! And the lamp?")];
     assert_eq!(other.submit(&page, &format!("/conversations/{id}"), &more).await.status, 303);
 
-    // Ben has not seen that yet.
+    // The agent has not seen the latest message, so closing is rejected.
     let late = helper.submit(&desk, &at, &[("do", "close"), ("seen", "3")]).await;
     assert_eq!(late.status, 409);
     assert!(text(&late).contains("data-code=\"asked-meanwhile\"") && text(&late).contains("And the lamp?"));
@@ -100,7 +100,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
     let letters = catcher.messages().iter().filter(|letter| letter.subject.contains("question")).count();
     assert_eq!(letters, 2, "notes and what she says herself are not sent");
 
-    // A guest has no account that takes it along.
+    // A guest has no account whose deletion would remove the conversation, so an operator removes it.
     assert_eq!(helper.submit(&late, &at, &[("do", "remove")]).await.status, 403);
     let mut operator = support(&show, &[Role::Operator]);
     let desk = operator.get(&at).await;
@@ -166,7 +166,7 @@ async fn support_helps_everybody_and_organizers_with_their_own_events() {
         assert_eq!(read["messages"].as_array().unwrap().len(), count, "{read}");
     }
 
-    // What support does with the booking, it does on its page; an organizer's address is not theirs.
+    // Support manages the booking on its own pages and has no access to the organizer's.
     let order = booked["id"].as_str().unwrap();
     let mut ben = support(&show, &[Role::Support]);
     assert_eq!(ben.get(&format!("/organizer/orders/{order}")).await.status, 403);
@@ -281,7 +281,7 @@ async fn the_help_centre_knows_the_persons_own_case() {
     let away = ann.get("/help/cannot-come").await;
     assert!(text(&away).contains(&format!("/bookings/{order}/cancel")), "{}", text(&away));
 
-    // Who helps others has their own purchases as any buyer.
+    // Support agents cannot use the support pages for their own purchases.
     let me = show.get("/v1/accounts/me", &signed).await.json()["id"].as_str().unwrap().parse().unwrap();
     let helper = show.bearer(me, &[Role::Support]);
     ann.cookies.insert("marquee_access".to_owned(), helper.trim_start_matches("Bearer ").to_owned());

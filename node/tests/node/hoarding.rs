@@ -1,4 +1,4 @@
-//! Strangers who keep seats without paying.
+//! Limits on anonymous clients that hold seats without paying.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::show::{self, BUYER, ORGANIZER, Show, Terms};
 
 const MINUTE_MS: u64 = 60_000;
 
-/// A home with a hall of 600 seats, and a clock that the test turns.
+/// A selling service with a 600-seat hall and a clock that the test controls.
 struct Home {
     selling: Selling,
     replica: Replica,
@@ -83,7 +83,7 @@ impl Home {
         Self { selling, replica, clock: time, performance, _folder: folder }
     }
 
-    /// Holds the best seats as somebody of whom nothing is known but an address.
+    /// Holds the best seats as an anonymous client with the given IP address number.
     async fn hold(&self, address: u32, quantity: usize) -> Result<Held, NotDone> {
         let secret = u128::from_be_bytes(marquee_node::keys::random());
         let best = BestAvailable {
@@ -102,7 +102,7 @@ impl Home {
         self.selling.hold(Some(from), None, request).await
     }
 
-    /// How many seats these addresses get that ask for ten again and again.
+    /// Holds ten seats at a time from each IP address until refused. Returns the number of seats held.
     async fn grab(&self, addresses: std::ops::Range<u32>) -> usize {
         let mut seats = 0;
         for address in addresses {
@@ -113,7 +113,7 @@ impl Home {
         seats
     }
 
-    /// Turns the clock, and lets lapse what has lapsed by then.
+    /// Advances the clock and expires the holds that are due.
     async fn later(&self, minutes: u64) {
         self.clock.fetch_add(minutes * MINUTE_MS, Ordering::Relaxed);
         let command = marquee_ledger::Command::ExpireHolds { limit: 1_000 };
@@ -149,7 +149,7 @@ async fn a_network_keeps_half_of_a_small_hall_however_it_asks() {
     let floor = show.seats().await["areas"][0]["id"].clone();
     let wish = |quantity: u32| json!({"areas": [{"area": floor, "quantity": quantity}]});
     let holds = show.path("holds");
-    // 55 of 110 places.
+    // The limit is 55 of the 110 seats and standing places.
     let first = show.post(&holds, &[stranger], &wish(50)).await.json();
     let refused = show.post(&holds, &[stranger], &wish(6)).await;
     let problem = refused.problem(429, "too-much-unpaid");
@@ -176,7 +176,7 @@ async fn a_network_keeps_half_of_a_small_hall_however_it_asks() {
     assert_eq!(show.post(&holds, &counter, &wish(6)).await.status, 201, "so does a counter");
     assert_eq!(show.post(&holds, &[], &wish(6)).await.status, 201, "this machine is exempt here");
 
-    // What is paid counts no more.
+    // Paid seats no longer count toward the limit.
     assert_eq!(show.book(&first, "card_ok").await.json()["status"], "booked");
     let paid = show.post(&bookings, &[stranger, ("prefer", "wait=30")], &purchase).await.json();
     assert_eq!(paid["status"], "booked");

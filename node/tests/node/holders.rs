@@ -1,4 +1,4 @@
-//! Whoever has a ticket is told, who bought it or not; and who bought one says whether they come to another start.
+//! Notifications for ticket holders, including transfer recipients, and buyers' responses to a reschedule.
 
 use marquee_mail::Catcher;
 use marquee_node::accounts::Role;
@@ -13,7 +13,7 @@ use crate::pages::{Browser, check_page, field, text};
 use crate::show::{ORGANIZER, Show};
 use crate::writing::{letter, link, open};
 
-/// Moves the performance by a day.
+/// Postpones the performance by a day.
 pub(crate) async fn move_start(show: &Show) {
     let by = show.bearer(ORGANIZER, &[Role::Organizer]);
     let performance = format!("/v1/performances/{}", show.performance);
@@ -31,7 +31,7 @@ fn files(catcher: &Catcher, to: &str, subject: &str) -> Vec<String> {
     found.attachments.iter().map(|file| file.name.clone()).collect()
 }
 
-/// The path of the address in a letter that stands below these words.
+/// Returns the path of the first link after `words` in an e-mail.
 fn link_below(letter: &str, words: &str) -> String {
     let (_before, rest) = letter.split_once(words).unwrap_or_else(|| panic!("{words}: {letter}"));
     link(rest)
@@ -47,7 +47,7 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
     let offered = show.post(&format!("/v1/tickets/{ticket}/transfer"), &ada, &to).await;
     assert_eq!(offered.status, 200, "{offered:?}");
 
-    // The link is in the letter, and the ticket in the next one: a tab that was closed has taken nothing away.
+    // One e-mail carries the transfer link and the next carries the ticket, so closing the tab loses nothing.
     let offered = letter(&catcher, "gus@example.com", "A ticket for you: Harbour Lights").await;
     assert!(offered.contains("Ada has sent you a ticket"), "{offered}");
     let mut gus = Browser::new(&show.house);
@@ -80,7 +80,8 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
     let page = gus.get(&format!("/tickets/{ticket}")).await;
     assert!(text(&page).contains("This performance was rescheduled"), "{}", text(&page));
 
-    // What was given away is not chosen beforehand, and the page says who loses it.
+    // The cancellation page does not preselect the transferred ticket, and names the holder who would lose
+    // it.
     let mut buyer = Browser::new(&show.house);
     let booking = format!("/bookings/{}", order["id"].as_str().unwrap());
     buyer.get(&format!("{booking}?key={}", ada[0].1)).await;
@@ -116,7 +117,7 @@ async fn who_bought_before_the_start_was_moved_comes_or_gets_everything_back_by_
     let mut organizer = signed(&show.house, ORGANIZER, &[Role::Organizer]);
     let live = format!("/organizer/performances/{}", show.performance);
 
-    // To follow the link says nothing yet: mail programs do that, too.
+    // Opening the link does not confirm yet, because e-mail clients prefetch links.
     let mut ada = Browser::new(&show.house);
     let through = ada.get(&link_below(&moved, "Keep my tickets:")).await;
     let page = ada.follow(&through).await;
@@ -166,7 +167,7 @@ async fn who_was_declined_is_told_unless_they_paid_for_the_same_seats_otherwise(
     assert_eq!(told.subject, "Payment failed: Harbour Lights");
     assert!(told.text.contains(&format!("/performances/{}", show.performance)), "{}", told.text);
 
-    // Other seats do not count; the same ones do.
+    // Buying other seats does not suppress the e-mail. Buying the same seats does.
     show.book(&show.hold(&[1]).await, "card_ok").await;
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
     assert!(letters.compose(&earlier).await.unwrap().is_some());

@@ -1,4 +1,4 @@
-//! Holds and live seats.
+//! Holds and the live seat stream.
 
 use marquee_config::{Limits, Settings};
 use serde_json::json;
@@ -69,7 +69,7 @@ async fn a_hold_is_for_its_token_or_its_account_only() {
     assert_eq!(released.status, 204);
     assert_eq!(show.statuses().await.0, "ffffffffff");
 
-    // An account needs no token for what it holds.
+    // An account needs no token for its own holds.
     let buyer = show.bearer(BUYER, &[]);
     let wish = json!({"seats": [show.seat(1).await]});
     let own = show.post(&show.path("holds"), &[("authorization", &buyer)], &wish).await.json();
@@ -128,7 +128,7 @@ async fn a_watch_goes_on_where_it_was_and_ends_when_the_node_stops() {
     let (_id, name, data) = back.next().await.unwrap();
     assert_eq!((name.as_str(), &data["seats"]), ("seats", &json!([[0, "h"]])));
     back.until(1, "h").await;
-    // What cannot be gone on from begins anew.
+    // A stream that cannot resume from the given id starts with a snapshot.
     let mut ahead = show.watch(Some(1_000_000)).await;
     let (_id, name, data) = ahead.next().await.unwrap();
     assert_eq!((name.as_str(), &data["seats"].as_str().unwrap()[..2]), ("snapshot", "ff"));
@@ -185,7 +185,7 @@ async fn strangers_with_the_same_short_key_do_not_get_each_others_seats() {
     let (ours, theirs) = (hold("1", "203.0.113.9").await, hold("1", "203.0.113.10").await);
     assert!(ours.is_string() && theirs.is_string() && ours != theirs);
     assert_eq!(hold("1", "203.0.113.9").await, ours);
-    // Who lost one network repeats over another.
+    // A long key also works from another IP address, so a client can retry after changing networks.
     let key = "0b0e7b0c-6f5e-4f0e-9a52-5b1f5d0f6a11";
     assert_eq!(hold(key, "203.0.113.9").await, hold(key, "203.0.113.10").await);
     show.close().await;

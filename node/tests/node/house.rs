@@ -1,4 +1,4 @@
-//! A node in a temporary folder, and a client that speaks plain HTTP/1.1 with it.
+//! A test node in a temporary directory, and a plain HTTP/1.1 client for it.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -30,12 +30,12 @@ pub(crate) struct House {
 }
 
 impl House {
-    /// A node with the usual settings.
+    /// Starts a node with the default settings.
     pub(crate) async fn open() -> Self {
         Self::with(Settings::default(), None, |_app, router| router).await
     }
 
-    /// A node with these settings, perhaps TLS, and routes of the test's own.
+    /// Starts a node with the given settings, optional TLS and extra routes.
     pub(crate) async fn with(
         settings: Settings,
         tls: Option<Arc<rustls::ServerConfig>>,
@@ -44,7 +44,7 @@ impl House {
         Self::over(tempfile::tempdir().unwrap(), settings, tls, extend).await
     }
 
-    /// The same over a data folder that is there.
+    /// Like `with`, but uses an existing data directory.
     pub(crate) async fn over(
         folder: TempDir,
         mut settings: Settings,
@@ -64,19 +64,19 @@ impl House {
         Self { app, address, node, serving, _folder: folder }
     }
 
-    /// Stops the node; returns when it has answered what was in flight.
+    /// Stops the node and waits for in-flight requests to finish.
     pub(crate) async fn close(self) {
         self.app.stopping.cancel();
         self.serving.await.unwrap();
         self.node.close().await.unwrap();
     }
 
-    /// Sends a request on a connection of its own.
+    /// Sends a request on a new connection.
     pub(crate) async fn send(&self, request: Request<Full<Bytes>>) -> Answer {
         send(self.address, request).await
     }
 
-    /// Sends a request that knows the server's protocol already, as HTTP/2 without TLS.
+    /// Sends a request over cleartext HTTP/2 with prior knowledge.
     pub(crate) async fn send_http2(&self, request: Request<Full<Bytes>>) -> Answer {
         let stream = TcpStream::connect(self.address).await.unwrap();
         let (mut sender, connection) =
@@ -87,23 +87,23 @@ impl House {
         answer
     }
 
-    /// A request without a body.
+    /// Sends a GET request.
     pub(crate) async fn get(&self, path: &str) -> Answer {
         self.send(ask("GET", path).body(Full::default()).unwrap()).await
     }
 
-    /// A request with a JSON body.
+    /// Sends a POST request with a JSON body.
     pub(crate) async fn post(&self, path: &str, body: &str) -> Answer {
         self.send(json(ask("POST", path), body)).await
     }
 }
 
-/// Sends a request on a connection of its own.
+/// Sends a request on a new connection.
 pub(crate) async fn send(address: SocketAddr, request: Request<Full<Bytes>>) -> Answer {
     try_send(address, request).await.unwrap()
 }
 
-/// Sends a request to a node that may be gone.
+/// Sends a request and returns an error instead of panicking if the node is down.
 pub(crate) async fn try_send(
     address: SocketAddr,
     request: Request<Full<Bytes>>,
@@ -118,17 +118,17 @@ pub(crate) async fn try_send(
     Ok(answer)
 }
 
-/// Begins a request.
+/// Starts building a request.
 pub(crate) fn ask(method: &str, path: &str) -> axum::http::request::Builder {
     Request::builder().method(method).uri(path).header("host", "localhost")
 }
 
-/// Ends a request with a JSON body.
+/// Finishes a request with a JSON body.
 pub(crate) fn json(request: axum::http::request::Builder, body: &str) -> Request<Full<Bytes>> {
     request.header("content-type", "application/json").body(Full::from(body.to_owned())).unwrap()
 }
 
-/// What came back.
+/// An HTTP response with its complete body.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
@@ -143,12 +143,13 @@ impl Answer {
         Ok(Self { status: parts.status, headers: parts.headers, body })
     }
 
-    /// The body as JSON.
+    /// Parses the body as JSON.
     pub(crate) fn json(&self) -> Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// Checks that this is the problem document with this status and code, and that it says what to do.
+    /// Asserts that this is a problem document with the given status and code, and that its detail ends in a
+    /// period.
     #[track_caller]
     pub(crate) fn problem(&self, status: u16, code: &str) -> Value {
         let document = self.json();
@@ -160,7 +161,7 @@ impl Answer {
         document
     }
 
-    /// A header as text; empty if it is missing.
+    /// Returns a header's value, or an empty string if it is missing.
     pub(crate) fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }

@@ -1,4 +1,4 @@
-//! The server and the front: protocols, limits, deadlines, stopping.
+//! The HTTP server and its front layer: protocols, limits, deadlines and shutdown.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -170,7 +170,7 @@ async fn a_panic_and_a_hang_become_problems() {
 async fn a_silent_connection_is_closed() {
     let limits = Limits { header_timeout: Duration::from_millis(200), ..Limits::default() };
     let house = House::with(with_limits(limits), None, same).await;
-    // Nothing; the beginning of either protocol; half a head.
+    // Send nothing, a prefix of either protocol, or incomplete headers.
     for said in ["", "P", "PRI * HTTP/2.0\r\n", "GET /health HTTP/1.1\r\nhost: x\r\n"] {
         let mut stream = TcpStream::connect(house.address).await.unwrap();
         stream.write_all(said.as_bytes()).await.unwrap();
@@ -185,7 +185,7 @@ async fn a_silent_connection_is_closed() {
 async fn one_address_does_not_have_all_connections() {
     let limits = Limits { connections_per_address: 2, ..Limits::default() };
     let house = House::with(with_limits(limits), None, same).await;
-    // They begin to ask, and never end.
+    // These connections start a request and never finish it.
     let mut silent = Vec::new();
     for _nth in 0..2 {
         let mut stream = TcpStream::connect(house.address).await.unwrap();
@@ -195,7 +195,7 @@ async fn one_address_does_not_have_all_connections() {
     let mut answer = String::new();
     TcpStream::connect(house.address).await.unwrap().read_to_string(&mut answer).await.unwrap();
     assert!(answer.starts_with("HTTP/1.1 429 ") && answer.contains("too many connections"), "{answer}");
-    // When they are gone there is room again, as soon as the node has noticed.
+    // Once the node notices that they have closed, it accepts connections again.
     drop(silent);
     loop {
         let mut stream = TcpStream::connect(house.address).await.unwrap();
@@ -235,7 +235,7 @@ async fn stopping_finishes_what_is_in_flight_and_ends_streams() {
     let stop = async {
         entered.notified().await;
         stopping.cancel();
-        // The listener is gone before the request has its answer.
+        // The listener closes before the in-flight request completes.
         while TcpStream::connect(address).await.is_ok() {
             tokio::task::yield_now().await;
         }

@@ -29,7 +29,7 @@ async fn the_demo_catalog_is_imported_once_however_often_it_is_imported() {
 
     let first = plan(&house, &checked, now_ms, false);
     assert_eq!(first.preview(), Report { created: all, ..Report::default() });
-    // A plan that is not carried out is a dry run.
+    // Planning alone writes nothing.
     assert_eq!(house.get("/v1/venues").await.json()["items"].as_array().unwrap().len(), 0);
     let told = Mutex::new(Vec::new());
     let writer = Writer::new(house.app.replica.clone(), OWNER, false);
@@ -48,7 +48,7 @@ async fn the_demo_catalog_is_imported_once_however_often_it_is_imported() {
     let movies = house.get("/v1/theaters?q=grand%20lake").await.json();
     let path = format!("/v1/theaters/{}/movies?limit=200", movies["items"][0]["id"].as_str().unwrap());
     assert_eq!(house.get(&path).await.json()["items"].as_array().unwrap().len(), 9);
-    // Who asks for theaters around a zip code sees at once what they show.
+    // A venue search by postal code includes each theater's movies.
     let near = house.get("/v1/venues?zip=94610").await.json();
     let shown = near["items"].as_array().unwrap().iter().find(|venue| venue["key"] == "grand-lake").unwrap();
     assert_eq!(shown["movies"].as_array().unwrap().len(), 9, "{shown}");
@@ -88,7 +88,7 @@ async fn what_differs_is_left_or_written_anew_and_what_is_over_is_followed_by_an
     assert_eq!(import(&house, &changed, now_ms, true).await.updated, one);
     assert_eq!(title().await, "Second");
 
-    // A week later tomorrow's performance is over, and another one takes its place: once.
+    // A week later, the "+1d" performance is over, so the import creates exactly one new one.
     let later_ms = now_ms + 7 * 24 * 60 * 60 * 1_000;
     let created = Counts { performances: 1, ..Counts::default() };
     assert_eq!(import(&house, &changed, later_ms, false).await.created, created);

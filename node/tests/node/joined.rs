@@ -1,4 +1,4 @@
-//! Nodes that joined a cluster: what they know, who is home, and what a node that lost its files is told.
+//! Multi-node clusters: catalog propagation, leadership, joining, and a node that lost its files.
 
 use std::fs;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use crate::house::{ask, json, send};
 use crate::show::{PASSWORD, Terms, Watch, event_facts, hall_map, offer, venue_facts};
 use crate::town::{Town, folder, guarded};
 
-/// Makes a venue that a group owns, through a node.
+/// Creates a venue in `group` through `node`.
 async fn venue(town: &Town, node: u64, group: u64, name: &str) -> VenueId {
     let placed = town.app(node).replica.directory(None, Command::PlaceVenue { group: GroupId(group) }).await;
     let Placed::Placed(number) = placed.unwrap().unwrap() else { panic!("it was not placed") };
@@ -47,14 +47,14 @@ async fn a_node_without_a_replica_knows_the_catalog_also_after_it_was_away() {
         town.until("the venues are known", node, knows).await;
     }
 
-    // While node 3 is away, no broadcast reaches it: what it learns later, it pulls.
+    // Node 3 misses the broadcasts while it is stopped, so it must pull the changes later.
     town.stop(3).await;
     let seat_map = Box::new(hall_map());
     let action = Action::CreateHall { venue: kept, key: None, name: "Main".to_owned(), seat_map };
     let made = town.create(2, action).await;
     let Created::Hall(hall) = made else { panic!("{made:?}") };
     town.change(2, Action::DeleteVenue { venue: gone, version: None }).await;
-    // A home that starts again says anew what it has, without forgetting anything.
+    // A restarted leader republishes its complete catalog.
     town.stop(2).await;
     town.start(2).await;
     town.start(3).await;
@@ -97,7 +97,7 @@ async fn somebody_with_another_address_than_at_first_signs_in_at_every_node() {
     }
     town.ask(3, "POST", "/v1/accounts", &person(&now)).await.problem(409, "email-taken");
 
-    // A group without a home keeps nobody else from signing up.
+    // A group without a leader does not block sign-ups in other groups.
     town.stop(3).await;
     let mut emails = (0..100).map(|nth| format!("bob{nth}@example.com"));
     let bob = emails.find(|email| group_of(email) == GroupId(1)).unwrap();
@@ -125,7 +125,7 @@ async fn a_node_joins_is_drained_and_works_again() {
         status.is_some_and(|status| status.home.is_some_and(|home| home.0 != 2))
     };
     town.until("the drained node is home of nothing", 2, elsewhere).await;
-    // Its group goes on, whoever is asked.
+    // The drained node's group still accepts writes, including through the drained node.
     let name = venue(&town, 2, 2, "Meanwhile").await;
     let knows = |app: &App| app.replica.catalog_copy().read().venue(name).is_some();
     for node in 1..=3 {
@@ -156,7 +156,8 @@ async fn a_token_hands_the_cluster_s_keys_to_one_node_only() {
     let knows_newcomers = |app: &App| app.replica.group().level() >= levels::NEWCOMER_KEYS;
     town.until("the directory goes by later rules", 1, knows_newcomers).await;
     let token = town.token().await;
-    // Of one node whose first answer is lost, and who asks once more when it has started; and of another with its name.
+    // Three directories share one node's key: its first attempt, whose response is lost, its retry, and a
+    // late retry after it has started. The fourth is a different node with the same name.
     let [lost, newcomer, late, stranger] = [(); 4].map(|()| folder(2, 1));
     Newcomer::open(lost.0.path()).unwrap();
     for same in [&newcomer, &late] {
@@ -200,7 +201,7 @@ async fn a_node_that_lost_its_files_is_told_to_join_anew() {
     town.stop_all().await;
 }
 
-/// Puts a performance of a venue on sale, through a node.
+/// Puts a performance on sale at `venue` through `node`.
 async fn performance(town: &Town, node: u64, venue: VenueId) -> PerformanceId {
     let seat_map = Box::new(hall_map());
     let action = Action::CreateHall { venue, key: None, name: "Main".to_owned(), seat_map };
@@ -217,14 +218,14 @@ async fn performance(town: &Town, node: u64, venue: VenueId) -> PerformanceId {
     performance
 }
 
-/// Holds a seat, by its number, through a node.
+/// Holds the seat with the given index through `node`.
 async fn hold(town: &Town, node: u64, performance: PerformanceId, seat: usize) {
     let path = format!("/v1/performances/{performance}");
     let map = town.ask(node, "GET", &format!("{path}/seats"), &Value::Null).await.json();
     let body = value!({"seats": [map["seats"][seat]["id"]]});
     let held = town.ask(node, "POST", &format!("{path}/holds"), &body).await;
     assert_eq!(held.status, 201, "{held:?}");
-    // Whoever asks a node sees what that node answered before.
+    // A read from the same node reflects the write it just acknowledged.
     let map = town.ask(node, "GET", &format!("{path}/seats"), &Value::Null).await.json();
     assert_eq!(map["seats"][seat]["status"], "held");
 }
@@ -242,7 +243,7 @@ async fn who_watches_seats_far_away_sees_every_change_also_when_their_home_dies(
     let replica = voters.iter().map(|voter| voter.0).find(|node| *node != 2).unwrap();
     let venue = venue(&town, 2, 2, "Far away").await;
     let performance = performance(&town, 2, venue).await;
-    // The event is another group's news than the performance, and may come later.
+    // The event comes from a different group's feed than the performance and may arrive later.
     let knows = |app: &App| {
         let index = app.replica.catalog_copy().read();
         index.performance(performance).is_some_and(|shown| {
@@ -277,7 +278,7 @@ async fn who_watches_seats_far_away_sees_every_change_also_when_their_home_dies(
     for watch in &mut watches {
         guarded("a seat at the next home, on the same stream", watch.until(3, "h")).await;
     }
-    // Who was cut off for a moment goes on where they were.
+    // A client that reconnects resumes from its last event.
     let mut resumed = Watch::open(town.address(stranger), &path, Some(watches[0].seen)).await;
     hold(&town, stranger, performance, 7).await;
     let (_id, name, _data) = guarded("what came after", resumed.next()).await.unwrap();

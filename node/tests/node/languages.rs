@@ -1,4 +1,4 @@
-//! The pages in the languages of who looks at them.
+//! Localized pages and language selection.
 
 use std::fs;
 use std::path::Path;
@@ -15,7 +15,7 @@ async fn accepting(house: &House, path: &str, languages: &str) -> Answer {
     house.send(request.body(Full::default()).unwrap()).await
 }
 
-/// The whole sentences of a language, without those that others share.
+/// Returns the fixed sentences of language `of` that do not also occur in language `unlike`.
 fn sentences(of: &str, unlike: &str) -> Vec<String> {
     let read = |tag: &str| {
         let mut lines = Vec::new();
@@ -34,7 +34,7 @@ fn sentences(of: &str, unlike: &str) -> Vec<String> {
     read(of).into_iter().filter(is_told).filter(|said| !others.contains(said)).collect()
 }
 
-/// A page in German, of which nothing is English.
+/// Asserts that a page is in German and contains no English sentence.
 #[track_caller]
 fn check_german(answer: &Answer, status: u16) {
     let page = text(answer);

@@ -29,7 +29,7 @@ async fn buy_a_seat(show: &Show, seat: usize, by: &str) {
     assert_eq!(booked.json()["status"], "booked", "{booked:?}");
 }
 
-/// The performance began some hours ago.
+/// Moves the performance's start four hours into the past.
 async fn let_it_pass(show: &Show) {
     let starts_at_ms = show.house.app.now_ms() - 4 * HOUR_MS;
     let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::NOMINAL };
@@ -51,7 +51,7 @@ async fn who_was_there_reviews_an_event_and_the_rest_is_told_why_not() {
     let mine = format!("{reviews}/mine");
     let good = json!({"stars": 5, "text": "Grand <b>evening</b>"});
 
-    // Not before it is over, and only who had a ticket.
+    // Reviewing requires a ticket for a performance that is over.
     put(&show, &mine, &ann, &good).await.problem(403, "no-ticket");
     let_it_pass(&show).await;
     put(&show, &mine, &bob, &good).await.problem(403, "no-ticket");
@@ -137,7 +137,7 @@ async fn the_form_of_a_review_keeps_what_was_written() {
         browser.submit(&form, "/sign-in", &[("email", email), ("password", PASSWORD), ("then", "/")]).await;
     }
 
-    // What is wrong is told at its field, and nothing that was written is lost.
+    // Errors appear at their fields, and the form keeps its input.
     let page = ann.get(&event).await;
     assert!(text(&page).contains("Were you there?") && !text(&page).contains(" checked"));
     let unrated = ann.submit(&page, &review, &[("text", "Grand <b>evening</b>")]).await;
@@ -165,7 +165,7 @@ async fn the_form_of_a_review_keeps_what_was_written() {
         text(&stranger).contains("data-code=\"no-ticket\"") && text(&stranger).contains(">Cold</textarea>")
     );
 
-    // What was written is there to be changed.
+    // A saved review is prefilled for editing.
     let written = ann.submit(&long, &review, &[("stars", "4"), ("text", "Grand")]).await;
     assert_eq!(written.header("location"), format!("{event}#reviews"));
     let page = ann.get(&event).await;

@@ -1,4 +1,4 @@
-//! The watchlist, and lists that are shared.
+//! The watchlist and shared lists.
 
 use marquee_ledger::EventId;
 use marquee_state::accounts::lists::LISTS_MAX;

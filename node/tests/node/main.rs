@@ -1,4 +1,4 @@
-//! The node's services over real sockets, with a real store in a temporary folder.
+//! Integration tests of the node, over real sockets and with a real store in a temporary directory.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 

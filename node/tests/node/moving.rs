@@ -1,4 +1,4 @@
-//! A venue moves between groups while many buy.
+//! Moving a venue between groups under purchase load.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -22,29 +22,30 @@ use crate::show;
 use crate::town::guarded;
 use crate::trio::{OnSale, Trio};
 
-/// How many seats are fought for at a time.
+/// Number of seats contested at the same time.
 const CROWD: usize = 8;
-/// How long a client looks for a node that answers.
+/// How long a client keeps trying to find a node that responds.
 const GUARD: Duration = Duration::from_secs(60);
-/// Each request of this process has a key of its own.
+/// Counter that gives every request in this process a unique idempotency key.
 static KEYS: AtomicUsize = AtomicUsize::new(0);
 
-/// What the crowd did.
+/// Results of the buyers' requests.
 #[derive(Default)]
 struct Sold {
     /// Orders by seat.
     orders: BTreeMap<usize, Value>,
-    /// How long the slowest request took.
+    /// Latency of the slowest request.
     slowest: Duration,
 }
 
-/// Two buyers fight for every seat, at two nodes; the one who gets it books it. Ends when all seats are sold.
+/// Load generator. Two buyers at different nodes compete for each seat and the winner books it, until all
+/// seats are sold.
 struct Crowd {
     on_sale: OnSale,
     addresses: Vec<SocketAddr>,
     next: AtomicUsize,
     sold: AtomicUsize,
-    /// Whether nodes may be lost on the way: their clients go to another one then.
+    /// Whether nodes may fail during the test. If so, clients retry at another node.
     is_patient: AtomicBool,
 }
 
@@ -88,7 +89,7 @@ impl Crowd {
         }
     }
 
-    /// Sends a request with a key of its own; a client whose node is lost sends it to the next one.
+    /// Sends a request with a unique idempotency key. With `is_patient`, retries at the next node on failure.
     async fn post(&self, node: usize, path: &str, body: &Value) -> (Answer, Duration) {
         let key = format!("buyer-{}", KEYS.fetch_add(1, Ordering::Relaxed));
         let began = Instant::now();
@@ -115,7 +116,7 @@ impl Crowd {
         }
     }
 
-    /// Waits until so many seats are sold.
+    /// Waits until `count` seats are sold.
     async fn until_sold(&self, count: usize) {
         while self.sold.load(Ordering::Relaxed) < count {
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -133,7 +134,8 @@ async fn gathered(mut buyers: JoinSet<Sold>) -> Sold {
     all
 }
 
-/// The audits once nothing is sold anywhere but at the owner's: the old home forgets a moment after the venue has moved.
+/// Returns the audits once only the owning group has tickets. The source group deletes its copy shortly after
+/// the move.
 async fn emptied(trio: &Trio, owner: u64) -> Vec<(u64, Report)> {
     loop {
         let audits = trio.audits().await;
@@ -144,7 +146,7 @@ async fn emptied(trio: &Trio, owner: u64) -> Vec<(u64, Report)> {
     }
 }
 
-/// Every seat is one buyer's, in the books and on the map, and every order is there, paid once.
+/// Asserts that every seat was booked exactly once and that only the owning group has the tickets.
 async fn check_books(trio: &Trio, on_sale: &OnSale, sold: &Sold, owner: u64) {
     assert_eq!(sold.orders.len(), on_sale.seats.len());
     let mut seats = BTreeMap::new();
@@ -176,7 +178,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
         meanwhile += crowd.sold.load(Ordering::Relaxed) - before;
     }
     let sold = gathered(buyers).await;
-    // Seen by who runs the test with --nocapture.
+    // Visible with `--nocapture`.
     #[allow(clippy::print_stderr, reason = "a figure for people")]
     {
         eprintln!("frozen for {pauses:?} ms; the slowest request took {:?}", sold.slowest);
@@ -185,7 +187,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
     assert!(pauses.iter().all(Option::is_some), "the coordinator tells how long it was: {pauses:?}");
     check_books(&trio, &on_sale, &sold, 3).await;
 
-    // Its organizer goes on as well, through any node, and every node hears of it.
+    // The organizer can still edit the venue through any node, and the change reaches every node.
     let facts = show::venue_facts("Moved Theater");
     let renamed = Action::UpdateVenue { venue: on_sale.venue, version: None, facts };
     trio.change(2, renamed).await;
@@ -194,7 +196,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
         index.venue(on_sale.venue).is_some_and(|venue| venue.facts.name == "Moved Theater")
     };
     trio.until("the venue has another name", is_renamed).await;
-    // A node that starts again, home of the group that the venue left, takes nothing of it back.
+    // Restarting the source group's leader does not undo the move or the rename.
     trio.town.stop(1).await;
     trio.town.start(1).await;
     trio.town.until_home(1, 1).await;
@@ -208,7 +210,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
 async fn a_move_whose_home_is_lost_goes_on() {
     let mut trio = Trio::open().await;
     let on_sale = trio.sell(30).await;
-    // The home of the group that the venue leaves is a node that can be spared.
+    // First move the venue to a group whose leader can be stopped.
     trio.move_venue(&on_sale, 3).await;
     let crowd = Crowd::new(&on_sale, trio.addresses());
     crowd.is_patient.store(true, Ordering::Relaxed);
@@ -222,13 +224,13 @@ async fn a_move_whose_home_is_lost_goes_on() {
     trio.close().await;
 }
 
-/// Begins to move whatever its group's placements ask for, and dies in the middle, again and again.
+/// Repeatedly starts an extra move coordinator for the group and aborts it midway.
 async fn meddle(replica: Replica, over: Arc<AtomicBool>) {
     for nth in 1.. {
         if over.load(Ordering::Relaxed) {
             return;
         }
-        // It gets a little further each time, and begins anew.
+        // Vary the lifetime, so that the coordinator is aborted at different steps.
         let life = Duration::from_millis(nth * 7 % 40 + 1);
         _ = tokio::time::timeout(life, migration::look_after(replica.clone())).await;
     }
@@ -246,7 +248,7 @@ async fn coordinators_that_die_and_get_in_each_others_way_move_a_venue_once() {
     let meddlers = [(); 2].map(|()| tokio::spawn(meddle(replica.clone(), Arc::clone(&over))));
     drop(replica);
     trio.begin_move(&on_sale, 1, 2).await;
-    // Some of them come through, or none does while they are so many.
+    // The move may or may not finish while the coordinators compete.
     tokio::time::sleep(Duration::from_secs(2)).await;
     over.store(true, Ordering::Relaxed);
     for meddler in meddlers {

@@ -1,4 +1,4 @@
-//! A venue goes to no group that could not read what its own one wrote.
+//! A venue does not move to a group whose feature level is too low to read its data.
 
 use std::sync::{Arc, Weak};
 
@@ -23,7 +23,7 @@ use crate::town::guarded;
 
 const NEW_GROUP: GroupId = GroupId(2);
 
-/// Runs requests at the homes of the one node that there is.
+/// Executes RPC requests on the local replicas of a single node.
 struct Errands(Weak<NodeContext>);
 
 impl Local for Errands {
@@ -60,7 +60,7 @@ async fn found(store: &Store, group: GroupId, clock: &Clock, context: &Arc<NodeC
     Replica::open(store, options, Vec::new()).await.unwrap()
 }
 
-/// Waits until something is so; it comes with commands that others send.
+/// Waits for a condition that background tasks bring about.
 async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     let wait = async {
         while !is_so() {

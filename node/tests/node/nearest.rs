@@ -1,4 +1,4 @@
-//! The nearest node over HTTP, and what the pages of other nodes may ask.
+//! Finding the nearest node over HTTP, and cross-origin requests between nodes.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::house::{Answer, House, ask};
 
-/// Three nodes around the world, of which this is the first.
+/// Settings for three regions around the world. The node under test is in the first.
 const SETTINGS: &str = r#"
     [node]
     name = "new-york-1"
@@ -70,7 +70,8 @@ async fn house() -> House {
     house
 }
 
-/// `london-1 new-york-1`: the names in order, and how the place was found.
+/// Returns the node names in order, such as `london-1 new-york-1`, and how the client's location was
+/// determined.
 fn told(answer: &Answer) -> (String, String) {
     let body = answer.json();
     let name = |node: &Value| node["name"].as_str().unwrap().to_owned();
@@ -101,7 +102,7 @@ async fn the_nearest_node_is_found_by_point_zip_and_address() {
         ("?point=52.5,13.4", "london-1 mumbai-1 new-york-1", "point"),
         ("?point=+1.35,%20103.8", "mumbai-1 london-1 new-york-1", "point"),
         ("?zip=94612", "new-york-1 london-1 mumbai-1", "zip"),
-        // An empty field of a form says nothing, and a military post office is nowhere.
+        // Empty form fields are ignored, and a military postal code has no location.
         ("?zip=&point=", "new-york-1 london-1 mumbai-1", "region"),
         ("?zip=09002", "new-york-1 london-1 mumbai-1", "region"),
         ("", "new-york-1 london-1 mumbai-1", "region"),
@@ -173,7 +174,7 @@ async fn pages_of_the_clusters_nodes_may_ask_and_nobody_elses() {
     assert!(preflight.header("access-control-allow-methods").contains("POST"));
     let answer = house.send(asks("GET", sibling)).await;
     assert_eq!((answer.status.as_u16(), answer.header("access-control-allow-origin")), (200, sibling));
-    // Refusals can be read as well, or the page could not say what is wrong.
+    // Error responses need CORS headers too, or the page could not display them.
     let request = ask("GET", "/v1/nothing").header("origin", sibling).body(Full::default()).unwrap();
     assert_eq!(house.send(request).await.header("access-control-allow-origin"), sibling);
 

@@ -1,4 +1,4 @@
-//! What people are told: in the product, before a performance, by organizers and of what they follow; and that they choose.
+//! In-app notifications, reminders, organizer announcements, follower updates and notification preferences.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -37,7 +37,7 @@ use crate::pages::{Browser, field, text};
 use crate::show::{self, ORGANIZER, STRANGER, Show, Terms};
 use crate::writing::{letter, open};
 
-/// A home with a clock that the test sets, a venue in Oakland, and an event there.
+/// An in-memory replica with a clock that the test sets, a venue in Oakland and an event.
 pub(crate) struct Stage {
     pub(crate) replica: Replica,
     now_ms: Arc<AtomicU64>,
@@ -74,7 +74,7 @@ impl Stage {
         self.now_ms.store(at(now), Ordering::Relaxed);
     }
 
-    /// A performance that costs nothing.
+    /// Creates a performance with free tickets.
     pub(crate) async fn performance(&self, starts: &str) -> PerformanceId {
         let starts_at_ms = at(starts);
         let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::NOMINAL };
@@ -121,9 +121,9 @@ impl Stage {
         order
     }
 
-    /// Who was written to until now, each as often as they were.
+    /// Runs the reminder job and returns all recipients so far, with one entry per e-mail.
     pub(crate) async fn reminded(&self) -> Vec<String> {
-        // Another home begins, which knows nothing of what was done.
+        // Start from empty progress, as a newly elected leader would.
         remind_now(&self.replica, &mut Reminded::default()).await;
         self.written()
     }
@@ -178,7 +178,7 @@ async fn who_has_tickets_is_reminded_once_on_the_day_before() {
     assert_eq!(stage.reminded().await, ["ann"], "who has just bought remembers");
     assert_eq!(stage.reminded().await, ["ann"]);
 
-    // It is moved by two days: that counts, and not at night.
+    // After a two-day postponement, reminders follow the new start but are not sent at night.
     let starts_at_ms = at("2026-06-14T19:30:00-07:00");
     let schedule = Schedule { starts_at_ms, on_sale_until_ms: starts_at_ms, ..Schedule::NOMINAL };
     let action = Action::Reschedule { performance: friday, version: None, schedule };
@@ -257,7 +257,7 @@ async fn dates_that_were_made_while_news_went_out_are_in_the_next() {
     stage.set("2026-06-02T10:05:00-07:00");
     stage.event = other;
     let second = stage.performance("2026-07-02T19:30:00-07:00").await;
-    // It was looked at ten what is new, and it took half an hour to tell her.
+    // The digest was collected at 10:00 and written half an hour later.
     stage.set("2026-06-02T10:30:00-07:00");
     let draft = Draft {
         id: MessageId::of(&ann.email, &[b"news"]),
@@ -284,7 +284,7 @@ async fn who_follows_something_hears_of_its_dates_once_a_day() {
     let stage = Stage::at("2026-06-01T12:00:00-07:00").await;
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let passwords = Passwords::new(&cost, 8).unwrap();
-    // Oakland, and the other side of the country.
+    // Postal codes in Oakland and on the other side of the country.
     for (name, zip) in [("near", "94612"), ("far", "10001"), ("mute", "94612")] {
         let account = NewAccount {
             email: format!("{name}@example.org").parse().unwrap(),
@@ -329,7 +329,7 @@ pub(crate) async fn buys(show: &Show, by: &str, seat: usize) -> Value {
     booked.json()
 }
 
-/// What somebody was told, once it is so much.
+/// Waits until the account has at least `count` notifications and returns the list.
 async fn told(show: &Show, by: &str, count: usize) -> Value {
     let comes = async {
         loop {
@@ -372,7 +372,7 @@ async fn an_account_finds_in_the_product_what_it_was_told() {
     assert_eq!(told(&show, &bob, 0).await["items"], json!([]));
     show.get("/v1/notifications", &[]).await.problem(401, "unauthenticated");
 
-    // The same in a browser; and everything goes into the copy of what is known.
+    // The pages show the same notifications, and the account export includes them.
     let mut browser = Browser::new(&show.house);
     browser.cookies.insert("marquee_access".to_owned(), ann.trim_start_matches("Bearer ").to_owned());
     buys(&show, &ann, 2).await;
@@ -431,7 +431,7 @@ async fn who_was_given_a_ticket_reads_of_that_one_and_only_while_they_have_it() 
     for (to, about, is_written) in [
         ("ada@example.com", said(None), true),
         ("Gus@example.com", said(Some(0)), true),
-        // Who had it before; and who never bought anything.
+        // A former holder, and someone who never bought a ticket.
         ("eve@example.com", said(Some(0)), false),
         ("eve@example.com", said(None), false),
         ("ada@example.com", About::Bookings, true),
@@ -460,7 +460,7 @@ async fn announce(show: &Show, by: &str, key: &str, form: &Value) -> Answer {
     show.post(&show.path("announcements"), &headers, form).await
 }
 
-/// The letters to somebody that have this in their text.
+/// Counts the e-mails to `to` that contain `words`.
 fn letters_with(catcher: &Catcher, to: &str, words: &str) -> usize {
     let all = catcher.messages();
     all.iter().filter(|letter| letter.to == [to] && letter.text.contains(words)).count()
@@ -500,7 +500,7 @@ async fn an_organizer_writes_to_ticket_holders_who_may_refuse() {
         to_ada.html
     );
 
-    // Her mail program refuses for her, without any cookie or token. To look at the link changes nothing.
+    // One-click unsubscribe needs no cookie or CSRF token. Merely opening the link changes nothing.
     let link = format!("/{}", to_ada.unsubscribe.splitn(4, '/').nth(3).unwrap());
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&link).await;
@@ -526,7 +526,7 @@ async fn an_organizer_writes_to_ticket_holders_who_may_refuse() {
     assert_eq!(sent().await, Some(2));
     assert_eq!(letters_with(&catcher, "ada@example.com", "Bring a coat."), 0);
     assert_eq!(letters_with(&catcher, "ada@example.com", "sharp"), 1, "nobody is told twice");
-    // She changes her mind.
+    // The recipient subscribes again.
     browser.send("POST", &link, "choices=yes&announcements=on").await;
     assert!(text(&browser.get(&link).await).contains("name=\"announcements\" value=\"on\" checked"));
 

@@ -1,4 +1,4 @@
-//! What is on, for programs of others: calendars, feeds, sitemaps and structured data.
+//! Machine-readable listings: calendars, feeds, sitemaps and structured data.
 
 use marquee_ledger::EventId;
 use marquee_node::catalog::{Action, By, Command, Outcome};
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::show::{ORGANIZER, Show, event_facts};
 
-/// Whether XML is well-formed, as far as elements go: each that begins ends.
+/// Returns whether every opening XML tag has a matching closing tag.
 fn is_balanced(xml: &str) -> bool {
     let mut open = Vec::new();
     for part in xml.split('<').skip(1) {
@@ -22,7 +22,7 @@ fn is_balanced(xml: &str) -> bool {
     open.is_empty()
 }
 
-/// Gives the event words that would break out of what they stand in.
+/// Sets the event's title, and a description with characters that need escaping.
 async fn rename(show: &Show, title: &str) {
     let mut facts = event_facts();
     (facts.title, facts.description) = (title.to_owned(), "Fish & chips; <b>bold</b>,\nand more".to_owned());

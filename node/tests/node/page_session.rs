@@ -1,4 +1,4 @@
-//! The session of who looks at pages: a guest stays the same, and who is signed in stays so.
+//! Browser sessions: stable guest identities, CSRF tokens and token refresh.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use marquee_node::node::Node;
 use tempfile::TempDir;
 use tower::ServiceExt;
 
-/// A node with two pages: one shows a form's token and who looks, the other takes the form.
+/// A node with test routes that show the caller and a CSRF token, check that token, and sign out.
 struct Pages {
     node: Node,
     pages: Router,
@@ -64,7 +64,7 @@ impl Pages {
         Self { node, pages, _folder: folder }
     }
 
-    /// Signs somebody up and in; the cookies of their browser.
+    /// Signs a user up and in, and returns the browser's cookies.
     async fn sign_in(&self, email: &str) -> Vec<String> {
         let app = self.node.app();
         let (email, password) = (email.parse().unwrap(), Password::new("correct horse"));
@@ -76,7 +76,7 @@ impl Pages {
         pairs(cookies::sign_in_cookies(app, &signed_in).into_iter().flatten())
     }
 
-    /// Status, text and the cookies that are set.
+    /// Sends a request and returns the status, the body and the cookies that were set.
     async fn ask(
         &self,
         method: &str,
@@ -94,7 +94,7 @@ impl Pages {
     }
 }
 
-/// `name=value` of `Set-Cookie` headers, which must be out of reach of scripts and of other sites' forms.
+/// Returns the `name=value` of each `Set-Cookie` header, asserting that it is `HttpOnly` and `SameSite=Lax`.
 fn pairs(headers: impl Iterator<Item = HeaderValue>) -> Vec<String> {
     let pair = |header: HeaderValue| {
         let text = header.to_str().unwrap().to_owned();
@@ -131,7 +131,7 @@ async fn a_guest_stays_the_same_and_only_our_forms_are_taken() {
 
 #[tokio::test]
 async fn a_session_goes_on_when_its_access_token_has_expired() {
-    // Every access token has expired as soon as it is issued.
+    // Every access token expires immediately.
     let pages = Pages::open(Duration::ZERO).await;
     let ann = pages.sign_in("ann@example.com").await;
     let (_, text, next) = pages.ask("GET", "/show", &ann, "").await;

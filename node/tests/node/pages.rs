@@ -1,4 +1,4 @@
-//! The pages: their landmarks, their policy, their forms, and the main path without a script.
+//! Web pages: landmarks, content security policy, forms, and the purchase flow without JavaScript.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +14,11 @@ use crate::cluster::signed_in;
 use crate::house::{Answer, House, ask};
 use crate::show::{ORGANIZER, Show};
 
-/// A browser without scripts: keeps cookies, and fills in the forms of pages.
+/// A minimal browser without JavaScript that stores cookies and submits forms.
 pub(crate) struct Browser<'h> {
     house: &'h House,
     pub(crate) cookies: BTreeMap<String, String>,
-    /// Whom a proxy in between says that it is.
+    /// Value of the `X-Forwarded-For` header.
     forwarded_for: Option<&'static str>,
 }
 
@@ -27,7 +27,7 @@ impl<'h> Browser<'h> {
         Self { house, cookies: BTreeMap::new(), forwarded_for: None }
     }
 
-    /// A browser at another address, behind a proxy.
+    /// Creates a browser that appears to come from `address` through a proxy.
     pub(crate) fn behind_proxy(house: &'h House, address: &'static str) -> Self {
         Self { forwarded_for: Some(address), ..Self::new(house) }
     }
@@ -36,7 +36,7 @@ impl<'h> Browser<'h> {
         self.send("GET", path, "").await
     }
 
-    /// Sends a form of the page that was shown last.
+    /// Submits a form with the CSRF token and request id found on `page`.
     pub(crate) async fn submit(&mut self, page: &Answer, path: &str, fields: &[(&str, &str)]) -> Answer {
         let mut body = form_urlencoded::Serializer::new(String::new());
         body.append_pair("csrf", &field(page, "csrf"));
@@ -49,7 +49,7 @@ impl<'h> Browser<'h> {
     }
 
     pub(crate) async fn send(&mut self, method: &str, path: &str, body: &str) -> Answer {
-        // Cookies of one booking, conversation or ticket go to its address only.
+        // Booking, conversation and ticket cookies are scoped to their paths.
         let cookies = self.cookies.iter().filter(|(name, _)| match name.as_str() {
             "marquee_order" => path.starts_with("/bookings/") || path.starts_with("/conversations/"),
             "marquee_ticket" => path.starts_with("/tickets/"),
@@ -73,7 +73,7 @@ impl<'h> Browser<'h> {
         answer
     }
 
-    /// Follows the redirect that an answer is.
+    /// Follows a 303 redirect.
     pub(crate) async fn follow(&mut self, answer: &Answer) -> Answer {
         assert_eq!(answer.status, 303, "{}", text(answer));
         let to = answer.header("location").to_owned();
@@ -85,21 +85,21 @@ pub(crate) fn text(answer: &Answer) -> &str {
     std::str::from_utf8(&answer.body).unwrap()
 }
 
-/// The value of the first hidden field of this name.
+/// Returns the value of the first form field with this name, or an empty string.
 pub(crate) fn field(page: &Answer, name: &str) -> String {
     let mark = format!("name=\"{name}\" value=\"");
     let rest = text(page).split_once(mark.as_str()).map_or("", |(_before, rest)| rest);
     rest.split('"').next().unwrap().to_owned()
 }
 
-/// What every page has.
+/// Asserts the status, the heading, and the headers and markup that every page must have.
 #[track_caller]
 pub(crate) fn check_page(answer: &Answer, status: u16, heading: &str) {
     let page = text(answer);
     assert_eq!(answer.status, status, "{page}");
     assert!(answer.header("content-type").starts_with("text/html"), "{answer:?}");
     assert!(answer.header("content-security-policy").starts_with("default-src 'self'"));
-    // What has a tag is asked for again; what has none is somebody's own, or a refusal.
+    // Pages with an `ETag` are revalidated. Personal pages and errors have none and are never cached.
     let kept = if answer.header("etag").is_empty() { "no-store" } else { "private, no-cache" };
     assert_eq!(answer.header("cache-control"), kept);
     assert!(page.starts_with("<!doctype html>\n<html lang=\"en\" dir=\"ltr\">"), "{page}");
@@ -110,7 +110,7 @@ pub(crate) fn check_page(answer: &Answer, status: u16, heading: &str) {
     {
         assert!(page.contains(landmark), "{landmark}: {page}");
     }
-    // The policy forbids what is inline, but the sheets that it names.
+    // The policy forbids inline code, except for style sheets whose hashes it lists.
     for inline in [" style=", " onclick=", "<script>", "javascript:"] {
         assert!(!page.contains(inline), "{inline}: {page}");
     }
@@ -171,7 +171,7 @@ async fn a_page_that_a_browser_has_is_not_sent_again_unless_it_is_another_person
     };
     let same = again(&browser.cookies).await;
     assert_eq!((same.status.as_u16(), same.body.len()), (304, 0));
-    // It would replace the policy of the page that the browser kept.
+    // A policy in the 304 response would replace that of the cached page.
     assert_eq!(same.header("content-security-policy"), "");
     assert_eq!(again(&BTreeMap::new()).await.status, 200, "another guest's form token would not fit");
 
@@ -180,7 +180,7 @@ async fn a_page_that_a_browser_has_is_not_sent_again_unless_it_is_another_person
     for named in ["rel=\"canonical\"", "name=\"description\"", "property=\"og:image\""] {
         assert_eq!(page.matches(named).count(), 1, "{named}: {page}");
     }
-    // What is somebody's own is never kept, and not for search engines.
+    // Personal pages are neither cached nor indexed.
     let own = browser.get("/bookings").await;
     assert_eq!((own.header("cache-control"), own.header("etag")), ("no-store", ""));
     assert!(text(&own).contains("content=\"noindex\"") && !text(&own).contains("canonical"));
@@ -264,7 +264,7 @@ async fn forms_that_are_not_ours_are_refused_and_nothing_is_done() {
             check_page(&refused, 403, "This form has expired");
         }
     }
-    // Another browser's token is none.
+    // Another browser's token is invalid.
     let mut other = Browser::new(&show.house);
     other.get("/").await;
     let stolen = other.submit(&page, &hold, &[("quantity", "1")]).await;
@@ -305,7 +305,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     assert_eq!(text(&booking).matches("data-testid=\"qr\"").count(), 2);
     check_page(&Browser::new(&show.house).get(&booking_at).await, 404, "We cannot show you this booking");
 
-    // The link leads there from another browser, and leaves no token in the address.
+    // The booking link works in another browser and redirects to a URL without the token.
     let link = text(&booking).split_once(&format!("{booking_at}?key=")).unwrap().1;
     let link = format!("{booking_at}?key={}", link.split('"').next().unwrap());
     let mut elsewhere = Browser::new(&show.house);

@@ -1,4 +1,4 @@
-//! What happens at the gateway without anybody here asking for it, and what is done when its word was lost.
+//! Changes that originate at the payment gateway, and reconciliation after lost webhooks.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::pages::{Browser, text};
 use crate::show::{self, ORGANIZER, Show, Terms};
 use crate::writing;
 
-/// Does something to an order's payment at the gateway, as a person or a bank does.
+/// Changes an order's payment directly at the gateway, as a customer or bank would.
 async fn act(show: &Show, order: &Value, what: &str, body: &Value) {
     let id = order["id"].as_str().unwrap().parse().unwrap();
     let paid = show.house.app.selling.proved(id).unwrap().unwrap().order;
@@ -98,7 +98,7 @@ async fn what_waits_at_the_gateway_is_listed_for_operators() {
     show.close().await;
 }
 
-/// Every difference that a whole comparison finds.
+/// Runs reconciliation through all its pages. Returns each difference and whether it was repaired.
 async fn compared(show: &Show, query: &str) -> Vec<(String, bool)> {
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let (mut found, mut after) = (Vec::new(), String::new());
@@ -128,7 +128,8 @@ async fn what_the_books_call_paid_and_the_gateway_does_not_have_is_listed() {
 
     let id = |order: &Value| -> OrderId { order["id"].as_str().unwrap().parse().unwrap() };
     let intent = show.house.app.selling.proved(id(&paid)).unwrap().unwrap().order.intent.unwrap();
-    // Somebody's mistake: one is in the books by the name of a payment that there never was, one by that of a smaller order's.
+    // Record two wrong captures: one names a payment that does not exist, the other a smaller order's
+    // payment.
     for (order, intent) in [(&other, "pi_none".to_owned()), (&third, intent)] {
         let amount = order["total"]["amount"].as_i64().unwrap();
         let result = PaymentResult::Captured { intent, amount };
@@ -140,7 +141,7 @@ async fn what_the_books_call_paid_and_the_gateway_does_not_have_is_listed() {
     show.close().await;
 }
 
-/// Has an account put on what is sold from here on.
+/// Points `show` at a new performance owned by `owner`.
 async fn put_on(show: &mut Show, owner: AccountId) {
     let replica = show.house.app.replica.clone();
     let create = async |action: Action| {
@@ -171,7 +172,7 @@ async fn an_organizer_hears_of_a_dispute_and_of_its_end_in_their_language() {
     let olga = show.sign_up("olga@example.com", "Olga Orr").await;
     let me = show.get("/v1/accounts/me", &[("authorization", &*olga)]).await.json();
     put_on(&mut show, me["id"].as_str().unwrap().parse().unwrap()).await;
-    // Their own booking tells in which language they read.
+    // The organizer's language is taken from their own booking.
     let by = [("authorization", &*olga), ("accept-language", "de"), ("prefer", "wait=30")];
     let held = show.post(&show.path("holds"), &by, &json!({"seats": [show.seat(0).await]})).await.json();
     let body = json!({"hold_id": held["id"], "hold_token": held["token"], "payment": {"method": "card_ok"}});

@@ -1,4 +1,4 @@
-//! SMS and push, from the number that somebody types to the operator's relay.
+//! SMS and push notifications, from entering a phone number to delivery at the operator's relay.
 
 use data_encoding::BASE64;
 use marquee_config::{Relay, Secret, SecretSource, Settings};
@@ -30,7 +30,7 @@ async fn open(relay: &Program) -> (Show, Catcher) {
     open_with(settings).await
 }
 
-/// The next message with its id, which must be signed.
+/// Returns the id and body of the relay's next message, after checking its signature.
 async fn next(relay: &mut Program) -> (String, Value) {
     let (id, headers, body) = relay.next().await;
     let signed = [id.as_bytes(), headers["webhook-timestamp"].as_bytes(), &body].join(&b'.');

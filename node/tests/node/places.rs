@@ -1,4 +1,4 @@
-//! A venue abroad: made from its address alone, and found at every door.
+//! A venue outside the US: created from its street address alone and found by every location search.
 
 use http_body_util::Full;
 

@@ -1,4 +1,5 @@
-//! A box office sells with the line cut, another node takes its venue over, and what both sold comes to light.
+//! Venue takeover: a box office sells offline, another node takes over its venue, and the conflicting sales
+//! are resolved.
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -21,11 +22,11 @@ use crate::show;
 use crate::town::guarded;
 use crate::trio::{OnSale, Trio};
 
-/// The box office.
+/// Node number of the box office.
 pub(crate) const COUNTER: u64 = 3;
 static KEYS: AtomicUsize = AtomicUsize::new(0);
 
-/// A trio whose third node is a box office with a venue.
+/// A three-node cluster whose third node is a box office with a venue on sale.
 pub(crate) struct Fair {
     pub(crate) trio: Trio,
     pub(crate) on_sale: OnSale,
@@ -35,7 +36,7 @@ pub(crate) struct Fair {
 pub(crate) struct Bought {
     pub(crate) id: String,
     token: String,
-    /// Where the buyer approves the payment, if they must.
+    /// URL at which the buyer approves the payment, if approval is required.
     pay_at: String,
 }
 
@@ -72,7 +73,7 @@ impl Fair {
         self.order(node, seat, "card_ok", "booked").await
     }
 
-    /// Orders a seat, with a card that brings the order so far.
+    /// Orders a seat with the given test card and asserts the resulting status.
     async fn order(&self, node: u64, seat: usize, card: &str, status: &str) -> Bought {
         let hold = self.hold(node, seat).await;
         assert_eq!(hold.status, 201, "{hold:?}");
@@ -93,7 +94,7 @@ impl Fair {
         Bought { id: text(&ordered["id"]), token: text(&ordered["token"]), pay_at }
     }
 
-    /// The buyer approves the payment at the gateway.
+    /// Approves the payment at the gateway, as the buyer would.
     async fn approve(order: &Bought) {
         let url: axum::http::Uri = order.pay_at.parse().unwrap();
         let address = url.authority().unwrap().as_str().parse().unwrap();
@@ -105,7 +106,7 @@ impl Fair {
         assert_eq!(approved.status, 200, "{approved:?}");
     }
 
-    /// Waits until an order stands so.
+    /// Waits until an order has the given status.
     async fn until(&self, node: u64, order: &Bought, status: &str) {
         let stands = async {
             while self.read(node, order).await["status"] != status {
@@ -115,7 +116,7 @@ impl Fair {
         guarded(&format!("an order is {status}"), stands).await;
     }
 
-    /// The order as its buyer reads it.
+    /// Reads the order as its buyer.
     pub(crate) async fn read(&self, node: u64, order: &Bought) -> Value {
         let request = ask("GET", &format!("/v1/bookings/{}", order.id)).header("x-order-token", &order.token);
         let request = request.body(Full::default()).unwrap();
@@ -128,13 +129,13 @@ impl Fair {
         self.trio.ask(node, method, path, body).await
     }
 
-    /// Runs a command as the operator, at a node.
+    /// Runs a `marquee cluster` command against a node as the operator.
     pub(crate) async fn command(&self, node: u64, words: &[&str]) -> ExitCode {
         let url = format!("http://{}", self.trio.town.address(node));
         let asking = ["--node", &url, "--access-token", self.trio.town.operator()];
         let line = ["marquee", "cluster"].iter().chain(words).chain(&asking);
         let line: Vec<OsString> = line.map(OsString::from).collect();
-        // It has a runtime of its own.
+        // The CLI starts its own runtime, so it needs its own thread.
         let ran = tokio::task::spawn_blocking(move || marquee_node::cli::run(line));
         guarded("a command", ran).await.unwrap()
     }
@@ -144,7 +145,7 @@ impl Fair {
         self.operator(1, "POST", &path, form).await
     }
 
-    /// What is in conflict, as a node tells, once it is as expected.
+    /// Polls a node's conflict report until it satisfies `is_so`.
     async fn conflicts_when(&self, node: u64, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
         let path = format!("/v1/cluster/venues/{}/conflicts", self.on_sale.venue.partition());
         let look = async {
@@ -183,7 +184,7 @@ impl Fair {
         findings.map(|finding| finding["code"].as_str().unwrap().to_owned()).collect()
     }
 
-    /// Waits until the other nodes have all that the box office has.
+    /// Waits until the other nodes have replicated the box office's whole log.
     pub(crate) async fn until_copied(&self) {
         let is_copied = |app: &App| {
             let counter = app.replica.context().replica(GroupId(COUNTER)).unwrap();
@@ -212,23 +213,23 @@ fn entry<'t>(told: &'t Value, order: &Bought) -> &'t Value {
     entries.iter().find(|entry| entry["order"] == order.id.as_str()).unwrap_or_else(|| panic!("{told}"))
 }
 
-/// What the box office sells while the line is cut.
+/// Orders placed at the box office while it is offline.
 struct Late {
-    /// Somebody else gets the seat.
+    /// Its seat is later sold to someone else.
     contested: Bought,
     kept: Bought,
-    /// It is given back before anybody hears of it.
+    /// Cancelled before any other node learns of it.
     cancelled: Bought,
     unpaid: Bought,
 }
 
 impl Fair {
-    /// Nobody but the box office is there, and it sells; then it is away, and the others are there.
+    /// Stops the other nodes and sells at the box office, then stops the box office and restarts the others.
     async fn cut_off(&mut self) -> Late {
         self.trio.town.stop(1).await;
         self.trio.town.stop(2).await;
         let contested = self.buy(COUNTER, 1).await;
-        // Also after it was switched off and on.
+        // The box office also sells offline after a restart.
         self.trio.town.stop(COUNTER).await;
         self.trio.town.start(COUNTER).await;
         self.trio.town.until_home(COUNTER, COUNTER).await;
@@ -252,7 +253,7 @@ impl Fair {
         late
     }
 
-    /// Has node 2 take the venue over.
+    /// Makes node 2 take over the venue.
     async fn take_over(&self) {
         let refused = async {
             loop {
@@ -284,11 +285,12 @@ impl Fair {
         self.until_found(1, "loss-unknown").await;
     }
 
-    /// What the box office, back again, tells of what it sold.
+    /// Restarts the box office and returns the conflict report with its offline sales.
     async fn comes_to_light(&mut self) -> Value {
         self.trio.town.start(COUNTER).await;
         let is_told = |told: &Value| {
-            // The box office may have heard of a payment as well before it yielded: then both have the same.
+            // The box office may also learn of the pending payment before it steps down. That order then ends
+            // as `same`.
             let entries = told["conflicts"].as_array().unwrap();
             let end = |entry: &Value| entry["end"].as_str().unwrap_or("open").to_owned();
             let count = |wanted: &str| entries.iter().filter(|entry| end(entry) == wanted).count();
@@ -308,7 +310,7 @@ impl Fair {
         self.operator(2, "POST", &path, &json!({ "verdict": verdict })).await
     }
 
-    /// A person says what becomes of each order.
+    /// Resolves each conflict as an operator would.
     async fn decide(&self, late: &Late, known: &Bought) {
         let settle = format!("/v1/cluster/venues/{}/conflicts/settlement", self.on_sale.venue.partition());
         self.operator(1, "POST", &settle, &json!({})).await.problem(409, "in-conflict");
@@ -351,10 +353,10 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     let late = fair.cut_off().await;
     fair.take_over().await;
     assert_eq!(fair.read(1, &before).await["status"], "booked", "what was sold before is here");
-    // A payment that was under way goes on there: the gateway is asked for it by the order's name.
+    // The new owner completes a pending payment by looking it up at the gateway by order id.
     Fair::approve(&paying).await;
     fair.until(1, &paying, "booked").await;
-    // What the copy did not have is for sale.
+    // A seat whose sale was never replicated is on sale again.
     let there = fair.buy(1, 1).await;
 
     let told = fair.comes_to_light().await;
@@ -368,7 +370,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     let renamed = &told["changes"][0];
     assert_eq!((&renamed["kind"], &renamed["name"]), (&json!("venue"), &json!("Renamed Theater")), "{told}");
     assert_eq!(fair.read(COUNTER, &late.cancelled).await["status"], "cancelled", "its page is there");
-    // It sells no more itself: whoever asks it buys where the venue is.
+    // The box office no longer sells locally. It forwards requests to the new owner.
     fair.hold(COUNTER, 1).await.problem(409, "seats-taken");
     fair.trio.audits().await;
 
@@ -381,7 +383,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     let paid_back = fair.read(1, &late.contested).await;
     let refund = &paid_back["refunds"][0];
     assert_eq!((&paid_back["status"], &refund["status"]), (&json!("cancelled"), &json!("settled")));
-    // What was given up was called off at the gateway.
+    // The abandoned payment was cancelled at the gateway.
     let unpaid = fair.read(1, &late.unpaid).await;
     assert_eq!((&unpaid["status"], &unpaid["payment"]["status"]), (&json!("lapsed"), &json!("declined")));
     let valid = fair.read(1, &late.kept).await;
@@ -395,7 +397,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     fair.trio.close().await;
 }
 
-/// Takes over whatever the directory says that node 2 is to, and dies in the middle, again and again.
+/// Repeatedly starts an extra takeover coordinator for node 2 and aborts it midway.
 async fn meddle(replica: Replica, over: Arc<AtomicBool>) {
     for nth in 1.. {
         if over.load(Ordering::Relaxed) {
@@ -425,7 +427,7 @@ async fn coordinators_that_die_and_get_in_each_others_way_take_a_venue_over_once
         }
     };
     guarded("the box office is missed", taken).await;
-    // Some of them come through, or none does while they are so many.
+    // The takeover may or may not finish while the coordinators compete.
     tokio::time::sleep(Duration::from_secs(2)).await;
     over.store(true, Ordering::Relaxed);
     for meddler in meddlers {
@@ -439,7 +441,7 @@ async fn coordinators_that_die_and_get_in_each_others_way_take_a_venue_over_once
         fair.hold(1, seat).await.problem(409, "seats-taken");
     }
     fair.buy(1, 4).await;
-    // The copy had everything: there is nothing to decide, and the box office is rid of the venue by itself.
+    // The replica was complete, so there are no conflicts and the box office drops the venue automatically.
     fair.trio.town.start(COUNTER).await;
     fair.conflicts_when(1, "all is settled", |told| told["takeover"].is_null()).await;
     let audits = fair.trio.audits().await;
@@ -471,7 +473,7 @@ async fn a_box_office_that_is_lost_for_good_is_taken_over_whole_and_given_up() {
     assert_eq!(fair.read(2, &order).await["status"], "booked");
     fair.buy(2, 1).await;
 
-    // Nobody says that nothing is lost while it may come back.
+    // The takeover cannot be settled while the box office might still return.
     let venue = number.to_string();
     let settle = ["conflicts", venue.as_str(), "--settle"];
     assert_eq!(fair.command(1, &settle).await, ExitCode::FAILURE);
@@ -493,7 +495,7 @@ async fn a_drill_takes_a_venue_over_and_settles_its_conflicts_and_changes_nothin
     fair.until_copied().await;
     let placements = |fair: &Fair| fair.trio.town.app(1).replica.context().views.now().placements().clone();
     let (before, path) = (placements(&fair), format!("/v1/cluster/venues/{}/drill", fair.on_sale.venue));
-    // One of the two plays it itself, and the other asks that one.
+    // One of the two nodes runs the drill, and the other forwards the request to it.
     for node in [1, 2] {
         let told = fair.operator(node, "POST", &path, &Value::Null).await.json();
         assert_eq!(

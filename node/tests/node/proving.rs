@@ -1,4 +1,4 @@
-//! Accounts and the addresses that they prove: by a letter, and what follows from it.
+//! E-mail address verification and its effects on accounts.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::writing::{letter, link, open};
 const PROVE: &str = "/account/address/proof";
 const ACCOUNT: &str = "/v1/accounts/me";
 
-/// A browser in which somebody is signed in.
+/// Returns a browser signed in with this e-mail address.
 pub(crate) async fn signed_in<'s>(show: &'s Show, email: &str) -> Browser<'s> {
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-in").await;
@@ -23,7 +23,7 @@ pub(crate) async fn signed_in<'s>(show: &'s Show, email: &str) -> Browser<'s> {
     browser
 }
 
-/// Looks at a link that proves an address, and says yes, whatever the page says.
+/// Opens a verification link and submits the confirmation, regardless of what the page shows.
 pub(crate) async fn prove(browser: &mut Browser<'_>, path: &str) -> Answer {
     browser.get(path).await;
     let asked = browser.get("/account").await;
@@ -112,7 +112,7 @@ async fn what_a_guest_booked_joins_the_account_that_proves_the_address() {
     let page = browser.get("/bookings").await;
     assert!(text(&page).contains(first["id"].as_str().unwrap()), "{}", text(&page));
 
-    // Bought without signing in, and known when its letter is written.
+    // A later guest booking joins the account when its confirmation e-mail is written.
     let second = show.book(&show.hold(&[1]).await, "card_ok").await.json();
     let both = async {
         while listed().await != [second["id"].clone(), first["id"].clone()] {
@@ -205,7 +205,7 @@ async fn a_sign_in_is_told_once_for_each_device_and_not_after_signing_up() {
         let again = [("email", "ann@example.com"), ("password", PASSWORD)];
         assert_eq!(browser.submit(&form, "/sign-in", &again).await.status, 303);
     }
-    // Programs have no cookies, but the same name.
+    // API clients have no cookies, so they are recognized by user agent.
     let session = json!({"email": "ann@example.com", "password": PASSWORD});
     for name in ["box-office/3", "box-office/3", "scanner/1"] {
         assert_eq!(show.post("/v1/sessions", &[("user-agent", name)], &session).await.status, 201);

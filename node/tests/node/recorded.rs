@@ -1,7 +1,8 @@
-//! Data folders that earlier releases left, replayed and opened by this one.
+//! Replays and opens data directories recorded with earlier releases.
 //!
-//! They lie in `tests/recorded/`, by the number of their format; `tests/record` makes them and says what is in them. When one of
-//! these tests fails, replicas would part while a cluster is upgraded, or a node would not know any more what it sold.
+//! The recordings are in `tests/recorded/`, one directory per data format. `tests/record` creates them and
+//! describes their contents. A failure here means that replicas would diverge during an upgrade, or that a
+//! node would lose sales.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -31,19 +32,19 @@ use crate::cluster::LIFETIME;
 use crate::house::{ask, json as with_json, send};
 use crate::town::guarded;
 
-/// What the people of the recordings sign in with.
+/// Password of the accounts in the recordings.
 const PASSWORD: &str = "correct horse battery";
 
-/// A recording, unpacked.
+/// An unpacked recording.
 struct Recording {
     name: String,
     folder: TempDir,
-    /// What the release said of it.
+    /// Orders and ledger heads as reported by the release that made the recording.
     told: Value,
 }
 
 impl Recording {
-    /// All that there are with this name, of whatever release.
+    /// Unpacks the recording with this name for every data format.
     fn all(name: &str) -> Vec<Self> {
         let recorded = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/recorded");
         let formats = fs::read_dir(recorded).unwrap().map(|format| format.unwrap().path());
@@ -66,7 +67,7 @@ impl Recording {
         self.told["ledger_heads"].as_object().unwrap().keys()
     }
 
-    /// The settings that a node had. Limits in them decided what its log's commands were answered.
+    /// Loads a node's recorded settings. Their limits affect the results of the logged commands.
     fn settings(&self, node: &str) -> Settings {
         Settings::load(&self.folder.path().join(format!("{node}.toml"))).unwrap()
     }
@@ -75,7 +76,7 @@ impl Recording {
         self.folder.path().join(when).join(node)
     }
 
-    /// A node's state, which can be read while it is held.
+    /// Opens a node's state. The transaction is readable as long as the `Inspection` is alive.
     fn state(&self, when: &str, node: &str) -> (Inspection, ReadTransaction) {
         let held = inspect(&StoreOptions::new(self.data_dir(when, node))).unwrap();
         let state = held.begin_read().unwrap();
@@ -87,7 +88,7 @@ impl Recording {
     }
 }
 
-/// Unpacks folders and plain files of a ustar archive.
+/// Unpacks the directories and regular files of a ustar archive.
 fn unpack(mut archive: impl Read, into: &Path) {
     const BLOCK: u64 = 512;
     loop {
@@ -112,14 +113,14 @@ fn unpack(mut archive: impl Read, into: &Path) {
     }
 }
 
-/// The groups that a state has, by the names of its tables.
+/// Lists the groups in a state database, based on its table names.
 fn groups(state: &ReadTransaction) -> BTreeSet<GroupId> {
     let tables = state.list_tables().unwrap();
     let group = |name: &str| name.split_once('/')?.0.strip_prefix('g')?.parse().ok().map(GroupId);
     tables.filter_map(|table| group(table.name())).collect()
 }
 
-/// Compares both journals at every entry, and names the first that differs.
+/// Compares the ledger and parts journals entry by entry and reports the first difference.
 fn compare(of: &str, group: GroupId, upto: u64, recorded: &ReadTransaction, found: &ReadTransaction) {
     let links = |state: &ReadTransaction, index: u64| -> [(&str, Option<ChainLink>); 2] {
         let namespace = group.namespace();
@@ -144,7 +145,7 @@ impl Publisher for Nobody {
     fn committed(&self, _group: GroupId, _changes: Vec<(u64, Public)>) {}
 }
 
-/// What a group's machine makes of a log from its first entry on.
+/// Applies a group's log from its first entry to a new state machine and returns the resulting state.
 fn replayed(of: &str, settings: &Settings, group: GroupId, log: &Logged) -> Database {
     let selling = &settings.cluster.selling;
     let options = marquee_ledger::Options {
@@ -178,7 +179,7 @@ fn recorded_logs_are_answered_as_they_were() {
             for group in groups(&recorded) {
                 all.insert(group);
                 let log = recording.log("stopped", node, group);
-                // Who was given a state had no use for what came before.
+                // A replica that started from a snapshot lacks the start of the log.
                 if log.first > 0 {
                     continue;
                 }
@@ -187,7 +188,7 @@ fn recorded_logs_are_answered_as_they_were() {
                 let found = database.begin_read().unwrap();
                 let last = log.entries.last().unwrap().at.index;
                 compare(&of, group, last, &recorded, &found);
-                // As the release itself told it.
+                // Also compare with the ledger head that the release reported.
                 let told = &recording.told["ledger_heads"][node][group.to_string()];
                 let head = Reader::open(&found, &group.namespace()).unwrap().chain_head().unwrap();
                 let head = head.map(
@@ -200,7 +201,7 @@ fn recorded_logs_are_answered_as_they_were() {
     }
 }
 
-/// A node over a folder that a crash left.
+/// A node started on the data directory left by a crash.
 struct Survivor {
     name: String,
     node: Arc<Node>,
@@ -213,14 +214,14 @@ impl Survivor {
         let mut settings = recording.settings(name);
         settings.storage.data_dir = recording.data_dir("crashed", name);
         if let Some(belonging) = Belonging::read(&settings.storage.data_dir).unwrap() {
-            // The recorded one is good for some weeks.
+            // The recorded certificate is only valid for a few weeks.
             belonging.renew(Validity::starting(SystemTime::now(), LIFETIME)).unwrap();
         }
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let node = Arc::new(guarded("opening a node", Node::open(settings, address)).await.unwrap());
         if node.keeper().is_doubted() {
-            // The recording is older than a house is closed without being asked what time it is.
+            // The recording is old enough to trigger the clock check.
             confirm_clock(node.app(), node.keeper()).await.unwrap();
         }
         let serving = tokio::spawn({
@@ -234,7 +235,7 @@ impl Survivor {
         self.node.app()
     }
 
-    /// The state of its replica of a group, once that has this entry.
+    /// Waits until the node's replica of `group` has applied entry `index`, and returns its state.
     async fn state_at(&self, group: GroupId, index: u64) -> marquee_node::replica::Snapshot {
         let what = format!("entry {index} of {group} on {}", self.name);
         let replica = async {
@@ -259,7 +260,8 @@ impl Survivor {
     }
 }
 
-/// The last entries that were certainly committed when the nodes crashed: more than half of the logs have them.
+/// Returns each group's last entry that a majority of logs had at the crash, and that was therefore
+/// committed.
 fn committed(recording: &Recording) -> BTreeMap<GroupId, u64> {
     let mut lasts: BTreeMap<GroupId, Vec<u64>> = BTreeMap::new();
     let mut is_ahead = false;
@@ -281,7 +283,7 @@ fn committed(recording: &Recording) -> BTreeMap<GroupId, u64> {
     lasts.into_iter().filter_map(committed).collect()
 }
 
-/// Opens what a crash left, and finds everything that was sold.
+/// Starts the crashed nodes and asserts that every recorded sale is intact.
 async fn goes_on(recording: &Recording, committed: &BTreeMap<GroupId, u64>) {
     let mut survivors = Vec::new();
     for name in recording.nodes() {
@@ -314,7 +316,7 @@ async fn goes_on(recording: &Recording, committed: &BTreeMap<GroupId, u64>) {
     }
 }
 
-/// Everything that was told is told still. There may be more.
+/// Asserts that `is` contains everything in `was`. Additional fields are allowed.
 fn same(at: &str, was: &Value, is: &Value) {
     match (was, is) {
         (Value::Object(was), Value::Object(is)) => {
@@ -340,7 +342,7 @@ async fn a_lone_node_goes_on_from_what_a_release_left() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_goes_on_from_what_a_release_left() {
-    // Its nodes find each other where they were: two at a time would be in each other's way.
+    // The recorded nodes use fixed ports, so a file lock prevents concurrent runs.
     let turn = File::create(std::env::temp_dir().join("marquee-recorded-cluster.lock")).unwrap();
     let turn = tokio::task::spawn_blocking(move || turn.lock().map(|()| turn)).await.unwrap().unwrap();
     for (looked_at, recording) in Recording::all("cluster").into_iter().zip(Recording::all("cluster")) {

@@ -1,4 +1,4 @@
-//! Letters that come back, and who complains of them.
+//! E-mail bounces and spam complaints.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::pages::{Browser, text};
 use crate::show::{ORGANIZER, Show, Terms};
 use crate::writing::letter;
 
-/// A house whose letters come back to a mailbox of their own.
+/// Starts a node with a dedicated bounce address.
 async fn open() -> (Show, Catcher) {
     let catcher = Catcher::start().await.unwrap();
     let mut settings = Settings::default();
@@ -30,7 +30,7 @@ async fn open() -> (Show, Catcher) {
     (Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await, catcher)
 }
 
-/// What a mail server writes to the sender of a letter.
+/// Builds the multipart report that a mail server sends back to the sender.
 fn report(to: &str, kind: &str, fields: &str) -> String {
     format!(
         "From: MAILER-DAEMON@mx.example.com\r\nTo: {to}\r\nMIME-Version: 1.0\r\nContent-Type: multipart/report; \
@@ -55,7 +55,7 @@ async fn post(show: &Show, request: axum::http::request::Builder, message: &str)
     show.house.send(request.body(Full::from(message.to_owned())).unwrap()).await
 }
 
-/// The organizer's page of an order, once it says this of a letter.
+/// Polls the organizer's order page until an e-mail has the given status.
 async fn page_with(browser: &mut Browser<'_>, path: &str, status: &str) -> String {
     let looks = async {
         loop {
@@ -109,7 +109,7 @@ async fn who_complains_is_written_to_no_more_about_what_can_be_refused() {
     show.book(&show.hold(&[0]).await, "card_ok").await;
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
     let back = catcher.messages()[0].returns_to.clone();
-    // Such reports go to another address; they have the head of the letter.
+    // Complaints go to a different e-mail address and quote the original headers.
     let complaint = report("abuse@example.com", "feedback-report", "Feedback-Type: abuse\r\nVersion: 1\r\n");
     let head = format!("--x\r\nContent-Type: text/rfc822-headers\r\n\r\nX-Returns-To: {back}\r\n--x--\r\n");
     assert_eq!(tell(&show, "back again", &complaint.replace("--x--\r\n", &head)).await.status, 204);

@@ -1,4 +1,4 @@
-//! What the table of routes says, held against the node: who may use them, how often, and the manual's page of them.
+//! Checks the route table against the node: access rules, rate limits and the generated reference page.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -15,7 +15,7 @@ use crate::cluster::signed_in;
 use crate::house::{Answer, House, ask, json};
 use crate::pages::{Browser, text};
 
-/// The routes in Markdown, as they stand in `docs/routes.md`.
+/// Renders `docs/routes.md`.
 fn manual() -> String {
     let mut page = "# Routes\n\n\
         Every address that a node serves, written from `node/http/src/routes.rs`. `/docs` on a node describes those of the API \
@@ -63,7 +63,7 @@ fn manual() -> String {
     page
 }
 
-/// `WRITE_DOCS=1` writes the page.
+/// Set `WRITE_DOCS=1` to regenerate the page.
 #[test]
 fn the_manual_has_the_routes_that_there_are() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/routes.md");
@@ -74,7 +74,7 @@ fn the_manual_has_the_routes_that_there_are() {
     assert_eq!(page, manual(), "run this test with WRITE_DOCS=1 and commit docs/routes.md");
 }
 
-/// Whoever calls, by role; a guest has none.
+/// The roles to test with. `None` is a guest.
 const CALLERS: [Option<Role>; 6] = [
     None,
     Some(Role::Customer),
@@ -84,7 +84,7 @@ const CALLERS: [Option<Role>; 6] = [
     Some(Role::Operator),
 ];
 
-/// Why a caller comes to no handler.
+/// Returns the problem code if the request was rejected by authentication, authorization or the CSRF check.
 fn refusal(answer: &Answer) -> Option<&'static str> {
     let codes = ["unauthenticated", "forbidden", "csrf-token-wrong"];
     if answer.status == 303 && answer.header("location").starts_with("/sign-in?then=") {
@@ -107,7 +107,7 @@ async fn every_route_lets_those_pass_whom_its_line_names() {
     let token = signed_in(&house, "ann@example.com", None).await;
     let account = house.app.tokens.check(&token, house.app.now_ms()).unwrap().account;
     for route in routes::ALL {
-        // Nothing is there, so whoever passes is told that, and nothing happens.
+        // The ids do not exist, so an authorized caller gets a not-found error and nothing changes.
         let path = route
             .path
             .replace("accounts/{id}", "accounts/me")
@@ -128,7 +128,7 @@ async fn every_route_lets_those_pass_whom_its_line_names() {
             } else {
                 let mut browser = Browser::new(&house);
                 browser.cookies.extend(token.map(|token| ("marquee_access".to_owned(), token)));
-                // Forms are taken from pages of ours only.
+                // Form submissions need a CSRF token from one of the node's pages.
                 let home =
                     if method == "POST" { text(&browser.get("/").await).to_owned() } else { String::new() };
                 let csrf = home.split_once("name=\"csrf-token\" content=\"");
@@ -170,14 +170,14 @@ async fn who_may_not_send_something_large_is_told_before_it_arrives() {
 
 #[tokio::test]
 async fn what_could_be_guessed_can_be_tried_seldom() {
-    // Five times as many with anybody as with one person.
+    // The limit across all accounts is five times the limit for one account.
     let sign_in = RateLimit { per_minute: 1, burst: 1 };
     for route in routes::ALL.iter().filter(|route| route.rate == Rate::Guess) {
         let limits = Limits { sign_in, ..Limits::default() };
         let mut settings = Settings { limits, ..Settings::default() };
         settings.cluster.accounts.password =
             PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
-        // Where nobody is written to, there are no ways back by mail. This server is not there.
+        // The e-mail recovery routes exist only if a mail server is configured. Nothing listens on this port.
         let server = MailServer { url: "smtp://127.0.0.1:1".to_owned(), ..MailServer::default() };
         settings.cluster.mail =
             Mail { from: "tickets@example.com".to_owned(), servers: vec![server], ..Mail::default() };

@@ -15,7 +15,7 @@ use crate::show::{ORGANIZER, STRANGER, Show, Terms, event_facts, hall_map, offer
 
 const TERMS: Terms = Terms { hold_ms: 600_000, ticket_limit: 0 };
 
-/// A request for a page of results.
+/// Returns one page of search results.
 pub(crate) async fn found(show: &Show, query: &str) -> Value {
     let answer = show.get(&format!("/v1/search?{query}"), &[]).await;
     assert_eq!(answer.status, 200, "{answer:?}");
@@ -26,7 +26,7 @@ pub(crate) fn titles(found: &Value) -> Vec<&str> {
     found["items"].as_array().unwrap().iter().map(|item| item["title"]["text"].as_str().unwrap()).collect()
 }
 
-/// Waits until something is so of what the index has committed.
+/// Waits until `is_so` holds, checking again after each index commit.
 pub(crate) async fn until(show: &Show, is_so: impl AsyncFn() -> bool) {
     let mut commits = show.house.app.finder.commits();
     let waiting = async {
@@ -42,7 +42,7 @@ async fn ask(house: &House, action: Action) -> Outcome {
     house.app.replica.catalog(None, Command { by, action }).await.unwrap().unwrap()
 }
 
-/// An event in the show's first hall.
+/// Creates an event with one performance in the show's first hall.
 async fn put_on(show: &Show, facts: EventFacts) -> EventId {
     let house = &show.house;
     let events = vec![(None, facts)];
@@ -50,7 +50,7 @@ async fn put_on(show: &Show, facts: EventFacts) -> EventId {
     let [Created::Event(event)] = made[..] else { panic!() };
     let hall = house.app.replica.catalog_copy().read().performance(show.performance).unwrap().hall;
     let mut offer = offer(&TERMS, house.app.now_ms());
-    // Another evening.
+    // Use the next evening, when the hall is free.
     offer.schedule.starts_at_ms += 24 * 3_600_000;
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
     assert!(matches!(ask(house, action).await, Outcome::Created(_)));
@@ -255,7 +255,7 @@ async fn a_feed_has_first_what_somebody_follows() {
     assert_eq!(show.send("PUT", follow, &by, &Value::Null).await.status, 204);
     let answer = show.get("/v1/feed", &by).await;
     assert!(answer.header("cache-control").contains("no-store"), "{answer:?}");
-    // Search knows as well where who is signed in lives.
+    // Search also uses the signed-in user's postal code.
     let answer = show.get("/v1/search?q=midnight", &by).await;
     assert!(answer.header("cache-control").contains("no-store"), "{answer:?}");
     let found = answer.json();
@@ -286,7 +286,7 @@ async fn an_operator_has_the_index_made_anew_while_it_serves() {
         .unwrap()
         .unwrap();
     assert!(!titles(&found(&show, "q=harbour").await).is_empty());
-    // It follows the catalog as before.
+    // The rebuilt index still follows catalog changes.
     put_on(&show, facts("Midnight Quartet", EventKind::Concert, &[], &[])).await;
     until(&show, async || !titles(&found(&show, "q=midnight").await).is_empty()).await;
     let standing = show.get("/v1/search/index", &[("authorization", &operator)]).await.json();

@@ -1,4 +1,5 @@
-//! A node with one performance on sale, a gateway that takes money, and a client that watches seats.
+//! The standard fixture: a node with performances on sale, a sandbox payment gateway and a seat stream
+//! client.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -27,13 +28,13 @@ use crate::house::{Answer, House, ask};
 
 pub(crate) const ORGANIZER: AccountId = AccountId(1);
 pub(crate) const STRANGER: AccountId = AccountId(2);
-/// What people sign in with who signed up by [`Show::sign_up`].
+/// Password of the accounts created by [`Show::sign_up`].
 pub(crate) const PASSWORD: &str = "correct horse";
 pub(crate) const BUYER: AccountId = AccountId(3);
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 const MINUTE_MS: u64 = 60_000;
 
-/// Two rows of five seats, and a floor for a hundred.
+/// A node selling two performances, each with two rows of five seats and a standing area for 100.
 pub(crate) struct Show {
     pub(crate) house: House,
     pub(crate) event: EventId,
@@ -42,7 +43,7 @@ pub(crate) struct Show {
     sandbox: Server,
 }
 
-/// How long holds last, and how many tickets one customer may have.
+/// Hold duration and per-customer ticket limit.
 pub(crate) struct Terms {
     pub(crate) hold_ms: u64,
     pub(crate) ticket_limit: u16,
@@ -53,17 +54,17 @@ impl Show {
         Self::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, Settings::default()).await
     }
 
-    /// With holds that last, and passwords that cost little, for tests in which people sign up.
+    /// Opens a show with cheap password hashing, for tests that create accounts.
     pub(crate) async fn for_people() -> Self {
         let mut settings = Settings::default();
         settings.cluster.accounts.password =
             PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
-        // Whatever addresses a test names, nothing is sent there.
+        // Never deliver webhooks, whatever URLs a test registers.
         settings.cluster.webhooks.receivers = Receivers::None;
         Self::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await
     }
 
-    /// Signs somebody up and in; gives the `Authorization` header.
+    /// Signs a user up and in, and returns the `Authorization` header value.
     pub(crate) async fn sign_up(&self, email: &str, name: &str) -> String {
         let account = json!({"email": email, "password": PASSWORD, "name": name});
         assert_eq!(self.post("/v1/accounts", &[], &account).await.status, 201);
@@ -106,7 +107,7 @@ impl Show {
         Self { house, event, performance, other_performance, sandbox }
     }
 
-    /// Where the gateway listens.
+    /// Returns the socket address of the sandbox gateway.
     pub(crate) fn gateway(&self) -> SocketAddr {
         self.sandbox.address()
     }
@@ -116,7 +117,7 @@ impl Show {
         self.sandbox.stop().await;
     }
 
-    /// Sends JSON; headers are name and value.
+    /// Sends a JSON request with the given headers. A null `body` sends no body.
     pub(crate) async fn send(
         &self,
         method: &str,
@@ -140,17 +141,17 @@ impl Show {
         self.send("GET", path, headers, &Value::Null).await
     }
 
-    /// The seat map.
+    /// Fetches the seat map.
     pub(crate) async fn seats(&self) -> Value {
         self.get(&self.path("seats"), &[]).await.json()
     }
 
-    /// The id of a seat by its number among all.
+    /// Returns the id of the seat with the given index.
     pub(crate) async fn seat(&self, index: usize) -> String {
         self.seats().await["seats"][index]["id"].as_str().unwrap().to_owned()
     }
 
-    /// Every seat's status by its first letter, and the floor's free places.
+    /// Returns the first character of each seat's status, and the free capacity of the standing area.
     pub(crate) async fn statuses(&self) -> (String, u64) {
         let map = self.seats().await;
         let seats = map["seats"].as_array().unwrap();
@@ -162,7 +163,7 @@ impl Show {
         format!("/v1/performances/{}/{of}", self.performance)
     }
 
-    /// Holds seats by their numbers as a guest.
+    /// Holds the seats with the given indices as a guest.
     pub(crate) async fn hold(&self, indices: &[usize]) -> Value {
         let map = self.seats().await;
         let ids: Vec<_> = indices.iter().map(|index| map["seats"][*index]["id"].clone()).collect();
@@ -171,7 +172,7 @@ impl Show {
         held.json()
     }
 
-    /// Books a hold as a guest and with this card.
+    /// Books a hold as a guest with the given payment method.
     pub(crate) async fn book(&self, hold: &Value, method: &str) -> Answer {
         let body = json!({
             "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": method},
@@ -180,7 +181,7 @@ impl Show {
         self.post("/v1/bookings", &[("prefer", "wait=30")], &body).await
     }
 
-    /// The access token of an account.
+    /// Issues an access token and returns the `Authorization` header value.
     pub(crate) fn bearer(&self, account: AccountId, roles: &[Role]) -> String {
         let now_ms = self.house.app.now_ms();
         let roles: Roles = roles.iter().copied().collect();
@@ -188,7 +189,7 @@ impl Show {
         format!("Bearer {token}")
     }
 
-    /// Watches the seats.
+    /// Opens the live seat stream.
     pub(crate) async fn watch(&self, last_event_id: Option<u64>) -> Watch {
         Watch::open(self.house.address, &self.path("seats/stream"), last_event_id).await
     }
@@ -199,13 +200,13 @@ pub(crate) struct Watch {
     body: Body,
     text: String,
     events: VecDeque<(u64, String, Value)>,
-    /// The id of the last event that was taken.
+    /// Id of the last event returned.
     pub(crate) seen: u64,
     _connection: JoinHandle<()>,
 }
 
 impl Watch {
-    /// Opens the stream at a path.
+    /// Opens the stream at `path`, optionally resuming after an event id.
     pub(crate) async fn open(address: SocketAddr, path: &str, last_event_id: Option<u64>) -> Self {
         let mut request = ask("GET", path);
         if let Some(id) = last_event_id {
@@ -231,7 +232,7 @@ impl Watch {
         }
     }
 
-    /// The next event: id, name and data. None at the end.
+    /// Returns the id, name and data of the next event, or `None` at the end of the stream.
     pub(crate) async fn next(&mut self) -> Option<(u64, String, Value)> {
         loop {
             if let Some(event) = self.events.pop_front() {
@@ -253,7 +254,7 @@ impl Watch {
         }
     }
 
-    /// Waits until a seat has this status by its letter.
+    /// Waits until a seat has the given one-character status.
     pub(crate) async fn until(&mut self, seat: u64, letter: &str) {
         loop {
             let (_id, name, data) = self.next().await.expect("the stream goes on");
@@ -293,7 +294,7 @@ pub(crate) fn venue_facts(name: &str) -> VenueFacts {
     }
 }
 
-/// So many rows of ten seats, without a floor to stand on.
+/// Returns a seat map with `rows` rows of ten seats and no standing area.
 pub(crate) fn rows_of_ten(rows: usize) -> SeatMap {
     let seats = 10 * rows as u32;
     let row = |nth: usize| MapRow { section: 0, label: (nth + 1).to_string(), rank: nth as u32, seats: 10 };
@@ -357,7 +358,7 @@ pub(crate) fn offer(terms: &Terms, now_ms: u64) -> Offer {
         concession: concession.to_owned(),
         amount,
     };
-    // Programs of others know minutes.
+    // Round to whole minutes, the precision of the exchange formats.
     let starts_at_ms = (now_ms + 48 * HOUR_MS) / MINUTE_MS * MINUTE_MS;
     Offer {
         seat_map_version: None,

@@ -1,4 +1,4 @@
-//! One evening in each ordinary form of each format, and what is sold then.
+//! Imports the same performance in the common notations of each file format and checks the result.
 
 use marquee_config::Selling;
 use marquee_node::formats::jsonld::given_terms;
@@ -12,7 +12,7 @@ use crate::show::{ORGANIZER, Show};
 
 const EVENING: &str = "2198-02-06T19:30 USD best/adult=45.50 floor/adult=45.50";
 
-/// What a file would sell, or `refused`; and its notes or mistakes.
+/// Returns the performances that a file would put on sale, or `refused`, along with its notes or errors.
 fn outcome(show: &Show, name: &str, text: &str, given: &Given) -> (String, String) {
     let replica = &show.house.app.replica;
     let (sold, said) = match read(&show.house, name, text, given) {
@@ -35,7 +35,7 @@ fn outcome(show: &Show, name: &str, text: &str, given: &Given) -> (String, Strin
     (sold, said.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
 }
 
-/// Each row: a text, what is sold, and words that are told.
+/// Checks rows of file contents, expected performances, and text expected in the notes or errors.
 async fn check(name: &str, rows: &[(impl AsRef<str>, &str, &str)]) {
     let show = Show::open().await;
     let terms = name.ends_with("ics").then(|| given_terms("usd", "Best: $45.50; floor=45,50").unwrap());

@@ -1,5 +1,5 @@
-//! What is written at the right time: organizers' messages before and after each date, reminders by the event's choice, and tickets
-//! that came back.
+//! Scheduled notifications: organizer messages before and after a performance, per-event reminders and the
+//! waitlist.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::pages::{Browser, field, text};
 use crate::show::{self, ORGANIZER, STRANGER};
 use crate::writing::{letter, open};
 
-/// Answers what is read at a home, which is here.
+/// Answers leader queries from the local replica.
 struct Home(Replica);
 
 impl Local for Home {
@@ -43,14 +43,14 @@ impl Local for Home {
 }
 
 impl Stage {
-    /// At a home that others can ask.
+    /// Like `Stage::at`, with a replica that also answers leader queries.
     async fn asked_at(now: &str) -> Self {
         let stage = Self::at(now).await;
         stage.replica.context().home_client.employ(Arc::new(Home(stage.replica.clone())));
         stage
     }
 
-    /// Has the catalog changed by the organizer.
+    /// Applies a catalog action as the organizer.
     async fn changes(&self, action: Action) {
         let by = By { account: ORGANIZER, operator: true };
         self.replica.catalog(None, Command { by, action }).await.unwrap().unwrap();
@@ -70,10 +70,10 @@ impl Stage {
         timing::put(&self.replica, ORGANIZER, id, change(timed)).await.unwrap().unwrap();
     }
 
-    /// Who was written to by then.
+    /// Advances the clock, writes the messages that are due and returns all recipients so far.
     async fn told_by(&self, now: &str) -> Vec<String> {
         self.set(now);
-        // Another home begins, which knows nothing of what was done.
+        // Start from empty progress, as a newly elected leader would.
         write_due(&self.replica, &mut Writing::default()).await.unwrap();
         self.written()
     }
@@ -100,7 +100,7 @@ async fn an_organizers_words_go_out_once_for_each_date_whenever_that_is_then() {
         assert_eq!(stage.told_by(now).await, ["ann"], "once, and not for what was called off");
     }
 
-    // One that was added later is meant too; it is moved before its time.
+    // The message also applies to a performance added later, which is rescheduled before the message is due.
     let later = stage.performance("2026-06-20T19:30:00-07:00").await;
     stage.book(later, 0, "bob").await;
     stage.moves(later, "2026-06-22T19:30:00-07:00").await;
@@ -109,7 +109,8 @@ async fn an_organizers_words_go_out_once_for_each_date_whenever_that_is_then() {
     stage.moves(later, "2026-06-26T19:30:00-07:00").await;
     assert_eq!(stage.told_by("2026-06-23T10:30:00-07:00").await, ["ann", "bob"], "they know it already");
 
-    // What is written too late is not made up for; and thanks come after the date, to price categories that people have.
+    // A message created after its send time is skipped. Follow-ups go out after the performance, filtered by
+    // price category.
     stage.says(2, -3, |timed| timed).await;
     let of = |categories: &[&str]| categories.iter().map(|key| (*key).to_owned()).collect();
     stage.says(3, 1, |timed| Timed { categories: of(&["floor"]), ..timed }).await;
@@ -183,7 +184,7 @@ async fn five_people_a_seat_hear_that_tickets_came_back_each_time() {
     }
     assert_eq!(called("2026-06-02T12:40:00Z").await, "abcdefg", "it is free still");
     assert_eq!(called("2026-06-02T13:40:00Z").await, "abcdefg", "everybody knows");
-    // Somebody buys it, and another one comes back: they hear of that, too.
+    // The seat is sold and another is returned, which starts a new round of notifications.
     stage.book(friday, 0, "owner").await;
     assert_eq!(called("2026-06-03T12:00:00Z").await, "abcdefg");
     stage.sells(cancel(orders[1])).await;
@@ -352,7 +353,8 @@ async fn who_asks_at_a_sold_out_date_is_written_to_until_they_refuse() {
     let told = show.get("/v1/notifications", &[("authorization", &ann)]).await.json();
     assert_eq!(told["items"][0]["kind"], "returned");
 
-    // Bob's mail program refuses for him; he is passed over, and leaves the line. Ann does so herself.
+    // Bob uses one-click unsubscribe, so he is skipped and removed from the waitlist. Ann leaves it
+    // explicitly.
     let caught = catcher.messages();
     let to_bob = caught.iter().find(|letter| letter.to == ["bob@example.com"]).unwrap();
     let link = format!("/{}", to_bob.unsubscribe.splitn(4, '/').nth(3).unwrap());

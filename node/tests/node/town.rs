@@ -1,4 +1,4 @@
-//! Nodes of one cluster, in one process, each with its folder, its ports and its HTTP.
+//! An in-process cluster in which each node has its own directory, ports and HTTP server.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -26,10 +26,10 @@ use tokio::task::JoinHandle;
 use crate::cluster::{LIFETIME, PASSWORD, with_network};
 use crate::house::{Answer, ask, json, send};
 
-/// Guards against waiting for ever; far longer than anything takes.
+/// Timeout that turns a hang into a failure. It is far longer than any operation needs.
 const GUARD: Duration = Duration::from_secs(60);
 
-/// Fails the test instead of hanging.
+/// Awaits a future and fails the test if it takes longer than `GUARD`.
 pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     match tokio::time::timeout(GUARD, wait).await {
         Ok(done) => done,
@@ -37,7 +37,7 @@ pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     }
 }
 
-/// A node that runs.
+/// A running node.
 pub(crate) struct Member {
     pub(crate) app: App,
     pub(crate) address: SocketAddr,
@@ -45,7 +45,7 @@ pub(crate) struct Member {
     serving: JoinHandle<Result<(), ServeError>>,
 }
 
-/// The nodes of a cluster, by number; some run.
+/// The nodes of a cluster by number, whether running or stopped.
 pub(crate) struct Town {
     folders: BTreeMap<u64, (TempDir, Settings)>,
     members: BTreeMap<u64, Member>,
@@ -56,17 +56,17 @@ pub(crate) struct Town {
 }
 
 impl Town {
-    /// So many nodes, whose groups have so many replicas.
+    /// Starts a cluster of `nodes` nodes with `replicas` replicas per group.
     pub(crate) async fn of(nodes: u64, replicas: u8) -> Self {
         Self::with(nodes, replicas, None).await
     }
 
-    /// The same, with a gateway that takes money.
+    /// Like `of`, with an optional payment gateway URL.
     pub(crate) async fn with(nodes: u64, replicas: u8, gateway: Option<String>) -> Self {
         Self::with_box_office(nodes, replicas, gateway, None).await
     }
 
-    /// The same, and one of them is a box office.
+    /// Like `with`, and optionally makes one node a box office.
     pub(crate) async fn with_box_office(
         nodes: u64,
         replicas: u8,
@@ -111,7 +111,7 @@ impl Town {
         self.take_in(node, (folder, settings)).await;
     }
 
-    /// Lets a node join as a confined box office, of which its settings say nothing.
+    /// Joins a node as a confined box office. The join token alone confines it, not its settings.
     pub(crate) async fn join_confined(&mut self, node: u64, replicas: u8) {
         self.until("the directory knows box offices", 1, |app| {
             app.replica.group().level() >= levels::OFFICES
@@ -124,19 +124,19 @@ impl Town {
         self.take_in(node, (folder, settings)).await;
     }
 
-    /// Starts a node that has joined.
+    /// Starts a node that has already been admitted.
     pub(crate) async fn take_in(&mut self, node: u64, joined: (TempDir, Settings)) {
         self.folders.insert(node, joined);
         self.start(node).await;
     }
 
-    /// A token that lets a node join.
+    /// Issues a join token.
     pub(crate) async fn token(&self) -> JoinToken {
         let made = self.ask(1, "POST", "/v1/cluster/tokens", &value!({"lifetime_seconds": 600})).await.json();
         made["token"].as_str().unwrap().parse().unwrap()
     }
 
-    /// Lets the node of these settings ask the first one to join.
+    /// Sends a join request to node 1 for the node with these settings.
     pub(crate) async fn admit(&self, settings: &Settings, token: &JoinToken) -> Result<NodeId, JoinError> {
         let quic = settings.network.as_ref().unwrap().listen.socket_addr();
         let said = facts(settings, SocketAddr::from(([127, 0, 0, 1], 80)), quic);
@@ -158,7 +158,7 @@ impl Town {
         let settings = self.folders[&node].1.clone();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        // On the heap: a test that starts many nodes has no room for each on its stack.
+        // Box the future, or a test that starts many nodes would overflow its stack.
         let opening = Box::pin(Node::open(settings, address));
         let node_handle = Arc::new(guarded("opening a node", opening).await.unwrap());
         let app = node_handle.app().clone();
@@ -174,7 +174,7 @@ impl Town {
         self.stopped(node).await.unwrap();
     }
 
-    /// Waits until a node stops serving, closes it, and tells why it stopped.
+    /// Waits until a node stops serving, closes it, and returns why it stopped.
     pub(crate) async fn stopped(&mut self, node: u64) -> Result<(), ServeError> {
         let Member { app, node, serving, .. } = self.members.remove(&node).unwrap();
         let served = guarded("answering what was in flight", serving).await.unwrap();
@@ -184,7 +184,7 @@ impl Town {
         served
     }
 
-    /// The settings that a node starts with next time.
+    /// Returns the settings that the node will use at its next start.
     pub(crate) fn settings_mut(&mut self, node: u64) -> &mut Settings {
         &mut self.folders.get_mut(&node).unwrap().1
     }
@@ -195,7 +195,7 @@ impl Town {
         }
     }
 
-    /// The nodes that run.
+    /// Returns the running nodes.
     pub(crate) fn members(&self) -> impl Iterator<Item = (u64, &Member)> {
         self.members.iter().map(|(node, member)| (*node, member))
     }
@@ -212,12 +212,12 @@ impl Town {
         &self.members[&node].app
     }
 
-    /// The operator's access token.
+    /// Returns the operator's access token.
     pub(crate) fn operator(&self) -> &str {
         &self.operator
     }
 
-    /// Asks a node as the operator, once there is one.
+    /// Sends a request to a node, authenticated as the operator once that account exists.
     pub(crate) async fn ask(&self, node: u64, method: &str, path: &str, body: &Value) -> Answer {
         let mut request = ask(method, path);
         if !self.operator.is_empty() {
@@ -230,34 +230,34 @@ impl Town {
         guarded("an answer", send(self.members[&node].address, request)).await
     }
 
-    /// Makes something of the catalog, through a node.
+    /// Creates a catalog item through a node.
     pub(crate) async fn create(&self, node: u64, action: Action) -> Created {
         let outcome = self.change(node, action).await;
         let Outcome::Created(created) = outcome else { panic!("{outcome:?}") };
         created[0]
     }
 
-    /// Changes the catalog, through a node.
+    /// Applies a catalog action through a node.
     pub(crate) async fn change(&self, node: u64, action: Action) -> Outcome {
         let by = By { account: AccountId(1), operator: true };
         let asked = self.app(node).replica.catalog(None, Command { by, action });
         guarded("a change", asked).await.unwrap().unwrap()
     }
 
-    /// Waits until something is so on a node. What nodes know comes with the feed; who is home, with elections.
+    /// Waits until `is_so` holds on a node, checking after each feed change.
     pub(crate) async fn until(&self, what: &str, node: u64, is_so: impl Fn(&App) -> bool) {
         let app = self.app(node);
         let mut changes = app.replica.context().spread.changes();
         let wait = async {
             while !is_so(app) {
-                // Homes and members change without the feed's saying so.
+                // Also poll, because leadership and membership changes do not appear in the feed.
                 let _ = tokio::time::timeout(Duration::from_millis(50), changes.changed()).await;
             }
         };
         guarded(what, wait).await;
     }
 
-    /// Waits until a group's home is a node, as that node itself says.
+    /// Waits until `node` considers itself the leader of `group`.
     pub(crate) async fn until_home(&self, group: u64, node: u64) {
         let is_home = |app: &App| {
             app.replica.context().replica(GroupId(group)).is_some_and(|replica| replica.is_home())
@@ -266,13 +266,13 @@ impl Town {
     }
 }
 
-/// A data folder and the settings of a node that is to join.
+/// Creates the data directory and settings for a new node.
 pub(crate) fn folder(node: u64, replicas: u8) -> (TempDir, Settings) {
     let folder = tempfile::tempdir().unwrap();
     let mut settings = with_network(&format!("node-{node}"));
     settings.storage.data_dir = folder.path().to_owned();
     settings.cluster.replication.replicas = replicas;
-    // A busy machine is as slow as a wide network.
+    // Use the WAN timeouts, because a busy machine can be as slow as a wide-area network.
     settings.cluster.replication.wan = true;
     let listen = settings.network.as_ref().unwrap().listen;
     settings.network = Some(NodeNetwork { listen, ..NodeNetwork::default() });

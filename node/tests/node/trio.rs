@@ -1,4 +1,4 @@
-//! Three nodes of one cluster with a hall on sale that can move.
+//! A three-node cluster with helpers to put a hall on sale and move its venue.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,28 +20,28 @@ use crate::house::Answer;
 use crate::show::{self, Terms};
 use crate::town::{Town, guarded};
 
-/// See the module. Node `n` founded group `n`.
+/// Three nodes and a sandbox gateway. Node `n` founded group `n`.
 pub(crate) struct Trio {
     pub(crate) town: Town,
     sandbox: Server,
 }
 
-/// What is on sale.
+/// A performance on sale.
 #[derive(Clone)]
 pub(crate) struct OnSale {
     pub(crate) venue: VenueId,
     pub(crate) performance: PerformanceId,
-    /// The ids of the seats.
+    /// Seat ids in seat map order.
     pub(crate) seats: Vec<String>,
 }
 
 impl Trio {
-    /// Three nodes whose groups all have three replicas.
+    /// Starts three nodes with three replicas per group.
     pub(crate) async fn open() -> Self {
         Self::with_box_office(None).await
     }
 
-    /// The same, but that the group of one is a box office's: the others learn.
+    /// Like `open`, but optionally makes one node a box office. The other nodes are learners in its group.
     pub(crate) async fn with_box_office(box_office: Option<u64>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let sandbox = Server::start(listener, SandboxOptions::new(Secret::new(USUAL_API_KEY))).unwrap();
@@ -62,7 +62,7 @@ impl Trio {
         trio
     }
 
-    /// Two full nodes, and as the third a confined box office of whose group they have copies.
+    /// Starts two full nodes and a confined box office whose group they replicate.
     pub(crate) async fn with_confined() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let sandbox = Server::start(listener, SandboxOptions::new(Secret::new(USUAL_API_KEY))).unwrap();
@@ -77,12 +77,12 @@ impl Trio {
         trio
     }
 
-    /// Has group 1 sell a hall of so many rows of ten.
+    /// Puts a hall with `rows` rows of ten seats on sale in group 1.
     pub(crate) async fn sell(&self, rows: usize) -> OnSale {
         self.sell_in(1, rows).await
     }
 
-    /// Has a group sell such a hall.
+    /// Like `sell`, in the given group.
     pub(crate) async fn sell_in(&self, group: u64, rows: usize) -> OnSale {
         let number = guarded("a place for a venue", self.place(GroupId(group))).await;
         let (number, facts) = (Some(number), show::venue_facts("Move Theater"));
@@ -112,7 +112,7 @@ impl Trio {
         OnSale { venue, performance, seats }
     }
 
-    /// Has the directory place a venue in a group.
+    /// Asks the directory to place a new venue in `group` and returns the venue's number.
     async fn place(&self, group: GroupId) -> u32 {
         let (replica, key) =
             (&self.town.app(1).replica, Some(Key { id: u128::from(group.0) << 64, body: 0 }));
@@ -131,7 +131,7 @@ impl Trio {
         created[0]
     }
 
-    /// Changes the catalog, through a node: again with the same key while a busy machine has no home for a group.
+    /// Applies a catalog action through a node. Retries with the same key while the group has no leader.
     pub(crate) async fn change(&self, node: u64, action: Action) -> Outcome {
         static LAST: AtomicU64 = AtomicU64::new(0);
         let id = u128::from(LAST.fetch_add(1, Ordering::Relaxed));
@@ -153,20 +153,20 @@ impl Trio {
         self.town.ask(node, method, path, body).await
     }
 
-    /// Where the nodes are that run.
+    /// Returns the HTTP socket addresses of the running nodes.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         self.town.members().map(|(_node, member)| member.address).collect()
     }
 
-    /// Waits until something is so on all nodes that run.
+    /// Waits until `is_so` holds on every running node.
     pub(crate) async fn until(&self, what: &str, is_so: impl Fn(&App) -> bool) {
         for (node, _member) in self.town.members() {
             self.town.until(what, node, &is_so).await;
         }
     }
 
-    /// Has the venue moved to a node's own group, and waits until every node knows that it has; tells for how many
-    /// milliseconds it was frozen.
+    /// Moves the venue to the group of node `to` and waits until every node knows. Returns how long sales
+    /// were frozen, in milliseconds.
     pub(crate) async fn move_venue(&self, on_sale: &OnSale, to: u64) -> Option<u64> {
         self.begin_move(on_sale, 1, to).await;
         self.has_moved(on_sale, to).await;
@@ -190,7 +190,8 @@ impl Trio {
         self.until("the venue has moved", has_moved).await;
     }
 
-    /// The audits of the groups' ledgers by number, each at its home; all are whole, and no venue is sold twice.
+    /// Audits each group's ledger at its leader. Asserts that all are consistent and that no two groups sell
+    /// the same venue.
     pub(crate) async fn audits(&self) -> Vec<(u64, Report)> {
         let mut reports = Vec::new();
         for group in 1..=3 {
@@ -206,7 +207,7 @@ impl Trio {
         reports
     }
 
-    /// The home of a group, with everything in its state that was answered; a busy machine may have none for a moment.
+    /// Waits until the group has a leader that has applied every acknowledged write, and returns it.
     async fn home_of(&self, group: GroupId) -> Replica {
         loop {
             let replicas =

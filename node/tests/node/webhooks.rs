@@ -1,4 +1,4 @@
-//! What organizers' own programs hear of their sales.
+//! Webhooks that notify organizers' systems of their sales.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,20 +29,20 @@ use crate::organizer::{led_on, signed};
 use crate::pages::{Browser, text};
 use crate::show::{ORGANIZER, STRANGER, Show, Terms};
 
-/// How long anything may take on a busy machine.
+/// Timeout for any step, long enough for a busy machine.
 const LONGEST: Duration = Duration::from_secs(60);
 const ENDPOINTS: &str = "/v1/webhook-endpoints";
 
-/// What a program says to a delivery.
+/// A scripted response to a delivery.
 pub(crate) enum Says {
     Status(u16),
-    /// Look there instead.
+    /// Redirects to this URL.
     Elsewhere(String),
-    /// Nothing, for ever.
+    /// Never responds.
     Nothing,
 }
 
-/// A program of an organizer's: it says these things one after the other, and is content with all that comes then.
+/// A mock webhook endpoint. It gives the scripted responses in order, and 200 after that.
 pub(crate) struct Program {
     pub(crate) url: String,
     heard: mpsc::UnboundedReceiver<(HeaderMap, Bytes)>,
@@ -65,7 +65,7 @@ impl Program {
         Self { url, heard, serving }
     }
 
-    /// The next delivery: its id, headers and body.
+    /// Returns the id, headers and body of the next delivery.
     pub(crate) async fn next(&mut self) -> (String, HeaderMap, Bytes) {
         let next = tokio::time::timeout(LONGEST, self.heard.recv()).await;
         let (headers, body) = next.expect("the program is told something").unwrap();
@@ -90,7 +90,7 @@ async fn answer(said: Option<Says>) -> Response {
     }
 }
 
-/// HMAC-SHA256 as RFC 2104 writes it.
+/// Computes HMAC-SHA256 directly from its definition in RFC 2104.
 pub(crate) fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
     let padded = |with: u8| -> Vec<u8> {
         (0..64).map(|nth| key.get(nth).copied().unwrap_or_default() ^ with).collect()
@@ -99,7 +99,7 @@ pub(crate) fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
     Sha256::digest([padded(0x5c), inner.to_vec()].concat()).to_vec()
 }
 
-/// A node that tells programs on this machine, with its organizer's bearer token.
+/// Starts a node that may deliver webhooks to loopback. Also returns the organizer's bearer token.
 async fn open() -> (Show, String) {
     let mut settings = Settings::default();
     settings.cluster.webhooks.receivers = Receivers::Any;
@@ -109,7 +109,8 @@ async fn open() -> (Show, String) {
     (show, organizer)
 }
 
-/// Adds an endpoint that hears of what happens from then on; that dates were announced may still be on its way.
+/// Registers an endpoint for all event types except `*scheduled`, because the fixture's own may still be in
+/// flight.
 async fn add(show: &Show, by: &str, url: &str) -> Value {
     let kinds: Vec<&str> =
         Kind::ALL.map(Kind::word).into_iter().filter(|word| !word.ends_with("scheduled")).collect();
@@ -119,7 +120,7 @@ async fn add(show: &Show, by: &str, url: &str) -> Value {
     added.json()
 }
 
-/// What an endpoint was told, as soon as it is so.
+/// Polls an endpoint's delivery log until it satisfies `is_so`.
 async fn log(show: &Show, by: &str, endpoint: &Value, is_so: impl Fn(&Value) -> bool) -> Value {
     let path = format!("{ENDPOINTS}/{}/deliveries", endpoint["id"].as_str().unwrap());
     let looks = async {
@@ -171,7 +172,7 @@ async fn a_program_hears_of_its_organizers_sales_and_can_believe_it() {
     types.sort();
     assert_eq!(types, ["booking.cancelled", "booking.refunded", "performance.cancelled"]);
 
-    // All of it was brought already, and nothing of it to somebody else.
+    // Everything has been delivered by now, and nothing went to the other organizer.
     assert_eq!(log(&show, &stranger, &of_stranger, |_log| true).await, json!([]));
     assert!(other.heard.try_recv().is_err());
     let of_other = format!("{ENDPOINTS}/{}", of_stranger["id"].as_str().unwrap());
@@ -179,7 +180,7 @@ async fn a_program_hears_of_its_organizers_sales_and_can_believe_it() {
     let read = show.get(&format!("{ENDPOINTS}/{}", endpoint["id"].as_str().unwrap()), &asks).await.json();
     assert_eq!(read["secret"], Value::Null, "it is shown once");
 
-    // It lost what it heard.
+    // Replay all events, as after data loss at the endpoint.
     let since = json!({"since": "1970-01-01T00:00:00Z"});
     let replay = format!("{ENDPOINTS}/{}/replay", endpoint["id"].as_str().unwrap());
     assert_eq!(show.post(&replay, &asks, &since).await.json()["count"], 4);
@@ -219,7 +220,7 @@ async fn a_program_that_does_not_answer_well_costs_only_itself() {
     assert_eq!(followed[3]["attempts"][0]["answer"], "redirects are not followed");
     assert!(target.heard.try_recv().is_err());
 
-    // The first failure is followed by another attempt after five seconds, under the same id.
+    // The first failure is retried after five seconds with the same id.
     let mut later = Vec::new();
     while !later.contains(&first) {
         later.push(failing.next().await.0);
@@ -272,7 +273,7 @@ async fn what_happened_while_nobody_was_home_is_told_once_by_whoever_is() {
     let performance = stage.performance("2026-06-12T19:30:00-07:00").await;
     stage.book(performance, 0, "ann").await;
     assert_eq!(webhooks.log(id, None, 10).unwrap(), []);
-    // One of them has not heard yet that it is home no more.
+    // Run two outboxes, as if the old leader had not yet noticed that it was replaced.
     let homes = [(); 2].map(|()| Outbox::new(stage.replica.clone(), Gateways::new(), Arc::default()));
     homes.iter().for_each(Outbox::begin);
     let tasks = || stage.replica.snapshot().unwrap().ledger().unwrap().tasks(0, 10).unwrap();
@@ -325,7 +326,7 @@ async fn organizers_manage_their_programs_in_their_pages() {
     show.close().await;
 }
 
-/// The page as soon as it says so.
+/// Polls a page until it contains `said`.
 async fn until(browser: &mut Browser<'_>, path: &str, said: &str) -> crate::house::Answer {
     let looks = async {
         loop {

@@ -1,4 +1,4 @@
-//! What people are written, and what their letters lead to.
+//! Transactional e-mail and the links in it.
 
 use std::time::Duration;
 
@@ -11,12 +11,12 @@ use serde_json::json;
 use crate::pages::{Browser, text};
 use crate::show::{ORGANIZER, PASSWORD, Show, Terms};
 
-/// A house that writes, and its mail.
+/// Starts a node that sends e-mail to a mail catcher.
 pub(crate) async fn open() -> (Show, Catcher) {
     open_with(Settings::default()).await
 }
 
-/// The same with further settings.
+/// Like `open`, with custom settings.
 pub(crate) async fn open_with(mut settings: Settings) -> (Show, Catcher) {
     let catcher = Catcher::start().await.unwrap();
     let server = MailServer { url: catcher.smtp_url(), ..MailServer::default() };
@@ -27,7 +27,7 @@ pub(crate) async fn open_with(mut settings: Settings) -> (Show, Catcher) {
     (Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await, catcher)
 }
 
-/// The text of the letter with this subject, as soon as it was sent to somebody.
+/// Waits for the e-mail with this recipient and subject, and returns its text.
 pub(crate) async fn letter(catcher: &Catcher, to: &str, subject: &str) -> String {
     let comes = async {
         loop {
@@ -42,7 +42,7 @@ pub(crate) async fn letter(catcher: &Catcher, to: &str, subject: &str) -> String
     come.unwrap_or_else(|_elapsed| panic!("{subject:?} does not come: {:?}", catcher.messages()))
 }
 
-/// The path of the first address in a letter.
+/// Returns the path of the first URL in an e-mail.
 pub(crate) fn link(letter: &str) -> String {
     let address = letter.lines().find(|line| line.starts_with("http://")).unwrap();
     address.splitn(4, '/').nth(3).map(|path| format!("/{path}")).unwrap()
@@ -60,7 +60,7 @@ async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them()
     );
     let files: Vec<_> = catcher.messages()[0].attachments.iter().map(|file| file.name.clone()).collect();
     assert_eq!(files, ["tickets.pdf", "calendar.ics"]);
-    // In a browser that has never seen the booking.
+    // Open the link in a browser that has never seen the booking.
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&link(&tickets)).await;
     let page = if page.status == 303 { browser.follow(&page).await } else { page };
@@ -88,7 +88,7 @@ async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them()
     assert!(told.contains("Storm"), "{told}");
     assert_eq!(catcher.messages().len(), 4, "nobody is told twice");
 
-    // Support looks what became of the letters, and sends one again.
+    // The organizer checks the delivery status and resends one e-mail.
     let mut support = Browser::new(&show.house);
     let (token, _claims) = {
         let roles = std::iter::once(Role::Organizer).collect();
@@ -97,7 +97,7 @@ async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them()
     };
     support.cookies.insert("marquee_access".to_owned(), token);
     let at = format!("/organizer/orders/{}", booked["id"].as_str().unwrap());
-    // That a letter was sent is noted after the server has taken it.
+    // An e-mail is marked as sent only after the server has accepted it.
     let all_are_sent = async {
         loop {
             let page = support.get(&at).await;

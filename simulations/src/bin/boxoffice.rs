@@ -1,4 +1,4 @@
-//! Whether a box office sells and scans with its line cut, and how small a machine it can be.
+//! Tests that a box office sells and scans while offline, and measures the resources it needs.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -15,46 +15,49 @@ use marquee_simulations::node;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs a box office and two region nodes, each in its own network namespace: that takes root, iproute2 and nftables.
+/// Run a box office and two regional nodes, each in its own network namespace. Requires root, iproute2 and
+/// nftables.
 ///
-/// At the end every acknowledged sale is read back, and the ledgers of all nodes are proved whole. The exit status is 1 if a seat was
-/// sold twice, a sale is lost or a scan misjudged, and 2 if the run could not be finished. Times and memory are only told.
+/// At the end, every acknowledged sale is read back and the ledgers of all nodes are verified. The exit
+/// status is 1 if a seat was sold twice, a sale was lost or a scan got the wrong result, and 2 if the run
+/// could not finish. Timings and memory use are reported but do not affect the exit status.
 #[derive(Debug, Parser)]
 #[command(name = "boxoffice")]
 struct Options {
     #[command(subcommand)]
     trial: Trial,
-    /// Where the nodes keep their data; a folder on disk that is removed afterwards, unless it is said.
+    /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
     #[arg(long, global = true, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Prints each report as a line of JSON.
+    /// Print each report as one line of JSON.
     #[arg(long, global = true)]
     json: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum Trial {
-    /// Sells a house out from both sides of a cut line, and scans at three gates of which one reaches no node.
+    /// Sell out a venue from both sides of a network partition, and scan at three gates, one of them offline.
     Cut {
-        /// The arrangements, one after the other.
+        /// Where the venue is hosted. Each listed setup is run in turn.
         #[arg(long, value_delimiter = ',', default_value = "box-office,region")]
         venue_at: Vec<VenueAt>,
-        /// Sales of one seat, half of them from an allotment.
+        /// Number of single-seat sales. Half of them come from an allotment.
         #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(50..=5_000))]
         sales: u32,
-        /// Scans; every tenth is of a ticket that has come in already.
+        /// Number of scans. Every tenth repeats a ticket that was already admitted.
         #[arg(long, default_value_t = 1_000)]
         scans: u32,
-        /// How long the line is cut at least.
+        /// Minimum duration of the partition, in seconds.
         #[arg(long, default_value_t = 60)]
         seconds: u16,
     },
-    /// Sells and scans a venue through at the box office; measures check-ins, memory and restarts, with libfaketime also on wrong clocks.
+    /// Sell and scan a whole venue at the box office, and measure check-ins, memory and restarts. If
+    /// libfaketime is installed, also restart with a wrong clock.
     Machine {
-        /// Seats of the venue.
+        /// Number of seats in the venue.
         #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(50..))]
         seats: u32,
-        /// Scans per second, whether those before were answered or not. One scanner may make 200.
+        /// Scans per second, sent without waiting for earlier responses. One scanner is limited to 200.
         #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(1..=200))]
         rate: u32,
     },
@@ -70,17 +73,17 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            // Nobody can be told that standard error is closed.
+            // If standard error is closed, there is nowhere to report that.
             let _written = writeln!(std::io::stderr(), "boxoffice: {error:#}");
             ExitCode::from(2)
         }
     }
 }
 
-/// `false` if something is wrong.
+/// Runs the chosen test and returns whether all checks passed.
 #[tokio::main(flavor = "current_thread")]
 async fn run(options: Options) -> anyhow::Result<bool> {
-    // By convention on disk, unlike /tmp: what is measured includes the disk.
+    // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
     let folder = tempfile::Builder::new().prefix("marquee-boxoffice-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
     std::fs::create_dir_all(data)?;

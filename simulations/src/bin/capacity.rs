@@ -1,4 +1,5 @@
-//! How the commit pipeline changes with the number of booked tickets: its speed, its opening, its size on disk.
+//! Measures how throughput, startup time and disk usage of the commit pipeline change with the number of
+//! booked tickets.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -19,7 +20,7 @@ use tokio::task::JoinSet;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// How many purchases are under way at a time while the ledger is filled.
+/// Number of concurrent purchases while filling the ledger.
 const FILLERS: u32 = 2_048;
 
 /// Books tickets through the commit pipeline, without HTTP, and measures at each number of them: hold commands a second
@@ -29,34 +30,35 @@ const FILLERS: u32 = 2_048;
 #[derive(Debug, Parser)]
 #[command(name = "capacity")]
 struct Options {
-    /// At how many booked tickets to measure, in ascending order; multiples of the tickets of an order.
+    /// Ticket counts at which to measure, in ascending order. Each should be a multiple of the tickets per
+    /// order.
     #[arg(long, value_delimiter = ',', default_value = "10000,1000000")]
     tickets: Vec<u64>,
-    /// How many tickets an order has.
+    /// Number of tickets in each order.
     #[arg(long, default_value_t = 2, value_parser = value_parser!(u32).range(1..=50))]
     tickets_per_order: u32,
     /// Number of holds in each measurement; a single caller places at most 3,000.
     #[arg(long, default_value_t = STADIUM_SEATS, value_parser = value_parser!(u32).range(1..=i64::from(STADIUM_SEATS)))]
     holds: u32,
-    /// Print one line of JSON for each number.
+    /// Print one line of JSON for each ticket count.
     #[arg(long)]
     json: bool,
-    /// The folder; a fresh one in /var/tmp, removed at the end, if not said.
+    /// Data directory. Defaults to a temporary directory in /var/tmp that is removed afterward.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }
 
-/// What was measured at a number of booked tickets.
+/// Measurements at one ticket count.
 #[derive(Debug, Serialize)]
 struct Measured {
     tickets: u64,
-    /// Tickets a second, while they were booked.
+    /// Tickets booked per second while filling the ledger.
     booked_per_s: f64,
-    /// Hold commands of one seat a second, by callers at a time.
+    /// Single-seat holds per second. The suffix is the number of concurrent callers.
     holds_per_s_1: f64,
     holds_per_s_64: f64,
     holds_per_s_1024: f64,
-    /// From opening the folder to the first answer, after it was closed well.
+    /// Time from opening the directory to the first response, after a clean shutdown.
     open_ms: f64,
     bytes: u64,
     bytes_per_ticket: f64,
@@ -66,7 +68,7 @@ fn main() -> ExitCode {
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Nobody can be told that standard error is closed.
+            // If standard error is closed, there is nowhere to report that.
             let _written = writeln!(std::io::stderr().lock(), "capacity: {error:#}");
             ExitCode::FAILURE
         }
@@ -77,7 +79,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
     anyhow::ensure!(options.tickets.is_sorted(), "--tickets must ascend");
     let fresh = match options.data {
         Some(_) => None,
-        // By convention on disk, unlike /tmp: what is measured includes the disk.
+        // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
         None => Some(tempfile::Builder::new().prefix("marquee-capacity-").tempdir_in("/var/tmp")?),
     };
     let given = options.data.as_deref().or(fresh.as_ref().map(tempfile::TempDir::path));
@@ -95,7 +97,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
     })
 }
 
-/// Fills the ledger, stadium by stadium.
+/// Fills the ledger one stadium at a time.
 struct Filler {
     folder: PathBuf,
     pipeline: Pipeline,
@@ -115,7 +117,7 @@ impl Filler {
         Ok(Self { folder, pipeline, keys, stadiums: 0, tickets_per_order, booked: 0, current: None })
     }
 
-    /// Books until there are `tickets`, and measures.
+    /// Books tickets until the total reaches `tickets`, then takes the measurements.
     async fn measure(mut self, tickets: u64, holds: u32) -> anyhow::Result<(Self, Measured)> {
         let (before, began) = (self.booked, Instant::now());
         self.fill(tickets).await?;
@@ -179,7 +181,7 @@ impl Filler {
         Ok(())
     }
 
-    /// Sells `orders` orders from the seat `first` on.
+    /// Places `orders` orders for consecutive seats, starting at seat `first`.
     async fn book(&self, stadium: Stadium, first: u32, orders: u32, bar: &ProgressBar) -> anyhow::Result<()> {
         let next = Arc::new(AtomicU32::new(0));
         let mut lanes = JoinSet::new();
@@ -201,7 +203,7 @@ impl Filler {
         all_well(lanes).await
     }
 
-    /// Holds seats of an empty stadium.
+    /// Measures the hold rate in a new, empty stadium.
     async fn holds_per_second(&mut self, callers: u32, count: u32) -> anyhow::Result<f64> {
         let stadium = self.another_stadium().await?;
         let next = Arc::new(AtomicU32::new(0));
@@ -237,7 +239,7 @@ async fn all_well(mut lanes: JoinSet<anyhow::Result<()>>) -> anyhow::Result<()> 
     Ok(())
 }
 
-/// The bytes of all files in a folder.
+/// Returns the total size of the files in a directory tree, in bytes.
 fn size(folder: &Path) -> anyhow::Result<u64> {
     let mut bytes = 0;
     for entry in std::fs::read_dir(folder)? {

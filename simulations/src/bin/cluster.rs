@@ -1,7 +1,7 @@
-//! Runs simulated clusters by seed and tells which seeds find something wrong.
+//! Runs deterministic cluster simulations and reports the seeds that find a violation.
 //!
-//! Each seed has a process of its own: whatever the process counts or draws at random then depends on the seed alone, and
-//! as many seeds run at once as there are cores.
+//! Each seed runs in its own process, so process-wide counters and random numbers depend on the seed alone.
+//! By default, one seed runs per core.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -31,55 +31,56 @@ use tracing_subscriber::{EnvFilter, Layer as _};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// How many seeds may pass until a mistake is caught.
+/// Number of seeds within which `--prove` must catch each injected bug.
 const PROOF_SEEDS: u64 = 200;
-/// A run that takes longer, in seconds, is stuck.
+/// Wall-clock seconds after which a run is considered stuck.
 const STUCK_AFTER_S: u32 = 300;
 
-/// Runs whole clusters on virtual time: crashes, cuts, lost writes, rot and operators, while customers buy. Exits with
-/// status 1 if a seed finds something wrong, and says how to replay it.
+/// Simulate whole clusters on virtual time, with crashes, network partitions, lost writes, disk corruption
+/// and operator actions while customers buy. If a seed finds a violation, print the command that replays it
+/// and exit with status 1.
 #[derive(Debug, Parser)]
 #[command(name = "cluster")]
 struct Options {
-    /// How many seeds to run.
+    /// Number of seeds to run.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// The first of them.
+    /// First seed to run.
     #[arg(long, default_value_t = 1)]
     first_seed: u64,
-    /// Begins no more seeds after so many seconds.
+    /// Start no new seeds after this many seconds.
     #[arg(long, value_name = "SECONDS")]
     time_limit: Option<u64>,
-    /// How many nodes clusters have at first, in place of what the seed says.
+    /// Initial number of nodes. By default, the seed decides.
     #[arg(long, value_parser = clap::value_parser!(u64).range(3..=9))]
     nodes: Option<u64>,
-    /// No faults.
+    /// Inject no faults.
     #[arg(long)]
     calm: bool,
-    /// Three nodes and a box office, with tills, gates and allotments. Of three seeds, one moves venues, one promotes a copy of the box
-    /// office, and one seizes allotments.
+    /// Simulate three nodes and a box office with tills, gates and allotments. Seeds alternate between moving
+    /// venues, promoting a replica of the box office, and seizing allotments.
     #[arg(long, conflicts_with_all = ["nodes", "calm", "prove"])]
     box_office: bool,
-    /// How many seeds run at once; as many as there are cores if not said.
+    /// Number of seeds to run in parallel. Defaults to the number of cores.
     #[arg(long)]
     jobs: Option<usize>,
-    /// Tells the story of each seed, a line for each thing that happens.
+    /// Print the trace of each seed, one line per event.
     #[arg(long)]
     trace: bool,
-    /// Prints what the nodes log as well, filtered by this: `info`, `marquee_replication=debug`.
+    /// Also print the nodes' logs, using this filter. Examples: `info`, `marquee_replication=debug`.
     #[arg(long, value_name = "FILTER")]
     log: Option<String>,
-    /// Lets nodes make a mistake, to see that the checks find it.
+    /// Inject a bug into the nodes to confirm that the checks detect it.
     #[arg(long, value_enum)]
     sabotage: Option<Mistake>,
-    /// Makes each mistake in turn, until a seed catches it: at most 200 seeds.
+    /// Inject each bug in turn and run up to 200 seeds until one detects it.
     #[arg(long)]
     prove: bool,
     /// Searches for seeds that reach these situations, and stops when each has one. Runs only seeds whose plans have the necessary
     /// faults, the most promising first, so give it many --seeds. With --sabotage, a seed must also catch that mistake.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "SITUATIONS", conflicts_with_all = ["prove", "box_office"])]
     reach: Vec<Situation>,
-    /// Runs this one seed in this process.
+    /// Run only this seed, in the current process.
     #[arg(long, hide = true)]
     alone: Option<u64>,
 }
@@ -94,26 +95,26 @@ impl Options {
     }
 }
 
-/// A mistake that nodes can make.
+/// A bug that can be injected into the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Mistake {
-    /// The log is not brought to the disk.
+    /// The log is not synced to disk.
     LogUnsynced,
-    /// How far the state has come is not always written with it.
+    /// The applied index is not always written together with the state.
     ProgressUnwritten,
     /// Entries are applied twice.
     AppliedTwice,
-    /// Votes are granted whatever the term.
+    /// Votes are granted regardless of the term.
     TermIgnored,
-    /// A node answers as home without asking whether it still is.
+    /// A node answers as leader without confirming that it still is.
     EpochUnchecked,
-    /// Replicas do not compare their states, so that nobody notices one that got an entry wrong.
+    /// Replicas do not compare their states, so divergence goes undetected.
     Uncompared,
-    /// A node goes by its own clock, whatever its peers' say.
+    /// A node trusts its own clock without comparing it with its peers'.
     ClockUncompared,
-    /// Nodes do not compare in which starts they meet.
+    /// Nodes do not check their peers' start numbers, so an outdated copy can rejoin.
     StartsUncompared,
-    /// Pages of the state are believed, whatever has rotted in them.
+    /// Pages of the state are read without checking for corruption.
     PagesUnchecked,
     /// A venue takes back an allotment that its branch has not returned in time. Implies --box-office.
     SeizedByTimeout,
@@ -153,16 +154,16 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            // Nobody may be reading any more.
+            // Ignore write errors: the pipe may be closed.
             let _written = writeln!(std::io::stderr(), "cluster: {error:#}");
             ExitCode::from(2)
         }
     }
 }
 
-/// One seed, in this process. `false` if something is wrong.
+/// Runs one seed in this process and returns whether it passed.
 fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
-    // Before the first number is drawn, so that a run with logs is the one without.
+    // Set up logging before the first random number is drawn, so that logging does not change the run.
     let filter = options.log.as_ref().map(EnvFilter::try_new).transpose().context("--log")?;
     let log = filter.map(|filter| {
         tracing_subscriber::fmt::layer().with_timer(VirtualTime).with_ansi(false).with_filter(filter)
@@ -182,7 +183,7 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
     let seizes_by_timeout = options.sabotage == Some(Mistake::SeizedByTimeout);
     let office = (options.box_office || seizes_by_timeout).then_some(Scenario { seizes_by_timeout });
     let is_told = options.trace;
-    // A thread of its own, whose hash tables have seen nothing yet.
+    // Use a new thread, whose hash map keys have not been initialized yet.
     let run = std::thread::Builder::new()
         .name("cluster".to_owned())
         .stack_size(16 << 20)
@@ -192,7 +193,7 @@ fn alone(seed: u64, options: &Options) -> anyhow::Result<bool> {
     Ok(outcome.violations.is_empty())
 }
 
-/// Stamps logs with the time of the simulated world.
+/// Formats log timestamps as simulated time.
 struct VirtualTime;
 
 impl FormatTime for VirtualTime {
@@ -227,7 +228,7 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// How a seed is run in a process of its own.
+/// Builds the command that runs a seed in a child process.
 fn child(seed: u64, options: &Options, mistake: Option<Mistake>) -> anyhow::Result<Command> {
     let mut command = Command::new(std::env::current_exe().context("this program's own file")?);
     command.args(["--alone", &seed.to_string()]);
@@ -241,7 +242,7 @@ fn child(seed: u64, options: &Options, mistake: Option<Mistake>) -> anyhow::Resu
     Ok(command)
 }
 
-/// The flags that change what a seed does.
+/// Returns the flags that affect the outcome of a seed.
 fn flags(options: &Options, mistake: Option<Mistake>) -> Vec<String> {
     let mut flags = Vec::new();
     if let Some(nodes) = options.nodes {
@@ -259,9 +260,9 @@ fn flags(options: &Options, mistake: Option<Mistake>) -> Vec<String> {
     flags
 }
 
-/// The command that replays a seed.
+/// Returns the shell command that replays a seed.
 fn replay(seed: u64, options: &Options) -> String {
-    // The checks of the other profile could stop it elsewhere.
+    // Use the same build profile, because debug assertions can make a run fail at a different point.
     let profile = if cfg!(debug_assertions) { "" } else { "--release " };
     let mut words = format!(
         "cargo run {profile}-p marquee-simulations --bin cluster -- --seeds 1 --first-seed {seed} --trace"
@@ -273,7 +274,7 @@ fn replay(seed: u64, options: &Options) -> String {
     words
 }
 
-/// Seconds of the real clock; the standard library's is the simulated one in this program.
+/// Returns the real monotonic time in seconds. In this program, the standard library's clock is simulated.
 fn seconds() -> u64 {
     u64::try_from(clock_gettime(ClockId::Monotonic).tv_sec).unwrap_or_default()
 }
@@ -283,7 +284,7 @@ fn jobs(options: &Options) -> usize {
     options.jobs.unwrap_or_else(cores).max(1)
 }
 
-/// Runs seeds, some at once, until there are no more or `is_enough` says so; gives each to `take`.
+/// Runs seeds in parallel until none are left or `is_enough` returns true, and passes each output to `take`.
 fn run_seeds(
     options: &Options,
     mistake: Option<Mistake>,
@@ -315,13 +316,13 @@ fn run_seeds(
     failed.into_inner().ok().flatten().map_or(Ok(()), Err)
 }
 
-/// Runs the seeds that were asked for. `false` if something is wrong.
+/// Runs the requested seeds and returns whether all passed.
 fn run_all(options: &Options) -> anyhow::Result<bool> {
     let (begin, limit) = (seconds(), options.time_limit);
     let (ran, wrong) = (AtomicU64::new(0), Mutex::new(Vec::new()));
     let take = |seed: u64, output: &Output| {
         ran.fetch_add(1, Ordering::Relaxed);
-        // Nobody may be reading any more.
+        // Ignore write errors: the pipe may be closed.
         let _written = std::io::stdout().write_all(&output.stdout);
         let _written = std::io::stderr().write_all(&output.stderr);
         if !output.status.success() {
@@ -379,7 +380,7 @@ fn catches(seed: u64, options: &Options, mistake: Mistake) -> bool {
     })
 }
 
-/// Makes every mistake until it is caught. `false` if one is not.
+/// Injects each bug until a seed catches it. Returns whether all were caught.
 fn prove(options: &Options) -> anyhow::Result<bool> {
     let mut is_proven = true;
     for mistake in Mistake::value_variants() {

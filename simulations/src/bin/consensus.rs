@@ -1,4 +1,4 @@
-//! Committed, replicated commands per second: three of our replicas beside three members of etcd, in one run.
+//! Compares the replicated commit rate of three Marquee replicas with that of three etcd members.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -21,19 +21,19 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Debug, Parser)]
 #[command(name = "consensus")]
 struct Options {
-    /// How many callers.
+    /// Numbers of concurrent callers to measure with.
     #[arg(long, value_delimiter = ',', default_value = "1,64,1024")]
     callers: Vec<usize>,
-    /// How long each is measured, in seconds.
+    /// Duration of each measurement, in seconds.
     #[arg(long, default_value_t = 8)]
     seconds: u64,
-    /// What our commands do.
+    /// Workloads to run on the Marquee replicas.
     #[arg(long, value_delimiter = ',', default_value = "record,hold")]
     work: Vec<Work>,
     /// Stadiums of 50,000 seats to put on sale. Each hold takes one seat.
     #[arg(long, default_value_t = member::STADIUMS)]
     stadiums: u64,
-    /// Prints the rows as JSON.
+    /// Print the results as JSON.
     #[arg(long)]
     json: bool,
 }
@@ -117,6 +117,6 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row
 }
 
 fn tell(words: &str) {
-    // Nobody can be told that standard error is closed.
+    // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

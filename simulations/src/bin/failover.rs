@@ -1,5 +1,5 @@
-//! How long a venue cannot be bought from when its home dies, hangs or is cut off, and whether everything that was
-//! acknowledged is there afterwards.
+//! Measures how long sales are interrupted when a leader crashes, hangs or is partitioned, and checks that no
+//! acknowledged sale is lost.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -14,32 +14,33 @@ use marquee_simulations::node;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Kills, pauses and cuts off homes during a sale, and reads everything back.
+/// Kill, pause and partition leaders during a sale, then verify every order.
 ///
-/// Three nodes run as processes of their own, each in its own network namespace where the system allows it (as root, with
-/// iproute2 and nftables). Buyers buy single seats through the two that are not home. What is told is the time from the
-/// fault until seats were held, and until a whole purchase (hold, order, payment, ticket) was done, for the first buyer who
-/// came after it. At the end every acknowledged order is read back, and the ledgers of all three nodes are proved whole.
-/// The exit status is 1 if a seat was sold twice, an acknowledged sale is lost, or a buyer was refused.
+/// Three nodes run as separate processes, each in its own network namespace if possible (requires root,
+/// iproute2 and nftables). Buyers purchase single seats through the two followers. The report gives the time
+/// from each fault to the first hold and to the first complete purchase (hold, order, payment, ticket)
+/// started after it. At the end, every acknowledged order is read back and the ledgers of all three nodes are
+/// verified. The exit status is 1 if a seat was sold twice, an acknowledged sale was lost, or a buyer was
+/// rejected.
 #[derive(Debug, Parser)]
 #[command(name = "failover")]
 struct Options {
-    /// The faults.
+    /// Kinds of faults to inject.
     #[arg(long, value_delimiter = ',', default_value = "kill,pause,cut,deaf")]
     faults: Vec<Fault>,
-    /// How many homes are killed.
+    /// Number of times to kill the leader.
     #[arg(long, default_value_t = 20)]
     rounds: u32,
-    /// How many of the other faults there are, each.
+    /// Number of times to inject each of the other faults.
     #[arg(long, default_value_t = 3)]
     others: u32,
-    /// Buyers at each of the two nodes that are not home.
+    /// Number of buyers at each of the two followers.
     #[arg(long, default_value_t = 8)]
     buyers: usize,
-    /// Where the nodes keep their data; a folder on disk that is removed afterwards, unless it is said.
+    /// Data directory for the nodes. Defaults to a temporary directory on disk that is removed afterward.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// Prints the report as JSON.
+    /// Print the report as JSON.
     #[arg(long)]
     json: bool,
 }
@@ -61,7 +62,7 @@ fn main() -> ExitCode {
 }
 
 fn run(options: &Options) -> anyhow::Result<Sold> {
-    // By convention on disk, unlike /tmp: what is measured includes the disk.
+    // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
     let folder = tempfile::Builder::new().prefix("marquee-failover-").tempdir_in("/var/tmp")?;
     let data = options.data.as_deref().unwrap_or(folder.path());
     std::fs::create_dir_all(data)?;
@@ -108,13 +109,13 @@ fn write(sold: &Sold, out: &mut impl std::io::Write) -> std::io::Result<()> {
     Ok(())
 }
 
-/// The middle one and the last one of what is in order.
+/// Returns the median and the maximum of a sorted slice.
 fn median_and_worst(ms: &[u64]) -> [u64; 2] {
     let at = |index: usize| ms.get(index).copied().unwrap_or_default();
     [at(ms.len() / 2), at(ms.len().saturating_sub(1))]
 }
 
 fn tell(words: &str) {
-    // Nobody can be told that standard error is closed.
+    // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

@@ -1,4 +1,4 @@
-//! A crowd of buyers at a running node, over real HTTP, and whether the node kept every promise.
+//! Load test that sends buyers to a node over real HTTP and verifies every acknowledged sale.
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -19,83 +19,86 @@ use marquee_simulations::node::{self, Login, OwnNode};
 use marquee_simulations::processor;
 use marquee_simulations::stage::{Hall, Stage};
 
-/// The node runs in this program too, so it gets the allocator that it is delivered with.
+/// This program also runs the node, so it uses the same allocator as the `marquee` binary.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Sends a crowd of buyers to a node and reports how fast they were served, and whether every seat that was sold is sold
-/// once, to whom it was promised.
+/// Load-test a node with buyers. Report throughput and latency, and verify that each seat was sold once, to
+/// the buyer it was promised to.
 ///
-/// Without --url it starts a node of its own, with the sandbox gateway and its data on disk. Everything that was
-/// acknowledged is read back at the end. The exit status is 1 if a seat was sold twice, an acknowledged sale is lost, a
-/// seat was booked for nobody, a buyer was left without an answer, or the node failed (5xx).
+/// Without --url, a node is started with the sandbox gateway and its data on disk. At the end, everything
+/// that was acknowledged is read back. The exit status is 1 if a seat was sold twice, an acknowledged sale
+/// was lost, a seat was booked without a buyer, a request got no response, or the node returned a server
+/// error (5xx).
 #[derive(Debug, Parser)]
 #[command(name = "onsale")]
 struct Options {
-    /// The node to buy from, such as `http://127.0.0.1:8080`. It must let one address send many requests
-    /// (`limits.loopback_exempt`), and take the sandbox gateway's cards.
+    /// URL of the node to test, such as `http://127.0.0.1:8080`. The node must allow many requests from one
+    /// IP address (`limits.loopback_exempt`) and accept the sandbox gateway's test cards.
     #[arg(long, value_name = "URL")]
     url: Option<String>,
-    /// Who makes the event at the node.
+    /// Login of the organizer who creates the event.
     #[arg(long, value_name = "EMAIL:PASSWORD", default_value = "organizer@marquee.example:marquee-demo")]
     organizer: Login,
-    /// What to run.
+    /// Scenarios to run.
     #[arg(long, value_delimiter = ',', default_value = "purchases,holds,half,rush")]
     scenario: Vec<Kind>,
-    /// How many buyers come in purchases, half and rush.
+    /// Number of buyers in the purchases, half and rush scenarios.
     #[arg(long, default_value_t = 10_000)]
     buyers: u64,
-    /// Seats of each performance in purchases and half.
+    /// Seats per performance in the purchases and half scenarios.
     #[arg(long, default_value_t = 20_000)]
     seats: u32,
-    /// How many performances the buyers of purchases and half spread over.
+    /// Number of performances in the purchases and half scenarios.
     #[arg(long, default_value_t = 1)]
     performances: u32,
-    /// How many seats side by side each buyer wants.
+    /// Number of adjacent seats per buyer.
     #[arg(long, default_value_t = 1)]
     tickets: u32,
-    /// How many connections the buyers of purchases share.
+    /// Number of connections in the purchases scenario.
     #[arg(long, default_value_t = 512)]
     connections: usize,
-    /// Seats of the one performance in holds, each held by one buyer.
+    /// Number of seats in the holds scenario. Each is held by a different buyer.
     #[arg(long, default_value_t = 60_000)]
     holds: u32,
-    /// How many connections the buyers of holds share.
+    /// Number of connections in the holds scenario.
     #[arg(long, default_value_t = 512)]
     hold_connections: usize,
-    /// Seats in rush, where every buyer has a connection of their own.
+    /// Number of seats in the rush scenario, in which every buyer has a separate connection.
     #[arg(long, default_value_t = 500)]
     rush_seats: u32,
-    /// Purchases a second in half, instead of half of what purchases reached.
+    /// Purchases per second in the half scenario. Defaults to half the rate reached in the purchases
+    /// scenario.
     #[arg(long, value_name = "PER_SECOND")]
     rate: Option<f64>,
-    /// The sandbox gateway's test card that everyone pays with.
+    /// Sandbox test card that all buyers pay with.
     #[arg(long, default_value = "card_ok")]
     card: String,
-    /// Draw latency over time into this file.
+    /// Write a chart of latency over time to this file.
     #[arg(long, value_name = "FILE")]
     svg: Option<PathBuf>,
-    /// Print one line of JSON.
+    /// Print the report as one line of JSON.
     #[arg(long)]
     json: bool,
-    /// Where the node that is started keeps its data; a fresh folder in /var/tmp, removed at the end, if not said.
+    /// Data directory for the started node. Defaults to a temporary directory in /var/tmp that is removed
+    /// afterward.
     #[arg(long, value_name = "DIR", conflicts_with = "url")]
     data: Option<PathBuf>,
-    /// Process id of the node at --url, to tell its processor time.
+    /// Process id of the node at --url, used to report its CPU time.
     #[arg(long, requires = "url")]
     pid: Option<u32>,
 }
 
-/// A scenario.
+/// A load scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Kind {
-    /// Complete purchases (hold, order, payment, ticket), the next as soon as one is done.
+    /// Complete purchases (hold, order, payment, ticket), each started as soon as the previous one ends.
     Purchases,
-    /// Best-available holds of one seat each on one performance.
+    /// Single-seat best-available holds on one performance.
     Holds,
-    /// Purchases by a schedule, at half the rate that was reached: what buyers feel on a busy day.
+    /// Purchases at a fixed rate of half the maximum, which shows the latency on a busy day.
     Half,
-    /// All buyers at once, each on their own connection, for a few hundred seats.
+    /// All buyers at once, each on a separate connection, competing for a few hundred seats.
     Rush,
 }
 
@@ -143,7 +146,7 @@ fn serve(options: Options) -> anyhow::Result<Report> {
         options.buyers
     );
     let folder = match (&options.url, &options.data) {
-        // By convention on disk, unlike /tmp: what is measured includes the disk.
+        // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
         (None, None) => Some(tempfile::Builder::new().prefix("marquee-onsale-").tempdir_in("/var/tmp")?),
         _given => None,
     };
@@ -174,7 +177,7 @@ fn serve(options: Options) -> anyhow::Result<Report> {
     Ok(report)
 }
 
-/// The node that is bought from.
+/// The node under test.
 struct Target {
     address: SocketAddr,
     organizer: Login,
@@ -199,14 +202,14 @@ impl Target {
     }
 }
 
-/// The run of all scenarios.
+/// State shared by all scenarios of a run.
 struct Run {
     options: Options,
     target: Target,
     session: Session,
     stage: Stage,
     run: String,
-    /// The hall of purchases and half.
+    /// The hall shared by the purchases and half scenarios.
     hall: Option<Hall>,
     reached_per_second: Option<f64>,
 }
@@ -250,13 +253,13 @@ impl Run {
         Ok((scenario, counts))
     }
 
-    /// Puts seats on sale for a scenario and gathers its crowd.
+    /// Puts seats on sale for a scenario and configures its buyers.
     async fn crowd(&mut self, kind: Kind) -> anyhow::Result<Crowd> {
         let options = &self.options;
         let (buyers, performances) = (options.buyers, options.performances);
         let (customers, connections, seats) = match kind {
             Kind::Purchases => (buyers, options.connections, options.seats),
-            // As many as a second may bring while the node stalls for one.
+            // Enough connections for the buyers that arrive during a one-second stall.
             Kind::Half => (buyers, options.connections.max(2_048), options.seats),
             Kind::Holds => (u64::from(options.holds), options.hold_connections, options.holds),
             Kind::Rush => (buyers, usize::try_from(buyers)?, options.rush_seats),
@@ -291,13 +294,13 @@ impl Run {
         rate.context("half needs purchases before it, or --rate")
     }
 
-    /// Of the node and of this process.
+    /// Returns the CPU time used by the node and by this process.
     fn processor_time(&self) -> (Option<std::time::Duration>, Option<std::time::Duration>) {
         (self.target.pid.and_then(processor::time_used), processor::time_used(std::process::id()))
     }
 }
 
-/// Tells this run's data from those of any other at the same node.
+/// Returns a random name that distinguishes this run's data from other runs on the same node.
 fn fresh_name() -> anyhow::Result<String> {
     let mut bytes = [0; 4];
     getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no randomness: {error}"))?;
@@ -305,13 +308,13 @@ fn fresh_name() -> anyhow::Result<String> {
 }
 
 fn bar(name: &str, length: u64) -> ProgressBar {
-    // The template is a constant that parses.
+    // The template is a valid constant, so the fallback is never used.
     let style = ProgressStyle::with_template("{msg:24} {wide_bar} {pos}/{len} {per_sec} {eta}")
         .unwrap_or_else(|_error| ProgressStyle::default_bar());
     ProgressBar::new(length).with_style(style).with_message(name.to_owned())
 }
 
 fn tell(words: &str) {
-    // Nobody can be told that standard error is closed.
+    // If standard error is closed, there is nowhere to report that.
     let _written = writeln!(std::io::stderr().lock(), "{words}");
 }

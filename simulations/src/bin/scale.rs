@@ -1,4 +1,4 @@
-//! How long a change takes to be on all nodes, and what nodes send, from three nodes to a thousand.
+//! Measures change propagation time and network traffic in clusters of three to a thousand nodes.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -13,18 +13,18 @@ use marquee_simulations::scale::plot;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs the real membership, gossip and feed of whole clusters on one thread and on virtual time, over the distances
-/// between forty cities, and prints a table; draws it if asked.
+/// Simulate the production membership, gossip and feed protocols on one thread and on virtual time, with the
+/// latencies between forty cities. Print a table and optionally write plots.
 #[derive(Debug, Parser)]
 #[command(name = "scale")]
 struct Options {
-    /// How many nodes the clusters have.
+    /// Cluster sizes to measure.
     #[arg(long, value_delimiter = ',', default_value = "3,30,300,1000", value_parser = clap::value_parser!(u64).range(2..=1_000))]
     nodes: Vec<u64>,
-    /// All chance comes from it.
+    /// Random seed.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// The folder for `scale-times.svg` and `scale-bytes.svg`; nothing is drawn if not said.
+    /// Directory to write `scale-times.svg` and `scale-bytes.svg` to. By default, no plots are written.
     #[arg(long, value_name = "DIR")]
     plots: Option<PathBuf>,
 }
@@ -33,7 +33,7 @@ fn main() -> ExitCode {
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Nobody may be reading any more.
+            // Ignore write errors: the pipe may be closed.
             let _written = writeln!(std::io::stderr(), "scale: {error:#}");
             ExitCode::FAILURE
         }
@@ -60,7 +60,7 @@ fn run(options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// As Markdown.
+/// Formats the results as a Markdown table.
 fn table(measured: &[Measured]) -> String {
     let mut table = String::from(
         "| nodes | change on 50 % | 99 % | all | slowest of 10 | death suspected | down at 99 % | \

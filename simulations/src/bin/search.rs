@@ -1,4 +1,4 @@
-//! How fast the search index is built and how fast it answers, beside Postgres over the same documents.
+//! Benchmarks building and querying the search index, optionally against Postgres with the same documents.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -20,25 +20,25 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Debug, Parser)]
 #[command(name = "search")]
 struct Options {
-    /// How many events.
+    /// Number of events.
     #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     events: u32,
-    /// How many performances of them, at least one of each.
+    /// Total number of performances. Every event gets at least one.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(1..=100_000_000))]
     performances: u32,
-    /// How many questions are asked in each way.
+    /// Number of queries of each kind.
     #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(10..=1_000_000))]
     questions: u32,
-    /// All chance comes from it.
+    /// Random seed.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Asks a whole node over HTTP instead, so many times a second.
+    /// Query a full node over HTTP instead, at this many requests per second.
     #[arg(long, value_name = "PER_SECOND", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     http: Option<u32>,
     /// Duration of each kind of query with --http.
     #[arg(long, default_value_t = 20, requires = "http")]
     seconds: usize,
-    /// Also asks Postgres 15, which it starts for that.
+    /// Also start Postgres 15 and run the queries against it.
     #[arg(long)]
     postgres: bool,
 }
@@ -47,7 +47,7 @@ fn main() -> ExitCode {
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Nobody may be reading any more.
+            // Ignore write errors: the pipe may be closed.
             let _written = writeln!(std::io::stderr(), "search: {error:#}");
             ExitCode::FAILURE
         }

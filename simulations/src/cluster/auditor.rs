@@ -1,15 +1,18 @@
-//! An auditor who trusts nobody: keeps books of what was answered to whom, and holds every replica against them.
+//! An independent auditor that records every response and checks all replicas against that record.
 //!
-//! What it checks, and when:
+//! The checks are:
 //!
-//! * at each commit of each replica: what changed on a performance at a sequence number is the same on all replicas;
-//! * after each step in which a replica moved: replicas with the same entry have the same hash chains, but for those of a
-//!   node that gets an entry wrong; the time by which it was decided is not ahead of the world's, since sales end by it;
-//! * every few steps, and at the end, at each group's latest home: whatever was answered is there; a seat has one owner, who
-//!   knows of it; nobody has anything that was not asked for, or twice; the counts add up to what the hall has;
-//! * at each answer: the same key gives the same answer;
-//! * at the end: each seat's history is linearizable; the gateway's book agrees with the orders'; whoever paid was written to once, if
-//!   they said a language.
+//! * At each commit on each replica: the change to a performance at a given sequence number is the same on
+//!   all replicas.
+//! * After each step in which a replica advanced: replicas at the same entry have the same hash chains,
+//!   except on the node that deliberately misapplies an entry. The entry's time is not ahead of real time,
+//!   because it decides when sales end.
+//! * Every few steps and at the end, on each group's latest leader: everything acknowledged exists, each seat
+//!   has one owner whose record lists it, nobody has more than they requested, and the seat counts add up to
+//!   the hall's capacity.
+//! * At each response: the same idempotency key gets the same response.
+//! * At the end: each seat's history is linearizable, the gateway's records match the orders, and every
+//!   paying buyer who set a language got exactly one confirmation e-mail.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,34 +33,34 @@ use super::history::{Operation, Reply, Wish, is_linearizable};
 use super::situation::Situation;
 use super::trace::{Trace, note};
 
-/// How many violations are kept; one is enough to fail.
+/// Maximum number of violations recorded. One is enough to fail the run.
 const VIOLATIONS_MAX: usize = 20;
-/// How far a group's time may be ahead of the world's, in milliseconds: clocks are set by some seconds.
+/// How far a group's time may be ahead of real time, in milliseconds. Injected clock skew is a few seconds.
 const AHEAD_MS_MAX: u64 = 60_000;
 
-/// A performance as its seller made it.
+/// A performance as its seller configured it.
 #[derive(Clone, Debug)]
 pub struct Show {
-    /// Which.
+    /// Id of the performance.
     pub performance: PerformanceId,
-    /// How many numbered seats it has.
+    /// Number of numbered seats.
     pub seats: u32,
-    /// How many places its area has.
+    /// Capacity of the standing area.
     pub area: u32,
-    /// The price of any place, in minor units.
+    /// Price of every ticket, in minor units.
     pub price: i64,
 }
 
-/// The auditor. Clones are the same one.
+/// The auditor. Clones share the same records.
 #[derive(Clone)]
 pub struct Auditor {
     books: Arc<Mutex<Books>>,
     trace: Trace,
-    /// Whose replicas may have another state, as long as nobody is served from it.
+    /// The node whose replicas may diverge, as long as no request is served from the diverged state.
     mutant: Option<NodeId>,
 }
 
-/// What is known of a sale.
+/// The auditor's record of a sale.
 #[derive(Clone, Debug)]
 struct Sale {
     hold: HoldId,
@@ -66,16 +69,16 @@ struct Sale {
     standing: Standing,
 }
 
-/// How far an order was answered to have come.
+/// The last acknowledged status of an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Standing {
-    /// It was placed.
+    /// The order was placed.
     Placed,
-    /// It was seen to be booked.
+    /// The order was observed as booked.
     Booked,
-    /// Its tickets were asked back, and nobody knows yet.
+    /// A cancellation was requested and its outcome is not known yet.
     Cancelling,
-    /// Its tickets were given back.
+    /// The order was cancelled.
     Cancelled,
 }
 
@@ -83,56 +86,57 @@ enum Standing {
 struct Books {
     violations: Vec<String>,
     shows: BTreeMap<PerformanceId, Show>,
-    /// What each key was answered first.
+    /// The first response to each idempotency key.
     answers: BTreeMap<u128, Got>,
-    /// Who asked for places, by the secret of the request; and for how many.
+    /// Number of tickets requested, by the request's secret.
     claims: BTreeMap<u128, u32>,
-    /// How many places of an area were ever asked for.
+    /// Total number of standing tickets ever requested, by performance.
     area_asked: BTreeMap<PerformanceId, u32>,
     sales: BTreeMap<OrderId, Sale>,
     holds: BTreeMap<HoldId, (PerformanceId, Vec<SeatIndex>)>,
     histories: BTreeMap<(PerformanceId, SeatIndex), Vec<Operation>>,
     moments: u64,
-    /// What changed on a performance at a sequence number; apart from all others, in the group that it is taken from.
+    /// Hash of the change at each sequence number of a performance. The flag separates the history of the
+    /// group that a venue is taken over from.
     changes: BTreeMap<((PerformanceId, u64), bool), [u8; 32]>,
-    /// A venue that is taken over from a group which may sell on.
+    /// A venue being taken over, and its old group, which may keep selling.
     forked: Option<(u32, GroupId)>,
-    /// The hash chains of a group at an entry.
+    /// Hash chain heads of a group at each entry.
     chains: BTreeMap<(GroupId, u64), [u8; 64]>,
-    /// The highest term in which somebody was elected home.
+    /// The highest term in which each group elected a leader.
     terms: BTreeMap<GroupId, u64>,
-    /// How far each replica was seen.
+    /// The last applied index observed on each replica.
     seen: BTreeMap<(NodeId, GroupId), u64>,
     counts: Counts,
 }
 
-/// How much was audited.
+/// Statistics on what was audited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Answers.
+    /// Responses checked.
     pub answers: u64,
-    /// Sales that were seen to be booked.
+    /// Sales observed as booked.
     pub booked: u64,
-    /// Orders whose tickets were given back.
+    /// Orders cancelled.
     pub cancelled: u64,
-    /// Operations on single seats.
+    /// Single-seat operations.
     pub operations: u64,
-    /// Commits of replicas.
+    /// Commits across all replicas.
     pub commits: u64,
-    /// Examinations of a home.
+    /// Full checks of a leader's state.
     pub examined: u64,
-    /// Entries at which the mutant's state was another one.
+    /// Entries at which the mutant node's state had diverged.
     pub strayed: u64,
 }
 
 impl Auditor {
-    /// Empty books.
+    /// Creates an auditor with no records.
     #[must_use]
     pub fn new(trace: Trace, mutant: Option<NodeId>) -> Self {
         Self { books: Arc::default(), trace, mutant }
     }
 
-    /// Something is wrong.
+    /// Records a violation.
     pub fn violated(&self, what: String) {
         let mut books = self.books.lock();
         if books.violations.len() < VIOLATIONS_MAX {
@@ -141,30 +145,31 @@ impl Auditor {
         }
     }
 
-    /// The performances that are on sale.
+    /// Returns the ids of the performances on sale.
     #[must_use]
     pub fn performances(&self) -> Vec<PerformanceId> {
         self.books.lock().shows.keys().copied().collect()
     }
 
-    /// What is wrong.
+    /// Returns the recorded violations.
     #[must_use]
     pub fn violations(&self) -> Vec<String> {
         self.books.lock().violations.clone()
     }
 
-    /// How much was audited.
+    /// Returns statistics on what was audited.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.books.lock().counts
     }
 
-    /// A performance is on sale.
+    /// Records that a performance is on sale.
     pub fn opened(&self, show: Show) {
         self.books.lock().shows.insert(show.performance, show);
     }
 
-    /// A venue is about to be taken over from a copy of a group: both number their changes on from there.
+    /// Records that a venue is about to be taken over from a replica of group `from`. From then on, the old
+    /// and the new group number their changes independently.
     pub fn forks(&self, venue: u32, from: GroupId) {
         let mut books = self.books.lock();
         books.forked = Some((venue, from));
@@ -173,13 +178,13 @@ impl Auditor {
             changes.map(|((place, _), hash)| ((place, place.0.partition() == venue), hash)).collect();
     }
 
-    /// The performances on sale.
+    /// Returns the performances on sale.
     #[must_use]
     pub fn shows(&self) -> Vec<Show> {
         self.books.lock().shows.values().cloned().collect()
     }
 
-    /// Somebody asks for places, under this secret.
+    /// Records that `places` tickets were requested with this secret.
     pub fn claims(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
         let mut books = self.books.lock();
         *books.claims.entry(secret).or_default() += places;
@@ -188,7 +193,7 @@ impl Auditor {
         }
     }
 
-    /// A key was answered.
+    /// Records the response to an idempotency key and checks that it matches the first one.
     pub fn answered(&self, key: u128, got: &Got) {
         let first = {
             let mut books = self.books.lock();
@@ -200,8 +205,11 @@ impl Auditor {
         }
     }
 
-    /// A hold was granted. Who asks again for long may hear of one that has lapsed since, and whose seats were sold from a
-    /// later hold by right; ids are in the order in which they were given.
+    /// Records a granted hold and checks that its seats were not already sold.
+    ///
+    /// A client that retries for a long time may learn of a hold that has since expired and whose seats were
+    /// legitimately sold through a later hold. Hold ids are ordered by creation, so only sales from earlier
+    /// holds count.
     pub fn held(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedPlace]) {
         let seats = seats_of(places);
         let taken: Vec<_> = {
@@ -221,7 +229,7 @@ impl Auditor {
         }
     }
 
-    /// An order was placed from a hold.
+    /// Records that an order was placed from a hold.
     pub fn placed(&self, order: OrderId, hold: HoldId) {
         let mut books = self.books.lock();
         if let Some((performance, seats)) = books.holds.get(&hold).cloned() {
@@ -229,7 +237,7 @@ impl Auditor {
         }
     }
 
-    /// An order was seen to be booked.
+    /// Records that an order was observed as booked, and checks that no other booked order has its seats.
     pub fn booked(&self, order: OrderId) {
         let doubled = {
             let mut books = self.books.lock();
@@ -252,14 +260,14 @@ impl Auditor {
         }
     }
 
-    /// Tickets of an order are asked back: until that is answered, nobody knows.
+    /// Records that a cancellation was requested. The order's status is unknown until the response arrives.
     pub fn cancelling(&self, order: OrderId) {
         if let Some(sale) = self.books.lock().sales.get_mut(&order) {
             sale.standing = Standing::Cancelling;
         }
     }
 
-    /// The tickets of an order were given back, or kept.
+    /// Records whether a cancellation succeeded.
     pub fn cancelled(&self, order: OrderId, is_done: bool) {
         let mut books = self.books.lock();
         if let Some(sale) = books.sales.get_mut(&order) {
@@ -268,7 +276,7 @@ impl Auditor {
         }
     }
 
-    /// An operation on a seat begins.
+    /// Records the start of an operation on a seat and returns its index in the seat's history.
     pub fn begins(&self, place: (PerformanceId, SeatIndex), wish: Wish) -> usize {
         let mut books = self.books.lock();
         books.moments += 1;
@@ -279,7 +287,7 @@ impl Auditor {
         history.len() - 1
     }
 
-    /// An operation on a seat was answered.
+    /// Records the response to an operation on a seat.
     pub fn ends(&self, place: (PerformanceId, SeatIndex), operation: usize, reply: Reply) {
         let mut books = self.books.lock();
         books.moments += 1;
@@ -291,14 +299,14 @@ impl Auditor {
         }
     }
 
-    /// Who hears of what a replica commits.
+    /// Returns a listener that reports a replica's commits to the auditor.
     #[must_use]
     pub fn witness(&self, node: NodeId, group: GroupId) -> Witness {
         Witness { auditor: self.clone(), node, group }
     }
 
-    /// Takes note of who was elected, as a replica has heard. A home may answer and be gone within a few milliseconds; what
-    /// it answered is held against none that was home before.
+    /// Records the leader and term that a replica has seen. A leader may respond and fail within
+    /// milliseconds, and earlier leaders must not be expected to have what it acknowledged.
     pub fn hear(&self, group: GroupId, view: HomeView) {
         if view.home.is_some() {
             let mut books = self.books.lock();
@@ -307,10 +315,11 @@ impl Auditor {
         }
     }
 
-    /// Compares a replica's time with the world's, and its hash chains with those that others had at the same entry.
+    /// Checks a replica's time against real time, and its hash chains against other replicas at the same
+    /// entry.
     ///
     /// # Errors
-    /// When the node does not tell what it has.
+    /// Fails if the replica's state cannot be read.
     pub fn see(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
         let (group, applied) = (replica.id(), *replica.group().applied().borrow());
         if self.books.lock().seen.insert((node, group), applied) == Some(applied) {
@@ -336,16 +345,16 @@ impl Auditor {
         Ok(())
     }
 
-    /// Forgets how far a node's replicas were seen, since it starts again.
+    /// Forgets the applied indexes observed on a node, because it is restarting.
     pub fn forget(&self, node: NodeId) {
         self.books.lock().seen.retain(|(seen, _group), _| *seen != node);
     }
 
-    /// Examines the state of a group's latest home. One that a later home has replaced is not held to anything, even if
-    /// the later one is gone already.
+    /// Checks the state of a group's latest leader. A leader from an earlier term is skipped, even if its
+    /// successor has already failed.
     ///
     /// # Errors
-    /// When the node does not tell what it has.
+    /// Fails if the replica's state cannot be read.
     pub fn examine(&self, node: NodeId, replica: &Replica, term: u64) -> Result<(), Failure> {
         let group = replica.id();
         {
@@ -363,7 +372,7 @@ impl Auditor {
         Ok(())
     }
 
-    /// A performance is sold by one group, over all groups.
+    /// Checks that no performance is sold by more than one group.
     pub fn examine_owners(&self, homes: &BTreeMap<GroupId, (Replica, u64)>) {
         let mut wrong = Vec::new();
         {
@@ -385,7 +394,7 @@ impl Auditor {
         let books = self.books.lock();
         let view = replica.context().views.now();
         let mut wrong = Vec::new();
-        // While a venue moves, it is nobody's for a moment.
+        // During a move, a venue briefly belongs to no group.
         let is_ours = |performance: &PerformanceId| {
             view.group_of_venue(performance.partition()) == replica.id() && sells(replica, *performance)
         };
@@ -401,7 +410,7 @@ impl Auditor {
         Ok(wrong)
     }
 
-    /// Searches every seat's history for an order in which it can have happened.
+    /// Checks that every seat's history is linearizable.
     pub fn check_histories(&self) {
         let histories = self.books.lock().histories.clone();
         for ((performance, seat), history) in histories {
@@ -413,7 +422,7 @@ impl Auditor {
         }
     }
 
-    /// Holds the gateway's book against the orders.
+    /// Checks the gateway's records against the orders.
     pub fn check_money(&self, moved: &BTreeMap<String, Moved>, orders: &[Order]) {
         for order in orders {
             let moved = moved.get(&order.id.to_string()).copied().unwrap_or_default();
@@ -431,12 +440,12 @@ impl Auditor {
 }
 
 impl Books {
-    /// Whether nobody was elected home of the group after this term.
+    /// Returns whether no leader of the group was elected after `term`.
     fn is_latest(&self, group: GroupId, term: u64) -> bool {
         self.terms.get(&group).is_none_or(|latest| *latest <= term)
     }
 
-    /// Nobody has what was not asked for, or has it twice.
+    /// Checks that nobody has more tickets than they requested.
     fn check_claims(&self, orders: &[Order], wrong: &mut Vec<String>) {
         let mut live: BTreeMap<u128, u32> = BTreeMap::new();
         for order in orders.iter().filter(|order| order.is_live()) {
@@ -450,7 +459,7 @@ impl Books {
         }
     }
 
-    /// A seat has one owner, who knows of it; the counts add up.
+    /// Checks that each seat has one owner whose record lists it, and that the counts add up.
     fn check_seats(
         &self,
         ledger: &Reader<'_>,
@@ -530,7 +539,7 @@ impl Books {
     }
 }
 
-/// Whatever was answered is there.
+/// Checks that an acknowledged order exists with its acknowledged status.
 fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<String>) {
     let Some(order) = order else {
         wrong.push(format!("{id} was placed, and is not there"));
@@ -549,7 +558,7 @@ fn check_sale(id: OrderId, sale: &Sale, order: Option<&Order>, wrong: &mut Vec<S
     }
 }
 
-/// Whether two answers are the same. Where in its log a group says so is another place after a venue has moved.
+/// Compares two responses, ignoring the log position, which changes when a venue moves.
 fn is_same(first: &Got, later: &Got) -> bool {
     match (first, later) {
         (Got::Ledger(first), Got::Ledger(later)) => first.result == later.result,
@@ -557,7 +566,7 @@ fn is_same(first: &Got, later: &Got) -> bool {
     }
 }
 
-/// Whether a group has a performance, and sells it.
+/// Returns whether a group has a performance and currently sells it.
 fn sells(replica: &Replica, performance: PerformanceId) -> bool {
     let found = replica.snapshot().and_then(|state| {
         let ledger = state.ledger()?;
@@ -574,7 +583,7 @@ fn seats_of(places: &[command::PricedPlace]) -> Vec<SeatIndex> {
     places.iter().filter_map(seat).collect()
 }
 
-/// The later of the two chains' last entries, and both hashes.
+/// Returns the later of the last indexes of the ledger and parts hash chains, and both hashes.
 fn chains(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
     let state = replica.group().snapshot()?;
     let namespace = replica.id().namespace();
@@ -587,7 +596,7 @@ fn chains(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
     Ok(Some((index, hashes)))
 }
 
-/// Hears of every commit of one replica.
+/// A listener that reports every commit of one replica to the auditor.
 pub struct Witness {
     auditor: Auditor,
     node: NodeId,

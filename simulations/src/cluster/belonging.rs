@@ -1,4 +1,5 @@
-//! What a node remembers of its own starts and of its peers', as its data folder's `cluster.json` does in the field.
+//! A node's record of its own starts and those of its peers. It simulates `cluster.json` in the data
+//! directory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use marquee_replication::testing::Power;
 use marquee_replication::{NodeId, Start};
 use parking_lot::Mutex;
 
-/// What stands in the file.
+/// Contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
     start: Option<KeptStart>,
@@ -16,7 +17,7 @@ pub struct Kept {
 }
 
 impl Kept {
-    /// Whether the node's peers know of a later start than the one that would follow on this.
+    /// Returns whether this copy is outdated, because peers have seen the later start recorded in `latest`.
     #[must_use]
     pub fn is_outdated_by(&self, latest: &Self) -> bool {
         let number = |kept: &Self| kept.start.map(|kept| kept.start.number);
@@ -24,7 +25,7 @@ impl Kept {
     }
 }
 
-/// The file. It is written as a whole and at once, or not at all. Clones are the same one.
+/// The simulated file. Writes are atomic. Clones share the same file.
 #[derive(Clone, Debug)]
 pub struct Belonging {
     kept: Arc<Mutex<Kept>>,
@@ -32,19 +33,19 @@ pub struct Belonging {
 }
 
 impl Belonging {
-    /// A file with this content, on this power.
+    /// Creates a file with the given contents that is writable while `power` is on.
     #[must_use]
     pub fn new(kept: Kept, power: &Power) -> Self {
         Self { kept: Arc::new(Mutex::new(kept)), power: power.clone() }
     }
 
-    /// What stands in it.
+    /// Returns the file's contents.
     #[must_use]
     pub fn kept(&self) -> Kept {
         self.kept.lock().clone()
     }
 
-    /// Makes up which start this is, by a nonce that no other has.
+    /// Assigns and stores the identity of this start, using a unique nonce.
     #[must_use]
     pub fn identify(&self, nonce: u64) -> Start {
         let next = KeptStart::after(self.kept.lock().start, 1, nonce);
@@ -52,7 +53,7 @@ impl Belonging {
         next.start
     }
 
-    /// Notes that a peer knows of this start.
+    /// Records that a peer has seen this start.
     pub fn note_known(&self) {
         self.write(|kept| {
             if let Some(start) = &mut kept.start {
@@ -61,13 +62,13 @@ impl Belonging {
         });
     }
 
-    /// The starts in which peers were met last.
+    /// Returns the last start seen of each peer.
     #[must_use]
     pub fn met(&self) -> BTreeMap<NodeId, Start> {
         self.kept.lock().met.clone()
     }
 
-    /// Remembers the starts in which peers were met last.
+    /// Stores the last start seen of each peer.
     pub fn remember_met(&self, met: BTreeMap<NodeId, Start>) {
         self.write(|kept| kept.met = met);
     }

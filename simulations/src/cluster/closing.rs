@@ -1,4 +1,4 @@
-//! After the faults: everything heals, and then everything must come to rest, in order.
+//! The final phase of a run: all faults end, and the cluster must then converge step by step.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::atomic::Ordering;
@@ -21,7 +21,7 @@ use super::director::Duty;
 use super::trace::note;
 use super::world::{CALM_MS_MAX, World};
 
-/// Heals the world, waits until it rests, and examines everything.
+/// Ends all faults, waits for the cluster to converge, and runs the final checks.
 pub(super) fn close(world: &mut World) {
     if !world.auditor.violations().is_empty() {
         return;
@@ -41,13 +41,13 @@ pub(super) fn close(world: &mut World) {
             return;
         }
     }
-    // Rot that nobody met stays where it is until its node goes.
+    // Undetected corruption stays on disk, so replace the affected nodes.
     for node in world.rotten() {
         world.have_done(Duty::Replace { node });
     }
     let groups: Vec<GroupId> = world.homesteads().into_keys().collect();
     world.have_done(Duty::Touch { groups });
-    // It begins with the next step.
+    // The task only starts with the next step.
     let _began = world.run_while(10, is_answered);
     let rests = [
         ("every group carries something out", is_answered as fn(&World) -> bool),
@@ -94,7 +94,7 @@ pub(super) fn is_answered(world: &World) -> bool {
     world.public.stage.waiting().is_empty()
 }
 
-/// Whether no group has anything left to do outside. One that has no home for the moment cannot say so.
+/// Returns whether every group's outbox is empty. A group without a leader counts as not empty.
 fn has_no_tasks(world: &World) -> bool {
     let homes = world.homesteads();
     let has_none = |group: &GroupId| {
@@ -106,7 +106,7 @@ fn has_no_tasks(world: &World) -> bool {
     world.view().is_some_and(|view| view.groups().keys().all(has_none))
 }
 
-/// The members of every group, each with its replica.
+/// Returns the voters of every group with their replicas.
 fn members(world: &World) -> BTreeMap<GroupId, Vec<(NodeId, Replica)>> {
     let homes = world.homesteads();
     let mut members: BTreeMap<GroupId, Vec<(NodeId, Replica)>> = BTreeMap::new();
@@ -119,7 +119,8 @@ fn members(world: &World) -> BTreeMap<GroupId, Vec<(NodeId, Replica)>> {
     members
 }
 
-/// Whether all replicas have applied everything, and have found that they agree. A group without a home cannot say so.
+/// Returns whether all replicas have applied every entry and confirmed that their states agree. Returns false
+/// if a group has no leader.
 fn have_same_index(world: &World) -> bool {
     let members = members(world);
     let have_homes =
@@ -136,7 +137,7 @@ fn have_same_index(world: &World) -> bool {
         })
 }
 
-/// How far each replica is.
+/// Describes each replica's progress.
 fn progress(world: &World) -> String {
     let told = members(world).into_iter().flat_map(|(group, replicas)| {
         replicas.into_iter().map(move |(node, replica)| {
@@ -153,7 +154,8 @@ fn have_same_catalog(world: &World) -> bool {
     catalog_difference(world).is_none()
 }
 
-/// Where the catalog or the directory of one node differs from another's, or lacks an event that was made.
+/// Describes the first difference between the nodes' catalogs or directories, or an acknowledged event that
+/// is missing.
 fn catalog_difference(world: &World) -> Option<String> {
     let lives =
         world.sites.iter().filter_map(|(node, site)| Some((node, site.life.as_ref()?.seen.context()?)));
@@ -169,7 +171,7 @@ fn catalog_difference(world: &World) -> Option<String> {
     Some(format!("{node} has {other:?} where {first} has {lost:?}"))
 }
 
-/// What a node knows, a line for each thing.
+/// Lists a node's catalog and directory, one line per item.
 fn told(world: &World, copy: &CatalogCopy, view: &View) -> Vec<String> {
     let index = copy.read();
     let mut lines: Vec<_> = index.venues_all().map(|venue| format!("{venue:?}")).collect();
@@ -180,7 +182,7 @@ fn told(world: &World, copy: &CatalogCopy, view: &View) -> Vec<String> {
     lines
 }
 
-/// Every table of every group has the same rows on all of the group's replicas.
+/// Checks that every table of every group has the same rows on all of the group's replicas.
 fn compare_states(world: &World) {
     for (group, replicas) in members(world) {
         let mut first: Option<(NodeId, Vec<Row>)> = None;
@@ -248,7 +250,8 @@ fn examine_books(world: &mut World) {
     note!(world.trace, "{:?}", world.auditor.counts());
 }
 
-/// Whoever has paid, and said a language, was written once that they have tickets: whatever crashed, and wherever the venue went.
+/// Checks that every paying buyer who set a language got exactly one confirmation e-mail, despite crashes and
+/// venue moves.
 fn check_notices(world: &World, orders: &[Order]) {
     let homes = world.homesteads();
     let is_paid = |order: &&Order| matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled);
@@ -268,10 +271,10 @@ fn check_notices(world: &World, orders: &[Order]) {
     }
 }
 
-/// A row: its table, its key and its value.
+/// A row's table, key and value.
 type Row = (String, Vec<u8>, Vec<u8>);
 
-/// How many rows only one of two replicas has, and the first of them.
+/// Describes the rows that only one of two replicas has: their number and the first of them.
 fn difference(known: &[Row], rows: &[Row]) -> Option<String> {
     let only = |these: &[Row], others: &[Row]| {
         let others: HashSet<&Row> = others.iter().collect();
@@ -286,7 +289,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// All rows of all tables of a replica.
+/// Reads all rows of all tables of a replica.
 fn rows(replica: &Replica) -> Result<Vec<Row>, String> {
     let state = replica.group().snapshot().map_err(|error| error.to_string())?;
     let context = replica.context();
@@ -295,7 +298,7 @@ fn rows(replica: &Replica) -> Result<Vec<Row>, String> {
         listeners: Vec::new(),
         publisher: std::sync::Arc::clone(&context.spread) as _,
     };
-    // It is asked for the names of its tables only.
+    // This state machine is only used to list the tables.
     let machine = Machine::new(replica.id(), marquee_ledger::Options::default(), audience);
     let mut rows = Rows { state: &state, found: Vec::new() };
     machine.visit_tables(&mut rows).map_err(|error| error.chain())?;

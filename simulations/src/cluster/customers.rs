@@ -1,7 +1,8 @@
-//! Customers: they look, hold, book, give back, and ask again elsewhere when a node does not answer.
+//! Simulated customers. They read seats, hold, book and cancel, and retry at another node when one does not
+//! respond.
 //!
-//! Everything that changes something carries a key, but for a few holds that are asked for once and never again: what
-//! those were granted is never known if the answer is lost.
+//! Every write has an idempotency key, except for a few holds that are sent exactly once. If the response to
+//! one of those is lost, its outcome stays unknown.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,51 +27,51 @@ use super::gateway::{CARD_DECLINED, CARD_OK, CARD_SLOW};
 use super::history::{Reply, Wish};
 use super::trace::{Trace, note};
 
-/// How many requests a customer remembers, to ask them again.
+/// Number of past requests that a customer remembers in order to repeat them.
 const REMEMBERED_MAX: usize = 8;
 
-/// What all who are no nodes have in common.
+/// State shared by all simulated clients.
 #[derive(Clone)]
 pub struct Public {
-    /// The way into nodes.
+    /// Entry points of the nodes.
     pub doors: Doors,
-    /// Who watches.
+    /// The auditor that checks all responses.
     pub auditor: Auditor,
-    /// What happens.
+    /// The trace of the run.
     pub trace: Trace,
-    /// How far the run is.
+    /// The phase of the run.
     pub stage: Arc<Stage>,
 }
 
-/// How far a run is.
+/// The phase of a run, and the clients that are still busy.
 #[derive(Debug, Default)]
 pub struct Stage {
-    /// Nobody begins anything any more.
+    /// Set when clients must start no new work.
     pub is_closing: AtomicBool,
-    /// Nobody waits any longer.
+    /// Set when clients must stop waiting for responses.
     pub is_over: AtomicBool,
-    /// Who is still at something, and at what.
+    /// The current activity of each busy client.
     at_work: Mutex<BTreeMap<String, String>>,
 }
 
 impl Stage {
-    /// Whether nobody begins anything any more.
+    /// Returns whether clients must start no new work.
     #[must_use]
     pub fn is_closing(&self) -> bool {
         self.is_closing.load(Ordering::Relaxed)
     }
 
-    /// Somebody is at something.
+    /// Records a client's current activity.
     pub fn begin(&self, who: &str, what: String) {
         self.at_work.lock().insert(who.to_owned(), what);
     }
 
-    /// Somebody is through.
+    /// Records that a client is idle.
     pub fn finish(&self, who: &str) {
         self.at_work.lock().remove(who);
     }
 
-    /// Who is still at something, and at what.
+    /// Returns the busy clients and their activities.
     #[must_use]
     pub fn waiting(&self) -> Vec<(String, String)> {
         self.at_work.lock().iter().map(|(who, what)| (who.clone(), what.clone())).collect()
@@ -81,35 +82,35 @@ impl Stage {
     }
 }
 
-/// Somebody who asks nodes, and goes elsewhere when one does not answer.
+/// A client that sends requests and switches nodes when one does not respond.
 pub struct Visitor {
-    /// What all have in common.
+    /// State shared by all clients.
     pub public: Public,
-    /// Chance.
+    /// The client's random number generator.
     pub dice: Dice,
-    /// By this name it is known.
+    /// The client's name in the trace.
     pub name: String,
-    /// Whether it can get to a node.
+    /// Returns whether the client can reach a node.
     pub reaches: fn(&NodeId) -> bool,
     node: Option<NodeId>,
 }
 
 impl Visitor {
-    /// Somebody of this name.
+    /// Creates a client with the given name.
     #[must_use]
     pub fn new(name: String, public: Public, dice: Dice) -> Self {
         Self { public, dice, name, reaches: |_any| true, node: None }
     }
 
-    /// Waits for a while: from `low` to `high` milliseconds.
+    /// Sleeps for a random time between `low` and `high` milliseconds.
     pub async fn rest(&mut self, low: u64, high: u64) {
         sleep(Duration::from_millis(self.dice.between(low, high))).await;
     }
 
-    /// Asks one node, once.
+    /// Sends a request to one node without retrying.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// Fails if there is no response.
     pub async fn ask_once(&mut self, asked: Asked) -> Result<Got, Miss> {
         self.rest(1, 12).await;
         let nodes: Vec<NodeId> = self.public.doors.nodes().into_iter().filter(self.reaches).collect();
@@ -129,7 +130,7 @@ impl Visitor {
         got
     }
 
-    /// Asks until there is an answer; none when the run is over before.
+    /// Retries a request until it gets a response. Returns `None` if the run ends first.
     pub async fn ask(&mut self, asked: Asked) -> Option<Got> {
         let mut pause_ms = 20;
         self.public.stage.begin(&self.name, format!("{asked:?}"));
@@ -145,7 +146,7 @@ impl Visitor {
         }
     }
 
-    /// Asks the ledger under a key until there is an answer.
+    /// Sends a ledger command with a new idempotency key and retries until it gets a response.
     pub async fn ask_ledger(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
         let id = self.dice.number();
         let request = Request { key: Some(Key { id, body: id }), command };
@@ -154,7 +155,7 @@ impl Visitor {
         Some((request, result))
     }
 
-    /// Asks the ledger a request that may have been asked before.
+    /// Sends a ledger request that may have been sent before.
     async fn ask_again(&mut self, request: Request) -> Option<Result<Outcome, Refusal>> {
         let key = request.key.map(|key| key.id);
         let got = self.ask(Asked::Ledger(request)).await?;
@@ -177,25 +178,25 @@ impl Visitor {
     }
 }
 
-/// A customer.
+/// A simulated customer.
 pub struct Customer {
     visitor: Visitor,
-    /// Single seats that cost nothing: their histories are searched.
+    /// Free performances sold one seat at a time. Their seat histories are checked for linearizability.
     plain: Vec<Show>,
-    /// Several seats, areas, payments, holds that lapse.
+    /// Paid performances with multi-seat holds, standing areas and holds that expire.
     lively: Vec<Show>,
     remembered: Vec<Request>,
 }
 
 impl Customer {
-    /// A customer of these performances.
+    /// Creates a customer for the given performances.
     #[must_use]
     pub fn new(name: String, public: Public, dice: Dice, shows: Vec<Show>) -> Self {
         let (plain, lively) = shows.into_iter().partition(|show| show.price == 0);
         Self { visitor: Visitor::new(name, public, dice), plain, lively, remembered: Vec::new() }
     }
 
-    /// Looks at seats through one node, whatever becomes of it, until nobody begins anything any more.
+    /// Keeps reading seats through one node, even if it fails, until the run is closing.
     pub async fn watch(mut self, node: NodeId) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
@@ -205,7 +206,7 @@ impl Customer {
         }
     }
 
-    /// Buys until nobody begins anything any more.
+    /// Buys tickets until the run is closing.
     pub async fn run(mut self) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
@@ -243,7 +244,7 @@ impl Customer {
         Some(result)
     }
 
-    /// Asks something that was answered before: it must be answered like that again.
+    /// Repeats an earlier request, which must get the same response.
     async fn ask_again(&mut self) -> Option<()> {
         if let Some(request) = self.visitor.dice.pick(&self.remembered).cloned() {
             self.visitor.node = None;
@@ -252,13 +253,13 @@ impl Customer {
         Some(())
     }
 
-    /// Looks at a seat.
+    /// Reads a random seat.
     async fn look(&mut self) -> Option<()> {
         let Some(show) = self.show(true) else { return Some(()) };
         let place = (show.performance, self.visitor.dice.roll(show.seats.into()) as SeatIndex);
         let auditor = self.visitor.public.auditor.clone();
         let operation = auditor.begins(place, Wish::Look);
-        // A look that is not answered is given up.
+        // Unanswered reads are not retried.
         if let Ok(Got::Seat(seat)) = self.visitor.ask_once(Asked::Seat(place.0, place.1)).await {
             auditor.ends(place, operation, Reply::Seen(seat));
             note!(self.visitor.public.trace, "{} sees seat {}: {seat:?}", self.visitor.name, place.1);
@@ -266,7 +267,7 @@ impl Customer {
         Some(())
     }
 
-    /// Holds one seat that costs nothing; books it or gives it back; later mostly gives it back.
+    /// Holds one free seat, then books or releases it. Most bookings are later cancelled.
     async fn take_one(&mut self) -> Option<()> {
         let Some(show) = self.show(true) else { return Some(()) };
         let seat = self.visitor.dice.roll(show.seats.into()) as SeatIndex;
@@ -324,7 +325,7 @@ impl Customer {
         }
     }
 
-    /// A refusal is for a reason that the history knows of.
+    /// Records a refusal, which must have a reason that the seat model allows.
     fn ends_refused(
         &self,
         place: (marquee_ledger::PerformanceId, SeatIndex),
@@ -355,7 +356,7 @@ impl Customer {
         Some(answer)
     }
 
-    /// Holds some places, pays, and sometimes gives them back.
+    /// Holds several tickets, pays for them, and sometimes cancels.
     async fn take_some(&mut self) -> Option<()> {
         let Some(show) = self.show(false) else { return Some(()) };
         let claim = self.visitor.dice.number();
@@ -365,7 +366,7 @@ impl Customer {
         auditor.held(held.hold, show.performance, &held.places);
         self.visitor.rest(0, 300).await;
         match self.visitor.dice.roll(10) {
-            // Some go away and leave their hold to lapse.
+            // Some customers leave and let their hold expire.
             0 => return Some(()),
             1 => {
                 let release = Command::ReleaseHold { hold: held.hold, secret: Secret(claim) };
@@ -411,7 +412,7 @@ impl Customer {
         hold_request(show, claim, selection)
     }
 
-    /// Waits until the payment of an order is decided.
+    /// Waits until an order's payment succeeds or fails.
     async fn settled(&mut self, show: &Show, order: OrderId) -> Option<OrderStatus> {
         loop {
             let asked = Asked::Orders(show.performance, vec![order]);
@@ -433,7 +434,7 @@ impl Customer {
         }
     }
 
-    /// Asks for a place without a key, once: whether that was granted is known only if the answer comes.
+    /// Sends a hold once, without an idempotency key. Its outcome is known only if the response arrives.
     async fn hold_once(&mut self) -> Option<()> {
         let Some(show) = self.show(false) else { return Some(()) };
         let claim = self.visitor.dice.number();
@@ -464,7 +465,7 @@ fn hold_request(show: &Show, claim: u128, selection: Selection) -> HoldRequest {
 }
 
 fn order(hold: HoldId, claim: u128, card: &str) -> Command {
-    // Half of them are written to.
+    // Half of the buyers set a language and therefore get e-mail.
     let language = if claim.is_multiple_of(2) { "de" } else { "" }.to_owned();
     let buyer =
         Buyer { account: None, email: format!("{claim:x}@example.org"), name: String::new(), language };

@@ -1,5 +1,5 @@
-//! Those who run the cluster: who builds it up, the operator who drains and replaces nodes, and organizers who write the
-//! catalog.
+//! Simulated administration: cluster setup, an operator who drains and replaces nodes, and organizers who
+//! edit the catalog.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,140 +20,140 @@ use super::front::{Asked, Got};
 use super::life::{facts, name};
 use super::trace::note;
 
-/// When the simulated world begins, in milliseconds since 1970.
+/// Start of simulated time, in milliseconds since the Unix epoch.
 pub const START_MS: u64 = 1_800_000_000_000;
-/// How many seats a row has.
+/// Seats per row.
 const ROW_SEATS: u32 = 6;
-/// How long a hold of a lively performance lasts; one of a plain one outlasts every run.
+/// Hold duration for paid performances. Holds on free performances outlast the run.
 const LIVELY_HOLD_MS: u64 = 3_000;
 
-/// What the director and the world tell each other. Clones are the same.
+/// State shared between the director and the world. Clones share it.
 #[derive(Clone, Default)]
 pub struct Board(Arc<Notes>);
 
 #[derive(Default)]
 struct Notes {
-    /// Nodes that are to be started for the first time.
+    /// New nodes to start.
     starts: Mutex<Vec<NodeId>>,
-    /// Nodes that are to be switched off for good.
+    /// Nodes to shut down permanently.
     removals: Mutex<Vec<NodeId>>,
     /// Whether the directory has its first node.
     is_founded: AtomicBool,
-    /// Whether every group has its home and its replicas.
+    /// Whether every group has a leader and its assigned replicas.
     is_settled: AtomicBool,
-    /// The venue is built, and its performances are on sale.
+    /// Whether the venues are set up and their performances are on sale.
     is_on_sale: AtomicBool,
-    /// Events that organizers were told to have been made.
+    /// Events whose creation was acknowledged to an organizer.
     events: Mutex<BTreeSet<EventId>>,
 }
 
 impl Board {
-    /// Takes the nodes that are to be started.
+    /// Takes the list of nodes to start.
     #[must_use]
     pub fn take_starts(&self) -> Vec<NodeId> {
         std::mem::take(&mut *self.0.starts.lock())
     }
 
-    /// Takes the nodes that are to be switched off.
+    /// Takes the list of nodes to shut down.
     #[must_use]
     pub fn take_removals(&self) -> Vec<NodeId> {
         std::mem::take(&mut *self.0.removals.lock())
     }
 
-    /// Says how the cluster is.
+    /// Publishes the cluster's status.
     pub fn tell(&self, is_founded: bool, is_settled: bool) {
         self.0.is_founded.store(is_founded, Ordering::Relaxed);
         self.0.is_settled.store(is_settled, Ordering::Relaxed);
     }
 
-    /// Whether every group has its home and its replicas.
+    /// Returns whether every group has a leader and its assigned replicas.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.0.is_settled.load(Ordering::Relaxed)
     }
 
-    /// Whether customers may come.
+    /// Returns whether the performances are on sale.
     #[must_use]
     pub fn is_on_sale(&self) -> bool {
         self.0.is_on_sale.load(Ordering::Relaxed)
     }
 
-    /// Events that every catalog must have.
+    /// Returns the events that every node's catalog must contain.
     #[must_use]
     pub fn events(&self) -> BTreeSet<EventId> {
         self.0.events.lock().clone()
     }
 }
 
-/// What an operator does.
+/// An operator action.
 #[derive(Clone, Debug)]
 pub enum Duty {
-    /// Sends what the node is home of elsewhere for a while.
+    /// Temporarily moves leadership away from a node.
     Drain {
-        /// Which.
+        /// The node to drain.
         node: NodeId,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// Gives a group other replicas.
+    /// Changes a group's replicas.
     Reshuffle {
-        /// Which.
+        /// The group to change.
         group: GroupId,
-        /// The replicas, the preferred home first.
+        /// The new replicas, with the preferred leader first.
         replicas: Vec<NodeId>,
     },
-    /// Hands a home over.
+    /// Transfers leadership of a group.
     HandOver {
-        /// Of which group.
+        /// The group whose leader changes.
         group: GroupId,
-        /// To whom.
+        /// The new leader.
         to: NodeId,
     },
-    /// Says whose state of a group is right, since its replicas differ and none has a majority.
+    /// Chooses the correct state for a group whose replicas have diverged without a majority.
     Reconcile {
-        /// Which.
+        /// The diverged group.
         group: GroupId,
-        /// Whose.
+        /// The node whose state is correct.
         right: NodeId,
     },
     /// Moves a venue.
     Move {
-        /// Which.
+        /// The venue's number.
         venue: u32,
-        /// To which group.
+        /// The target group.
         to: GroupId,
     },
-    /// Has a venue taken over from a copy of its solo group.
+    /// Takes over a venue from a replica of its solo group.
     Promote {
         /// The venue's number.
         venue: u32,
-        /// The node whose copy is taken, into its own group.
+        /// The node that takes the venue from its replica into its own group.
         by: NodeId,
     },
-    /// Lets another node join.
+    /// Adds a node.
     Join,
-    /// Removes a node for good, and lets another one join.
+    /// Removes a node permanently and adds a new one.
     Replace {
-        /// Which.
+        /// The node to remove.
         node: NodeId,
     },
-    /// Has every group carry something out.
+    /// Commits a no-op command in each group.
     Touch {
-        /// Which groups.
+        /// The groups to commit in.
         groups: Vec<GroupId>,
     },
 }
 
-/// The one who builds a cluster up and then does what an operator does.
+/// A client that sets up the cluster and performs operator actions.
 pub struct Director {
-    /// As whom it asks.
+    /// The client that sends the requests.
     pub visitor: Visitor,
-    /// What it and the world tell each other.
+    /// State shared with the world.
     pub board: Board,
 }
 
 impl Director {
-    /// Lets nodes join until there are so many, builds two venues, and puts performances on sale.
+    /// Grows the cluster to `nodes` nodes, creates two venues and puts their performances on sale.
     pub async fn build(mut self, nodes: u64) {
         if self.gather(nodes).await.is_none() {
             return;
@@ -168,7 +168,7 @@ impl Director {
         self.board.0.is_on_sale.store(true, Ordering::Relaxed);
     }
 
-    /// Lets nodes join until there are so many, and waits until the cluster has settled.
+    /// Grows the cluster to `nodes` nodes and waits until it has settled.
     pub(super) async fn gather(&mut self, nodes: u64) -> Option<()> {
         while !self.board.0.is_founded.load(Ordering::Relaxed) {
             self.visitor.rest(20, 20).await;
@@ -182,7 +182,7 @@ impl Director {
         Some(())
     }
 
-    /// Does one thing.
+    /// Performs one operator action.
     pub async fn carry_out(mut self, duty: Duty) {
         let stage = Arc::clone(&self.visitor.public.stage);
         stage.begin(&self.visitor.name, format!("{duty:?}"));
@@ -190,19 +190,20 @@ impl Director {
         let done = match duty.clone() {
             Duty::Drain { node, for_ms } => self.drain(node, for_ms).await,
             Duty::Reshuffle { group, replicas } => {
-                // The directory may refuse it: nodes may have gone.
+                // The directory may reject this, because nodes may have been removed.
                 self.directory(Command::SetReplicas { group, replicas }).await.map(|_answer| ())
             }
             Duty::HandOver { group, to } => {
                 let _attempt = self.visitor.ask_once(Asked::HandOver(group, to)).await;
                 Some(())
             }
-            // A replica that was missing may have decided it meanwhile, or the node has gone: it is said again if need be.
+            // One attempt is enough. A returning replica may have resolved the split or the node may be gone,
+            // and the world repeats the action if needed.
             Duty::Reconcile { group, right } => {
                 let _attempt = self.visitor.ask_once(Asked::Reconcile(group, right)).await;
                 Some(())
             }
-            // The directory may refuse it: the venue may be moving already.
+            // The directory may reject this, because the venue may already be moving.
             Duty::Move { venue, to } => {
                 self.directory(Command::BeginMove { venue, to }).await.map(|_answer| ())
             }
@@ -249,7 +250,7 @@ impl Director {
         hash[..16].copy_from_slice(&self.visitor.dice.number().to_be_bytes());
         let expires_ms = START_MS + 1_000_000_000;
         self.directory(Command::IssueToken { hash, expires_ms }).await?.ok()?;
-        // Its number is not known before; its name is changed when it starts.
+        // The node's number is not known yet, so it gets a temporary name and is renamed when it starts.
         let newcomer = facts(NodeId(1), &format!("newcomer-{:x}", self.visitor.dice.number()));
         match self.directory(Command::Join { token: hash, facts: newcomer, group }).await? {
             Ok(Outcome::Joined(node)) => {
@@ -271,7 +272,7 @@ impl Director {
             self.visitor.rest(50, 50).await;
             left_ms = left_ms.saturating_sub(50);
         }
-        // Refused when it was removed meanwhile.
+        // This is rejected if the node was removed in the meantime.
         self.directory(Command::SetStatus { node, status: NodeStatus::Active }).await?.ok();
         Some(())
     }
@@ -279,7 +280,7 @@ impl Director {
     async fn replace(&mut self, node: NodeId) -> Option<()> {
         self.join(GroupKind::Shared).await?;
         self.directory(Command::SetStatus { node, status: NodeStatus::Removed }).await?.ok();
-        // It is not switched off before the groups have gone.
+        // Do not shut the node down until its groups have moved elsewhere.
         self.visitor.rest(200, 200).await;
         while !self.board.is_settled() {
             if self.visitor.public.stage.is_over.load(Ordering::Relaxed) {
@@ -320,7 +321,7 @@ impl Director {
         Some(())
     }
 
-    /// Makes a venue in a group; tells its number.
+    /// Creates a venue in a group and returns its number.
     pub(super) async fn place_venue(&mut self, group: GroupId) -> Option<u32> {
         let placed = self.directory(Command::PlaceVenue { group }).await?;
         let Ok(Outcome::Placed(number)) = placed else {
@@ -375,7 +376,7 @@ impl Director {
         }
     }
 
-    /// Writes the catalog until nobody begins anything any more.
+    /// Edits the catalog until the run is closing.
     pub async fn organize(mut self, venues: Vec<VenueId>) {
         let stage = Arc::clone(&self.visitor.public.stage);
         stage.begin(&self.visitor.name, "organizing".to_owned());
@@ -456,7 +457,7 @@ fn layout(show: &Show) -> Layout {
 
 fn terms(hall: HallId, layout_version: u32, show: &Show) -> Terms {
     let day_ms = 24 * 3_600_000;
-    // Three capital letters are a currency's code.
+    // Parsing cannot fail: any three capital letters are a currency code.
     let currency = "USD".parse().expect("a currency");
     Terms {
         event: EventId::from_parts(START_MS, 0, 1),

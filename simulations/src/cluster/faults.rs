@@ -1,4 +1,4 @@
-//! How the faults of a plan come over the world, and end.
+//! Injects the faults of a plan into the world and ends them.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,36 +15,37 @@ use super::situation::Situation;
 use super::trace::note;
 use super::world::{REPLICAS_MIN, Site, World};
 
-/// How long all must have been as it should before a node may be lost for good, in milliseconds.
+/// How long the cluster must have been settled before a node may be lost permanently, in milliseconds.
 const CALM_FOR_MS: u64 = 3_000;
 
-/// How long a node is off while it is updated, and how long after it the next one is, in milliseconds.
+/// Downtime of a node during an upgrade, in milliseconds. `UPDATE_EVERY_MS` is the interval between nodes.
 const UPDATE_MS: u64 = 300;
 const UPDATE_EVERY_MS: u64 = 4_000;
 
-/// How long a node is off whose clock is wrong from its next start on, in milliseconds.
+/// Downtime of a node that restarts with a wrong clock, in milliseconds.
 const EMPTY_MS: u64 = 200;
 
-/// After how long it is tried again to put a node back, in milliseconds.
+/// Delay before another attempt to roll back a node's disks, in milliseconds.
 const PUT_BACK_AGAIN_MS: u64 = 100;
 
-/// How a fault ends.
+/// A scheduled action, usually the end of a fault.
 pub(super) enum Ending {
     Mend(Vec<(NodeId, NodeId)>),
     FineWeather,
     FastDisk(NodeId),
     RightClock(NodeId),
-    /// A node could not be spared when it was to be put back: it is tried again.
+    /// Retries a disk rollback that was postponed because no node could be spared.
     PutBack {
         node: u64,
         back_ms: u64,
     },
-    /// A node is stopped and comes back with the latest version.
+    /// Restarts a node with the latest version.
     Updated(NodeId),
 }
 
 impl World {
-    /// The node at a place: half of the places are those of nodes where something is sold just then.
+    /// Maps a number from the plan to a node. Even numbers select a leader of a group with venues, if there
+    /// is one.
     fn node_at(&self, place: u64) -> Option<NodeId> {
         let mut nodes: Vec<NodeId> =
             self.sites.iter().filter(|(_, site)| !site.is_given_up).map(|(node, _)| *node).collect();
@@ -64,7 +65,7 @@ impl World {
         (!nodes.is_empty()).then(|| nodes[place % nodes.len()])
     }
 
-    /// Lets a fault come over the world.
+    /// Injects a fault.
     pub(super) fn strike(&mut self, fault: Fault) {
         note!(self.trace, "fault: {fault:?}");
         match fault {
@@ -155,9 +156,11 @@ impl World {
         self.crash(node, "its files are to rot");
     }
 
-    /// Gives a node the disks that it had at an earlier stop, as soon as one can be spared: after the storm, if need be.
+    /// Rolls a node's disks back to an earlier shutdown as soon as a node can be spared, if necessary after
+    /// the fault phase.
     fn put_back(&mut self, node: u64, back_ms: u64) {
-        // What rotted may never be read, and the others have to stay as they are until the end.
+        // Corruption may stay undetected until the end of the run, and the other nodes must remain intact
+        // until then.
         if !self.rotten().is_empty() {
             return;
         }
@@ -177,7 +180,8 @@ impl World {
         }
     }
 
-    /// The clocks in the middle have to be right: no other one is wrong meanwhile, and there are two at least.
+    /// Gives a node a wrong clock. The median clock must stay correct, so this requires two other nodes and
+    /// no other wrong clock.
     fn set_wrong(&mut self, node: u64, by_ms: i64, for_ms: Option<u64>) {
         let there = || self.sites.values().filter(|site| !site.is_given_up);
         if there().count() < REPLICAS_MIN || there().any(|site| site.wrong_by_ms != 0) {
@@ -202,8 +206,8 @@ impl World {
         }
     }
 
-    /// Whether every group has enough sound replicas for one to be lost for good. A change of members that is under way
-    /// cannot be seen; it is through when all has been as it should for a while.
+    /// Returns whether every group has enough healthy replicas to lose one permanently. A membership change
+    /// in progress is not observable, so this also requires the cluster to have been settled for a while.
     fn can_spare_one(&self) -> bool {
         let is_whole = |site: &Site| site.is_given_up || site.is_sound();
         let is_calm = self.settled_at_ms.is_some_and(|since_ms| since_ms + CALM_FOR_MS <= self.now_ms);
@@ -228,7 +232,7 @@ impl World {
         }
     }
 
-    /// Says when a node that is about to crash is started again.
+    /// Schedules the restart of a node that is about to crash.
     fn come_back(&mut self, node: NodeId, back_ms: u64) {
         let back_at_ms = self.now_ms + back_ms;
         if let Some(site) = self.sites.get_mut(&node).filter(|site| !site.is_given_up) {
@@ -285,7 +289,7 @@ impl World {
         }
     }
 
-    /// Nothing is wrong any more, and every node that is not lost is on.
+    /// Ends all faults and restarts every node that is not permanently lost.
     pub(super) fn heal(&mut self) {
         for ending in std::mem::take(&mut self.endings).into_values() {
             self.end(ending);
@@ -302,7 +306,7 @@ impl World {
         }
     }
 
-    /// Those that run an earlier version still are started again with the latest, one after the other.
+    /// Schedules a rolling upgrade of the nodes that still run the earlier version.
     fn update_all(&mut self) {
         let is_earlier = |(node, site): &(&NodeId, &Site)| {
             site.life.is_some() && self.plan.level_max(**node, site.starts) < levels::LATEST
@@ -313,13 +317,13 @@ impl World {
         }
     }
 
-    /// Whether every node that was to be put back was, and was turned away.
+    /// Returns whether all disk rollbacks have happened and the affected nodes were rejected by their peers.
     pub(super) fn has_no_outdated(&self) -> bool {
         let is_to_come = self.endings.values().any(|ending| matches!(ending, Ending::PutBack { .. }));
         !is_to_come && self.sites.values().all(|site| site.is_given_up || !site.is_outdated)
     }
 
-    /// The nodes whose files rotted, and who did not notice so far.
+    /// Returns the nodes with disk corruption that they have not detected yet.
     pub(super) fn rotten(&self) -> Vec<NodeId> {
         let rotten = self.sites.iter().filter(|(_, site)| site.is_rotten && !site.is_given_up);
         rotten.map(|(node, _)| *node).collect()

@@ -1,7 +1,7 @@
-//! Where customers, organizers and operators reach a node, as they reach its HTTP layer in the field.
+//! The entry point through which simulated clients reach a node. It replaces the HTTP layer.
 //!
-//! What is asked is handed to the node's own services below HTTP, which bring it to whoever is home. A node that crashes
-//! takes the requests at it along; who asked does not know then whether they were carried out.
+//! Requests go to the node's real services, which forward them to the leader. If a node crashes, its pending
+//! requests are lost and the clients do not know whether they were executed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,65 +32,65 @@ use tokio::time::Instant;
 use super::history::Seat;
 use super::office::counter;
 
-/// How long a look at a seat may be on its way.
+/// Timeout for reading a seat or a group's status.
 const LOOK_MAX: Duration = Duration::from_secs(3);
 
-/// What is asked of a node.
+/// A request to a node.
 #[derive(Clone, Debug)]
 pub enum Asked {
-    /// Something of the ledger.
+    /// A ledger command.
     Ledger(Request),
-    /// Something of the catalog.
+    /// A catalog command.
     Catalog(Option<Key>, catalog::Command),
-    /// Something of the directory.
+    /// A directory command.
     Directory(Option<Key>, directory::Command),
-    /// Something at a box office, under a key.
+    /// A box office action with its idempotency key.
     Office(u128, OfficeId, Box<OfficeAct>),
-    /// That a group carries out an encoded command, whoever owns what it is about.
+    /// An encoded command for a specific group, regardless of which group owns its subject.
     Command(GroupId, Bytes),
-    /// Orders as they stand.
+    /// A read of orders.
     Orders(PerformanceId, Vec<OrderId>),
-    /// A seat as it stands.
+    /// A read of one seat.
     Seat(PerformanceId, SeatIndex),
-    /// That a group carries out a command which changes nothing.
+    /// A no-op command for a group.
     Touch(GroupId),
-    /// How a group does.
+    /// A read of a group's status.
     Status(GroupId),
-    /// That a group, whose home this node must be, makes another voter its home.
+    /// A leadership transfer to another voter. It must be sent to the group's leader.
     HandOver(GroupId, NodeId),
-    /// That all replicas of a group take this node's state for the right one.
+    /// A request that all replicas of a group adopt the given node's state.
     Reconcile(GroupId, NodeId),
 }
 
-/// What is answered.
+/// A response from a node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Got {
-    /// By the ledger.
+    /// The result of a ledger command.
     Ledger(marquee_ledger::Answer),
-    /// By the catalog.
+    /// The result of a catalog command.
     Catalog(Result<catalog::Outcome, catalog::Refusal>),
-    /// By the directory.
+    /// The result of a directory command.
     Directory(Result<directory::Outcome, directory::Refusal>),
-    /// By a box office.
+    /// The result of a box office action.
     Office(Box<counter::Answered>),
-    /// Orders.
+    /// The requested orders.
     Orders(Vec<Order>),
-    /// A seat.
+    /// The state of the requested seat.
     Seat(Seat),
-    /// It was done.
+    /// Success without a value.
     Done,
-    /// How a group does.
+    /// A group's status.
     Status(GroupStatus),
 }
 
-/// Why there is no answer.
+/// The reason why a request has no response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Miss {
-    /// Nothing was done.
+    /// The request was not executed.
     NotDone,
-    /// It may have been done.
+    /// The request may have been executed.
     Unknown,
-    /// The node says that it is broken.
+    /// The node reported an error.
     Broken(String),
 }
 
@@ -99,38 +99,38 @@ struct Visit {
     answer: oneshot::Sender<Result<Got, Miss>>,
 }
 
-/// The doors of all nodes. Clones are the same ones.
+/// The entry points of all nodes. Clones share them.
 #[derive(Clone, Default)]
 pub struct Doors(Arc<Mutex<BTreeMap<NodeId, mpsc::UnboundedSender<Visit>>>>);
 
 impl Doors {
-    /// The nodes that have one.
+    /// Returns the nodes that accept requests.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
         self.0.lock().keys().copied().collect()
     }
 
-    /// Nobody gets in any more.
+    /// Stops a node from accepting requests.
     pub fn close(&self, node: NodeId) {
         self.0.lock().remove(&node);
     }
 
-    /// Asks a node, and waits no longer than so.
+    /// Sends a request to a node and waits up to `patience` for the response.
     ///
     /// # Errors
-    /// When there is no answer.
+    /// Fails if there is no response.
     pub async fn ask(&self, node: NodeId, asked: Asked, patience: Duration) -> Result<Got, Miss> {
         let (answer, answered) = oneshot::channel();
         let door = self.0.lock().get(&node).cloned().ok_or(Miss::NotDone)?;
         door.send(Visit { asked, answer }).map_err(|_closed| Miss::NotDone)?;
         match tokio::time::timeout(patience, answered).await {
             Ok(Ok(answer)) => answer,
-            // The node went down, or takes too long.
+            // The node crashed or timed out.
             Ok(Err(_)) | Err(_) => Err(Miss::Unknown),
         }
     }
 
-    /// Opens a node's door, and serves whoever comes through it until the node goes down.
+    /// Registers a node's entry point and serves requests until the node crashes.
     pub async fn serve(self, node: NodeId, replica: Replica) {
         let (sender, mut visits) = mpsc::unbounded_channel::<Visit>();
         self.0.lock().insert(node, sender);
@@ -138,7 +138,7 @@ impl Doors {
             let replica = replica.clone();
             tokio::spawn(async move {
                 let answered = run(&replica, asked).await;
-                // Who asked may have gone.
+                // The client may have stopped waiting.
                 let _ = answer.send(answered);
             });
         }
@@ -194,7 +194,8 @@ async fn run(replica: &Replica, asked: Asked) -> Result<Got, Miss> {
     }
 }
 
-/// The order of a buyer whom nobody writes to, for groups that go by earlier rules; none if it is no order, or one like that.
+/// Removes the buyer's language from an order, for groups whose feature level predates e-mail. Returns `None`
+/// if the request is not an order or has no language.
 fn unwritten(request: Request) -> Option<Request> {
     let Request { key, command: LedgerCommand::PlaceOrder(mut order) } = request else { return None };
     let language = std::mem::take(&mut order.buyer.language);
@@ -218,7 +219,7 @@ fn miss(failure: &Failure) -> Miss {
     }
 }
 
-/// Reads a seat at its home, as a GET does.
+/// Reads a seat at the leader, as a GET request does.
 async fn look(replica: &Replica, performance: PerformanceId, seat: SeatIndex) -> Result<Got, Miss> {
     let context = replica.context();
     let group = context.group(Partition::Venue(performance.partition()), replica.id());
@@ -267,8 +268,8 @@ fn read_seat(text: &str) -> Option<Seat> {
     }
 }
 
-/// Runs requests at the homes of this node. It stands where the HTTP layer's servers stand in the field, and answers two
-/// requests by itself: how a seat stands, and what is asked at a box office.
+/// Executes forwarded requests on this node's replicas, in place of the HTTP servers. It implements two HTTP
+/// requests itself: seat reads and box office actions.
 pub struct Replicas(pub std::sync::Weak<NodeContext>);
 
 impl Replicas {
@@ -296,7 +297,7 @@ impl Local for Replicas {
                     counter::serve(replica, &request.body).await
                 }
                 RpcRequest::Http(request) => get_seat(replica, &request.target).await,
-                // Live seat maps are streams to browsers, of which there are none.
+                // Live seat maps are streamed to browsers, which are not simulated.
                 RpcRequest::WatchSeats { .. } => Reply::Nothing,
             }
             .into()
@@ -329,10 +330,10 @@ async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
     }
 }
 
-/// How a seat stands in a replica's state, by who claims it.
+/// Returns a seat's state in a replica, including the claim that holds or booked it.
 ///
 /// # Errors
-/// When the storage failed.
+/// Fails if the storage cannot be read.
 pub fn seat_at(replica: &Replica, performance: PerformanceId, seat: SeatIndex) -> Result<Seat, Failure> {
     let snapshot = replica.snapshot()?;
     let ledger = snapshot.ledger()?;

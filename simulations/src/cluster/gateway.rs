@@ -1,4 +1,4 @@
-//! The payment gateway outside: it takes money once for a key, sometimes slowly, and loses answers.
+//! A simulated payment gateway. It charges once per idempotency key, is sometimes slow, and loses responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,25 +14,25 @@ use marquee_node::payments::{
 use marquee_replication::testing::Dice;
 use parking_lot::Mutex;
 
-/// The means of payment that is accepted.
+/// The payment method that succeeds.
 pub const CARD_OK: &str = "card_ok";
-/// The means of payment that is declined.
+/// The payment method that is declined.
 pub const CARD_DECLINED: &str = "card_declined";
-/// The means of payment that takes its time.
+/// The payment method that succeeds after a delay.
 pub const CARD_SLOW: &str = "card_slow";
 
-/// How often a slow payment is asked for before it succeeds.
+/// Number of requests after which a slow payment succeeds.
 const SLOW_ASKS: u32 = 2;
-/// The longest that an answer takes, in milliseconds.
+/// Maximum response time, in milliseconds.
 const ANSWER_MS_MAX: u64 = 80;
 
-/// The gateway; clones are the same one.
+/// The simulated gateway. Clones share its records.
 #[derive(Clone)]
 pub struct SimulatedGateway(Arc<Mutex<Book>>);
 
 struct Book {
     dice: Dice,
-    /// How many answers of a thousand are lost, half of them after the work was done.
+    /// Calls lost per thousand. Half of them are lost after they took effect.
     lost_per_mille: u64,
     intents: BTreeMap<String, Charged>,
     refunds: BTreeMap<String, Paid>,
@@ -48,29 +48,29 @@ struct Paid {
     request: RefundRequest,
 }
 
-/// What an order moved at the gateway, in minor units.
+/// The amounts moved for an order, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moved {
-    /// What was taken.
+    /// Amount charged.
     pub captured: i64,
-    /// What went back.
+    /// Amount refunded.
     pub refunded: i64,
 }
 
 impl SimulatedGateway {
-    /// A gateway that loses so many answers of a thousand.
+    /// Creates a gateway that loses `lost_per_mille` calls per thousand.
     #[must_use]
     pub fn new(dice: Dice, lost_per_mille: u64) -> Self {
         let (intents, refunds) = (BTreeMap::new(), BTreeMap::new());
         Self(Arc::new(Mutex::new(Book { dice, lost_per_mille, intents, refunds })))
     }
 
-    /// From here on no answer is lost.
+    /// Stops losing calls.
     pub fn heal(&self) {
         self.0.lock().lost_per_mille = 0;
     }
 
-    /// What every order moved, by the order's id as text.
+    /// Returns the amounts moved for each order, keyed by order id.
     #[must_use]
     pub fn moved(&self) -> BTreeMap<String, Moved> {
         let book = self.0.lock();
@@ -87,7 +87,7 @@ impl SimulatedGateway {
         moved
     }
 
-    /// Answers after a while, unless the answer is lost on the way there or back.
+    /// Runs `work` with a random delay, and may lose the request or the response.
     fn answer<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Book) -> Result<T, GatewayError> + Send + 'static,
@@ -193,7 +193,7 @@ impl PaymentGateway for SimulatedGateway {
     }
 
     fn search_lag(&self) -> Duration {
-        // Whatever was on its way when its caller gave up never arrives.
+        // A request that is still in flight when its caller gives up never arrives.
         Duration::from_millis(ANSWER_MS_MAX)
     }
 
@@ -225,7 +225,7 @@ impl PaymentGateway for SimulatedGateway {
         _body: &[u8],
         _now: Timestamp,
     ) -> Result<Vec<GatewayEvent>, WebhookError> {
-        // Nobody delivers any here: webhooks come over HTTP.
+        // Webhooks arrive over HTTP, which is not simulated.
         Err(WebhookError::Unsigned("signature"))
     }
 }

@@ -1,66 +1,68 @@
-//! Is a history of one seat linearizable?
+//! Linearizability checker for the history of one seat.
 //!
-//! Each operation has a moment when it was begun and one when its answer came; somewhere in between it must have happened
-//! at once, so that all answers make sense one after the other (Herlihy and Wing 1990). The search is that of Wing and
-//! Gong, with Lowe's memory of what was tried: operations that are done, and the seat's state after them.
+//! Each operation must appear to take effect atomically at some point between its start and its response, in
+//! an order that explains all responses (Herlihy and Wing 1990). The search is that of Wing and Gong, with
+//! Lowe's memoization of visited configurations: the set of completed operations and the resulting seat
+//! state.
 //!
-//! An operation whose answer never came may have happened at any moment after its beginning, or not at all.
+//! An operation without a response may have taken effect at any time after its start, or not at all.
 
 use std::collections::BTreeSet;
 
-/// Who holds or booked a seat: the number of the request that held it.
+/// Identifies the owner of a seat by the number of the request that held it.
 pub type Claim = u128;
 
 /// A seat's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Seat {
-    /// For sale.
+    /// Available for sale.
     Free,
-    /// Kept for a claim.
+    /// Held by a claim.
     Held(Claim),
     /// Sold to a claim.
     Booked(Claim),
 }
 
-/// What was asked of a seat.
+/// An operation requested on a seat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wish {
-    /// Keep it for the claim.
+    /// Hold the seat for the claim.
     Hold(Claim),
-    /// Sell it to the claim, which holds it.
+    /// Book the seat that the claim holds.
     Book(Claim),
-    /// Give it back; the claim holds it.
+    /// Release the claim's hold.
     Release(Claim),
-    /// Give it back; it is sold to the claim.
+    /// Cancel the claim's booking.
     Cancel(Claim),
-    /// Say how it stands.
+    /// Read the seat's state.
     Look,
 }
 
-/// What was answered.
+/// The response to an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// It is done.
+    /// The operation succeeded.
     Done,
-    /// It cannot be, as the seat stands.
+    /// The operation is not possible in the seat's state.
     Refused,
-    /// The seat stands like this.
+    /// The state returned by a read.
     Seen(Seat),
 }
 
 /// One operation of a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Operation {
-    /// When it was begun; moments are unique and in order.
+    /// Logical start time. Times are unique and increasing.
     pub begun: u64,
-    /// When it was answered, and how; none when nothing came.
+    /// Logical time and content of the response, or `None` if there was no response.
     pub answered: Option<(u64, Reply)>,
-    /// What was asked.
+    /// The requested operation.
     pub wish: Wish,
 }
 
 impl Wish {
-    /// The state afterwards, if the seat can answer like this; `None` as an answer stands for any.
+    /// Returns the seat's next state, or `None` if `reply` is impossible in this state. A `reply` of `None`
+    /// matches any outcome.
     fn step(self, seat: Seat, reply: Option<Reply>) -> Option<Seat> {
         let after = match (self, seat) {
             (Self::Hold(claim), Seat::Free) => Some(Seat::Held(claim)),
@@ -78,11 +80,11 @@ impl Wish {
     }
 }
 
-/// Whether the operations, on a seat that was free before them, can have happened one after the other.
+/// Returns whether the operations are linearizable on an initially free seat.
 #[must_use]
 pub fn is_linearizable(operations: &[Operation]) -> bool {
     let mut operations = operations.to_vec();
-    // What was never answered and changes nothing proves nothing.
+    // An unanswered read does not constrain the history.
     operations.retain(|operation| operation.answered.is_some() || operation.wish != Wish::Look);
     operations.sort_by_key(|operation| operation.begun);
     let search = Search { operations: &operations };
@@ -105,14 +107,15 @@ struct Search<'o> {
 }
 
 impl Search<'_> {
-    /// Whether everything that was answered has happened.
+    /// Returns whether every operation with a response has been linearized.
     fn is_over(&self, done: &Done) -> bool {
         let mut operations = self.operations.iter().enumerate();
         operations.all(|(at, operation)| operation.answered.is_none() || done.has(at))
     }
 
-    /// What can happen next: whatever was begun before the first answer that is still to come. What changes nothing and
-    /// was answered as it should be may as well happen at once; then there is nothing else to try.
+    /// Pushes the possible next steps: operations that started before the earliest outstanding response. If
+    /// one of them changes nothing and matches its response, it is linearized immediately and the
+    /// alternatives are dropped.
     fn push_next(&self, done: &Done, seat: Seat, stack: &mut Vec<(Done, Seat)>) {
         let waiting = || self.operations.iter().enumerate().filter(|(at, _)| !done.has(*at));
         let first_answer = waiting().filter_map(|(_, operation)| Some(operation.answered?.0)).min();
@@ -135,7 +138,7 @@ impl Search<'_> {
     }
 }
 
-/// Which operations have happened.
+/// Bit set of the operations linearized so far.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Done(Vec<u64>);
 
@@ -221,7 +224,7 @@ mod tests {
     #[test]
     fn a_look_at_the_past_is_not() {
         assert!(!is_linearizable(&[done(0, 1, Wish::Hold(ANN)), seen(2, 3, Seat::Free)]));
-        // One has seen the hold, so a later one must see it as well.
+        // Once one read has seen the hold, every later read must see it too.
         assert!(!is_linearizable(&[
             done(0, 10, Wish::Hold(ANN)),
             seen(1, 2, Seat::Held(ANN)),

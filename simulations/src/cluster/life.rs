@@ -1,7 +1,8 @@
-//! A running node: production code from the disks and the network up to the services below HTTP.
+//! A running simulated node. It uses production code from storage and transport up to the services below
+//! HTTP.
 //!
-//! A node has a runtime of its own, on one virtual clock with all others. To crash it is to drop the runtime with every
-//! task that the node had, after its power was cut.
+//! Each node has its own runtime, and all follow one virtual clock. A crash cuts the node's power and then
+//! drops its runtime with all tasks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -49,98 +50,99 @@ use super::front::{Doors, Replicas};
 use super::pace::NodePace;
 use super::situation::Situation;
 
-/// Memory for the pages of a node's files. They are small here.
+/// Page cache size per node. Simulated files are small.
 const CACHE_BYTES: usize = 4 << 20;
-/// How long a node works at a time.
+/// Length of a node's time slice.
 const TURN: Duration = Duration::from_millis(1);
-/// As production nodes have it.
+/// Same as in production.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);
-/// As production nodes have it.
+/// Same as in production.
 const FEED_INTERVAL: Duration = Duration::from_millis(500);
-/// What production nodes assume between regions.
+/// Round-trip time between regions that production nodes assume.
 const WAN_ROUND_TRIP: Duration = Duration::from_millis(250);
 
-/// For which round trip nodes have their timeouts, unless a fault gives them others.
+/// Returns the round-trip time on which nodes base their timeouts, unless a fault overrides it.
 #[must_use]
 pub const fn usual_round_trip(wan: bool) -> Duration {
     if wan { WAN_ROUND_TRIP } else { Duration::ZERO }
 }
-/// How long to wait before a group that did not open is tried again, as production nodes do.
+/// Delay before retrying a group that failed to open. Same as in production.
 const OPEN_AGAIN: Duration = Duration::from_secs(2);
 
-/// What a node is told when it is started.
+/// Startup settings of a node.
 #[derive(Clone)]
 pub struct Settings {
-    /// Its number.
+    /// The node's id.
     pub node: NodeId,
-    /// How often it was started, this time included.
+    /// Number of starts, including this one.
     pub starts: u64,
-    /// All its randomness.
+    /// Seed for all of the node's randomness.
     pub seed: u64,
-    /// Whether it makes the directory or is in it already.
+    /// The other nodes. Empty for the node that founds the directory.
     pub peers: Vec<NodeId>,
-    /// How many replicas groups are to have.
+    /// Target number of replicas per group.
     pub replicas: usize,
-    /// Whether it waits as long as between continents.
+    /// Whether to use wide-area timeouts.
     pub wan: bool,
-    /// How long its state may stay off the disk.
+    /// Maximum time between syncs of the state to disk.
     pub sync_interval: Duration,
-    /// How many entries its logs keep for replicas that are behind.
+    /// Number of log entries retained for lagging replicas.
     pub log_entries_kept: u64,
-    /// What it does wrong.
+    /// Bugs injected into the node.
     pub sabotage: Sabotage,
-    /// The highest level of rules that its version knows.
+    /// Highest feature level that the node's version supports.
     pub level_max: Level,
-    /// What its settings say to the ledger; once a group has limits of its own, nothing may come of it.
+    /// The node's local ledger options. They must have no effect once a group has its own limits.
     pub ledger: marquee_ledger::Options,
-    /// Whether it tends branches and takes venues over. Idle workers draw random numbers too, and would change every seed's story.
+    /// Whether to run the branch and takeover workers. Even idle workers draw random numbers and would change
+    /// every seed's trace.
     pub has_offices: bool,
 }
 
-/// The world around a node.
+/// A node's simulated environment.
 #[derive(Clone)]
 pub struct Surroundings {
-    /// The network.
+    /// The simulated network.
     pub network: MemoryNetwork,
-    /// Where requests come in.
+    /// Entry points for client requests.
     pub doors: Doors,
-    /// Who takes money.
+    /// The payment gateways.
     pub gateways: Gateways,
-    /// Who watches.
+    /// The auditor that observes commits.
     pub auditor: Auditor,
 }
 
-/// The disks of a node.
+/// A node's simulated files.
 #[derive(Clone)]
 pub struct Disks {
-    /// Of `log.redb`.
+    /// The disk for `log.redb`.
     pub log: Disk,
-    /// Of `state.redb`.
+    /// The disk for `state.redb`.
     pub state: Disk,
-    /// Of `feed.redb`.
+    /// The disk for `feed.redb`.
     pub feed: Disk,
-    /// What `cluster.json` says of starts.
+    /// The start records of `cluster.json`.
     pub belonging: Belonging,
 }
 
 /// A running node.
 pub struct Life {
     runtime: Runtime,
-    /// Its clock stood here when it was started.
+    /// The runtime's time when the node started.
     began: Instant,
-    /// The world's time then.
+    /// The world's time when the node started.
     born_ms: u64,
-    /// What the driver sees of it.
+    /// State that the simulation driver can observe.
     pub seen: Arc<Seen>,
-    /// What its disks hang on.
+    /// The power supply of the node's disks.
     pub power: Power,
-    /// Its disks.
+    /// The node's disks.
     pub disks: Disks,
-    /// How fast its pipeline goes.
+    /// Speed and crash control for the node's commit pipeline.
     pub pace: NodePace,
 }
 
-/// What the driver sees of a node.
+/// The parts of a node that the simulation driver can observe.
 #[derive(Default)]
 pub struct Seen {
     context: OnceLock<Arc<NodeContext>>,
@@ -150,25 +152,25 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// The replicas that the node holds.
+    /// Returns the node's replicas.
     #[must_use]
     pub fn replicas(&self) -> Vec<Replica> {
         self.context.get().map(|context| context.replicas()).unwrap_or_default()
     }
 
-    /// What its homes share, as soon as there is something.
+    /// Returns the context shared by the node's replicas, once it exists.
     #[must_use]
     pub fn context(&self) -> Option<&Arc<NodeContext>> {
         self.context.get()
     }
 
-    /// Whether the node has opened its own group.
+    /// Returns whether the node has opened its own group.
     #[must_use]
     pub fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
     }
 
-    /// Why the node does not open, or stopped.
+    /// Returns the reason why the node failed to open or stopped.
     #[must_use]
     pub fn failure(&self) -> Option<String> {
         self.failure.lock().clone()
@@ -180,10 +182,10 @@ impl Seen {
 }
 
 impl Life {
-    /// Starts a node over these disks, at this moment.
+    /// Starts a node on the given disks at the given time.
     ///
     /// # Errors
-    /// When there is no runtime to be had.
+    /// Fails if the runtime cannot be created.
     pub fn start(
         settings: Settings,
         surroundings: Surroundings,
@@ -219,8 +221,7 @@ impl Life {
         Ok(Self { runtime, began, born_ms: now_ms, seen, power, disks, pace })
     }
 
-    /// Lets the node work until the world's clock stands there. A node that did nothing for a while finds that its clock
-    /// has jumped.
+    /// Runs the node until the world's clock reaches `now_ms`. After a pause, the node's clock jumps forward.
     pub fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms.saturating_sub(self.born_ms));
         self.runtime.block_on(async {
@@ -232,7 +233,7 @@ impl Life {
         });
     }
 
-    /// Gives the node's replicas the timeouts for such a round trip, where another node is home.
+    /// Sets the timeouts of the node's follower replicas to suit the given round-trip time.
     pub fn take_peers_for(&self, round_trip: Duration) {
         let fits = timeouts(round_trip);
         for replica in self.seen.replicas().into_iter().filter(|replica| replica.group().timeouts() != fits) {
@@ -246,12 +247,12 @@ impl Life {
         }
     }
 
-    /// The node is gone in the middle of whatever it did; gives its disks.
+    /// Crashes the node immediately and returns its disks.
     #[must_use]
     pub fn crash(self) -> Disks {
         self.power.cut();
         let Self { runtime, seen, disks, .. } = self;
-        // Its tasks first. Then the replicas, which hold on to each other.
+        // Drop the tasks first, then the replicas, which form reference cycles.
         drop(runtime);
         if let Some(context) = seen.context() {
             for replica in context.replicas() {
@@ -263,14 +264,14 @@ impl Life {
     }
 }
 
-/// Where a node's peers are: nowhere that matters.
+/// Returns a placeholder socket address for a node. The simulated network ignores it.
 #[must_use]
 pub fn address(node: NodeId) -> SocketAddr {
     let [.., high, low] = node.0.to_be_bytes();
     SocketAddr::from(([10, 0, high, low], 4_433))
 }
 
-/// What a node says of itself.
+/// Returns a node's entry for the directory.
 #[must_use]
 pub fn facts(node: NodeId, name: &str) -> NodeFacts {
     NodeFacts {
@@ -283,7 +284,7 @@ pub fn facts(node: NodeId, name: &str) -> NodeFacts {
     }
 }
 
-/// The name of a node.
+/// Returns a node's name.
 #[must_use]
 pub fn name(node: NodeId) -> String {
     format!("node-{}", node.0)
@@ -299,7 +300,7 @@ struct Parts {
     seen: Arc<Seen>,
 }
 
-/// What the groups of a node are opened with.
+/// Everything needed to open a node's groups.
 struct Ground {
     settings: Settings,
     auditor: Auditor,
@@ -349,7 +350,7 @@ impl Parts {
         };
         let gossip = Gossip::start(Arc::clone(&transport), &switch, options, &membership);
         if settings.level_max > Level::FIRST {
-            // Earlier versions tell none.
+            // Earlier versions do not advertise a feature level.
             gossip.set(levels::KEY, settings.level_max.to_string());
         }
         let options = FeedOptions { seed, interval: FEED_INTERVAL, ..FeedOptions::default() };
@@ -362,7 +363,7 @@ impl Parts {
         let local = Arc::new(Replicas(Arc::downgrade(&context)));
         home_client.employ(Arc::clone(&local) as _);
         let seen = Arc::clone(&self.seen);
-        // Just made, and not seen by anybody before.
+        // These cells are new, so setting them cannot fail.
         let _first = seen.context.set(Arc::clone(&context));
         let _first = seen.membership.set(membership.clone());
         let ground = Arc::new(Ground {
@@ -389,7 +390,7 @@ impl Parts {
         tokio::spawn(introduce(front.clone(), node, facts(node, &name(node))));
         tokio::spawn(self.surroundings.doors.clone().serve(node, front));
         seen.is_open.store(true, Ordering::Relaxed);
-        // The switch has to stay, or nothing arrives any more.
+        // The switch must stay alive, or the node stops receiving messages.
         let failure = tokio::select! {
             biased;
             failure = store.failed() => failure.to_string(),
@@ -399,7 +400,7 @@ impl Parts {
         Err(failure)
     }
 
-    /// Connects the node, which says in which start it is. Earlier versions do not.
+    /// Connects the node to the network and announces its start number. Earlier versions do not announce one.
     fn join(&self, switch: &Arc<Switch>) -> Arc<MemoryTransport> {
         let Settings { node, seed, level_max, sabotage, .. } = self.settings;
         let (network, switch) = (&self.surroundings.network, Arc::clone(switch));
@@ -411,7 +412,7 @@ impl Parts {
         network.join_knowing(node, switch, self.at, start, Starts::new(belonging.met()))
     }
 
-    /// Earlier versions do not.
+    /// Returns whether the node compares clocks with its peers. Earlier versions do not.
     fn compares_clocks(&self) -> bool {
         self.settings.level_max > Level::FIRST && !self.settings.sabotage.clock_uncompared
     }
@@ -427,7 +428,7 @@ impl Parts {
             .map_err(|error| error.to_string())
     }
 
-    /// A copy that cannot be used is thrown away, as in the field.
+    /// Opens the feed store. A damaged one is discarded, as in production.
     fn open_feed(&self) -> Result<FeedStore, String> {
         FeedStore::open_with(self.disks.feed.clone())
             .or_else(|_damaged| FeedStore::in_memory())
@@ -435,14 +436,14 @@ impl Parts {
     }
 }
 
-/// Remembers in which starts peers were met.
+/// Persists the last start seen of each peer.
 async fn remember_starts(belonging: Belonging, mut met: watch::Receiver<BTreeMap<NodeId, Start>>) {
     while met.changed().await.is_ok() {
         belonging.remember_met(met.borrow_and_update().clone());
     }
 }
 
-/// Notes that this start is known, as soon as a peer answers.
+/// Marks this start as known as soon as a peer responds.
 async fn tell_known(own: NodeId, belonging: Belonging, membership: Membership) {
     let mut members = membership.members();
     let is_met = members.wait_for(|members| {
@@ -453,14 +454,14 @@ async fn tell_known(own: NodeId, belonging: Belonging, membership: Membership) {
     }
 }
 
-/// Resolves when the peers do not take the node any more, and says why.
+/// Resolves with the reason when a peer rejects this node.
 async fn turned_away(barred: &mut watch::Receiver<Option<Barred>>) -> String {
     match barred.wait_for(Option::is_some).await.map(|barred| *barred) {
         Ok(Some(Barred { by, why })) => {
             Situation::OutdatedDisksRejected.reached_if(why == Refusal::Outdated);
             format!("{} turns it away: {}", name(by), why.name())
         }
-        // The transport is gone, and the node with it.
+        // The transport is gone, so the node is shutting down.
         Ok(None) | Err(_) => std::future::pending().await,
     }
 }
@@ -480,7 +481,7 @@ impl Presence for Ground {
 }
 
 impl Ground {
-    /// The other nodes that answer.
+    /// Returns the other nodes that are alive.
     fn others(&self) -> Vec<NodeId> {
         let members = self.membership.members();
         let members = members.borrow();
@@ -488,7 +489,8 @@ impl Ground {
         others.map(|member| member.id).filter(|node| *node != self.settings.node).collect()
     }
 
-    /// Opens a group's replica with what works on it: the outbox, who tells what is free, and the steward.
+    /// Opens a group's replica and starts its workers, including the outbox, the availability publisher and
+    /// the rebalancer (`steward`).
     async fn build(self: &Arc<Self>, group: GroupId, founds: bool) -> Result<Replica, String> {
         let (door, dirty) = (Arc::<Door>::default(), Arc::<Dirty>::default());
         let mut options = GroupOptions::new(group, self.settings.node, self.keeper.clock());
@@ -513,7 +515,7 @@ impl Ground {
         let stopping = CancellationToken::new();
         tokio::spawn(live_on(replica.clone(), outbox, Some(self.gossip.clone()), stopping));
         tokio::spawn(tell_free(replica.clone(), dirty));
-        // Here, and not beside the runtime: on one thread nothing else could go on meanwhile anyway.
+        // Publish inline instead of on a blocking thread. The simulation has only one thread anyway.
         let publish = async |replica: Replica| replica.publish_all();
         tokio::spawn(keep_published(replica.clone(), self.feed.clone(), publish));
         tokio::spawn(migration::look_after(replica.clone()));
@@ -527,11 +529,12 @@ impl Ground {
         Ok(replica)
     }
 
-    /// Opens the groups that the directory names this node for, and those that peers speak of, as a node's group manager does.
+    /// Opens the groups that the directory assigns to this node and those that peers contact it about, like
+    /// the production group manager.
     async fn follow(self: Arc<Self>) {
         let (called, mut calls) = mpsc::channel::<GroupId>(64);
         self.network.on_unknown_group(move |group, _from| {
-            // When many call, the next call comes soon.
+            // If the queue is full, the peer will retry soon.
             let _ = called.try_send(group);
         });
         let views = Arc::clone(&self.context.views);
@@ -576,17 +579,17 @@ impl Ground {
     }
 }
 
-/// Runs a future of the world's own on a runtime without any node.
+/// The runtime for simulated clients, which run outside any node.
 pub struct Outside {
     runtime: Runtime,
     began: Instant,
 }
 
 impl Outside {
-    /// Those who are no nodes.
+    /// Creates the runtime for simulated clients.
     ///
     /// # Errors
-    /// When there is no runtime to be had.
+    /// Fails if the runtime cannot be created.
     pub fn new() -> std::io::Result<Self> {
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
@@ -597,17 +600,17 @@ impl Outside {
         Ok(Self { runtime, began })
     }
 
-    /// Begins something.
+    /// Spawns a client task.
     pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
         self.runtime.spawn(work);
     }
 
-    /// Lets everything go on until the world's clock stands there.
+    /// Runs all client tasks until the world's clock reaches `now_ms`.
     pub fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms);
         self.runtime.block_on(async { tokio::time::sleep_until(until).await });
     }
 }
 
-/// Which node is which.
+/// Running nodes by id.
 pub type Lives = BTreeMap<NodeId, Life>;

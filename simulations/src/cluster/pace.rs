@@ -1,4 +1,4 @@
-//! How fast a node's commit pipeline goes, and where it stops for ever.
+//! Injects delays and crashes into a node's commit pipeline.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,23 +9,23 @@ use marquee_replication::testing::Dice;
 use marquee_replication::{Pace, Step};
 use parking_lot::Mutex;
 
-/// The pace of one node. Clones are handles on the same one.
+/// Controls the commit pipeline of one node. Clones share the same state.
 #[derive(Clone)]
 pub struct NodePace(Arc<Mutex<Inner>>);
 
 struct Inner {
     dice: Dice,
-    /// How long a step takes at most, in milliseconds.
+    /// Maximum delay per step, in milliseconds.
     step_ms_max: u64,
-    /// At which step the node is to crash, and how often that step is passed before.
+    /// The step at which to crash, and how many times to pass it first.
     crash_at: Option<(Step, u64)>,
-    /// Asked after each commit of the state, before anybody is told of it.
+    /// Crash condition, evaluated after each state commit and before any response is sent.
     crash_if: Option<Box<dyn Fn() -> bool + Send>>,
     has_crashed: bool,
 }
 
 impl NodePace {
-    /// A pipeline whose steps take up to so long, by chance.
+    /// Creates a pipeline control with random delays of up to `step_ms_max` per step.
     #[must_use]
     pub fn new(dice: Dice, step_ms_max: u64) -> Self {
         Self(Arc::new(Mutex::new(Inner {
@@ -37,22 +37,22 @@ impl NodePace {
         })))
     }
 
-    /// How long steps take at most from here on.
+    /// Sets the maximum delay for future steps.
     pub fn set_step_ms_max(&self, step_ms_max: u64) {
         self.0.lock().step_ms_max = step_ms_max;
     }
 
-    /// Lets the pipeline stop for ever at this step, when it was passed so many times.
+    /// Stops the pipeline permanently at `step`, after it has passed that step `passes` times.
     pub fn crash_at(&self, step: Step, passes: u64) {
         self.0.lock().crash_at = Some((step, passes));
     }
 
-    /// Lets the pipeline stop for ever between a commit of the state and its answers, if `is_due` says so then.
+    /// Stops the pipeline permanently between a state commit and its responses if `is_due` returns true.
     pub fn crash_if(&self, is_due: impl Fn() -> bool + Send + 'static) {
         self.0.lock().crash_if = Some(Box::new(is_due));
     }
 
-    /// Whether it has stopped for ever.
+    /// Returns whether the pipeline has stopped permanently.
     #[must_use]
     pub fn has_crashed(&self) -> bool {
         self.0.lock().has_crashed
@@ -73,7 +73,7 @@ impl Pace for NodePace {
         if inner.has_crashed {
             return std::future::pending().boxed();
         }
-        // Most steps are instantaneous compared with a millisecond; writing takes time.
+        // Most steps take far less than a millisecond. Only writes are routinely delayed.
         let is_work = matches!(step, Step::LogTaken | Step::StateTaken | Step::StateSyncing);
         let wait_ms = match inner.step_ms_max {
             0 => 0,

@@ -1,4 +1,4 @@
-//! What happens to a cluster, by seed: how large it is, what its links are like, and which faults come when.
+//! The plan that a seed generates: cluster size, network conditions and the fault schedule.
 
 use std::time::Duration;
 
@@ -9,216 +9,221 @@ use marquee_replication::{Level, NodeId, Step};
 
 const HOUR_MS: i64 = 3_600_000;
 
-/// Everything that a seed decides beforehand.
+/// Everything that a seed decides before the run starts.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// How many nodes there are when customers come.
+    /// Number of nodes when sales start.
     pub nodes: u64,
-    /// How many replicas groups are to have.
+    /// Target number of replicas per group.
     pub replicas: usize,
-    /// How many customers there are.
+    /// Number of customers.
     pub customers: u64,
-    /// Whether nodes wait as long as between continents.
+    /// Whether nodes use wide-area timeouts.
     pub wan: bool,
-    /// What links are like while nothing is wrong.
+    /// Link properties in the absence of faults.
     pub link: Link,
-    /// How long the state may stay off the disk.
+    /// Maximum time between syncs of the state to disk.
     pub sync_interval: Duration,
-    /// How long a step of the pipeline takes at most, in milliseconds.
+    /// Maximum delay per commit pipeline step, in milliseconds.
     pub step_ms_max: u64,
-    /// How many entries logs keep for replicas that are behind.
+    /// Number of log entries retained for lagging replicas.
     pub log_entries_kept: u64,
-    /// How many answers of a thousand the gateway loses.
+    /// Gateway calls lost per thousand.
     pub gateway_lost_per_mille: u64,
-    /// Whether the first nodes run an earlier version until they start again, or until everything heals.
+    /// Whether the initial nodes run an earlier version until they restart or the faults end.
     pub begins_earlier: bool,
-    /// Whether single bits of keys rot in the state of each node while it is down for the first time. That is no excuse for anything.
+    /// Whether single bits of keys flip in each node's state during its first downtime. Nodes must tolerate
+    /// this without any violation.
     pub keys_rot: bool,
-    /// A replica that gets one entry wrong.
+    /// A node that misapplies one entry.
     pub mutant: Option<Mutant>,
-    /// For how long faults come, in milliseconds.
+    /// Duration of the fault phase, in milliseconds.
     pub storm_ms: u64,
-    /// The faults, each with its time from the storm's beginning, in milliseconds.
+    /// The faults, each with its time from the start of the fault phase, in milliseconds.
     pub faults: Vec<(u64, Fault)>,
 }
 
-/// Something goes wrong, or an operator does something. Nodes are named by their place among those that are there, so
-/// that a plan fits whatever became of the cluster. This is the list to add to when clusters learn something else.
+/// A failure or an operator action.
+///
+/// Nodes, groups and venues are selected by an index into those that exist at the time, so a plan stays valid
+/// however the cluster changes. Add a variant here when clusters gain a new capability.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Fault {
-    /// Nothing passes between two nodes in one direction, or both, for a while.
+    /// Blocks the link between two nodes in one or both directions.
     Cut {
-        /// From which.
+        /// Index of the sending node.
         from: u64,
-        /// To which.
+        /// Index of the receiving node.
         to: u64,
-        /// Whether the other direction is cut as well.
+        /// Whether the reverse direction is blocked too.
         both: bool,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// A node hears nobody, is heard by nobody, or both, for a while.
+    /// Blocks all of a node's outgoing traffic, incoming traffic, or both.
     Isolate {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// Whether it is heard no more.
+        /// Whether outgoing traffic is blocked.
         out: bool,
-        /// Whether it hears no more.
+        /// Whether incoming traffic is blocked.
         inward: bool,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// The nodes fall into two parts, by the bits of a number, for a while.
+    /// Partitions the nodes into two sides.
     Split {
-        /// A bit for each node.
+        /// One bit per node, which selects its side.
         sides: u64,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// All links become like this, for a while.
+    /// Changes the properties of all links.
     Weather {
-        /// Like what.
+        /// The temporary link properties.
         link: Link,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// A node crashes, and comes back.
+    /// Crashes a node and restarts it later.
     Crash {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// When exactly.
+        /// The point at which the node crashes.
         how: Crash,
-        /// After how long it comes back, in milliseconds.
+        /// Delay until the restart, in milliseconds.
         back_ms: u64,
     },
-    /// The power fails everywhere at once.
+    /// Cuts the power to all nodes at once.
     PowerCut {
-        /// After how long it comes back, in milliseconds; each node a little later than the one before.
+        /// Delay until the first restart, in milliseconds. Each further node starts slightly later.
         back_ms: u64,
     },
-    /// A node crashes, and some pages of its files rot before it comes back.
+    /// Crashes a node and corrupts some pages of its files before it restarts.
     Rot {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// How many pages.
+        /// Number of pages to corrupt.
         pages: u64,
-        /// After how long it comes back, in milliseconds.
+        /// Delay until the restart, in milliseconds.
         back_ms: u64,
     },
-    /// A node that was off before crashes, and comes back with its disks as they were then: as soon as one can be spared.
+    /// Crashes a node and restarts it with its disks from an earlier shutdown, as soon as a node can be
+    /// spared.
     PutBack {
-        /// Which, by its place among those that have such disks.
+        /// Index among the nodes that have such earlier disks.
         node: u64,
-        /// After how long it comes back, in milliseconds.
+        /// Delay until the restart, in milliseconds.
         back_ms: u64,
     },
-    /// A node does nothing for a while, and does not notice.
+    /// Suspends a node without its noticing.
     Pause {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// A node's clock is set, forward or back.
+    /// Moves a node's clock forward or back.
     Skew {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// By how much, in milliseconds.
+        /// Offset in milliseconds.
         by_ms: i64,
     },
-    /// A node's clock is wrong by hours or days, if that of no other node is.
+    /// Makes a node's clock wrong by hours or days, unless another node's clock already is.
     WrongClock {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// By how much, in milliseconds.
+        /// Offset in milliseconds.
         by_ms: i64,
-        /// For how long, in milliseconds; if not said, the node crashes, and its clock is wrong from its next start on.
+        /// Duration in milliseconds. If `None`, the node crashes and its clock stays wrong from the restart
+        /// on.
         for_ms: Option<u64>,
     },
-    /// A node's disks become slow, for a while.
+    /// Slows down a node's disks.
     SlowDisk {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// How long a step of its pipeline takes at most, in milliseconds.
+        /// Maximum delay per commit pipeline step, in milliseconds.
         step_ms_max: u64,
-        /// For how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// An operator drains a node, and lets it work again after a while.
+    /// An operator drains a node and later reactivates it.
     Drain {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// After how long, in milliseconds.
+        /// Duration in milliseconds.
         for_ms: u64,
     },
-    /// An operator gives a group other replicas.
+    /// An operator changes a group's replicas.
     Reshuffle {
-        /// Which group, by its place.
+        /// Index of the group.
         group: u64,
-        /// Decides which replicas.
+        /// Seed for choosing the replicas.
         dice: u64,
     },
-    /// A group's home is handed over.
+    /// Transfers leadership of a group.
     HandOver {
-        /// Which group, by its place.
+        /// Index of the group.
         group: u64,
-        /// To which of its voters, by its place.
+        /// Index of the new leader among the group's voters.
         to: u64,
     },
     /// An operator moves a venue to another group.
     Move {
-        /// Which venue, by its place.
+        /// Index of the venue.
         venue: u64,
-        /// To which group, by its place.
+        /// Index of the target group.
         to: u64,
     },
-    /// A node takes its peers for so far away, and gives its replicas other timeouts.
+    /// Makes a node assume a different round-trip time, which changes its replicas' timeouts.
     Pace {
-        /// Which.
+        /// Index of the node.
         node: u64,
-        /// How far, as a round trip in milliseconds.
+        /// Assumed round-trip time in milliseconds.
         round_trip_ms: u64,
     },
-    /// A node joins.
+    /// A new node joins.
     Join,
-    /// An operator removes a node for good, and another one joins in its place.
+    /// An operator removes a node permanently, and a new node joins in its place.
     Replace {
-        /// Which.
+        /// Index of the node.
         node: u64,
     },
 }
 
-/// A node that leaves out a command of one entry, in whatever group it is not home of just then.
+/// A node that skips one command of one log entry in every group that it does not lead at that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Mutant {
-    /// Which.
+    /// The faulty node.
     pub node: NodeId,
-    /// The entry's index.
+    /// Index of the affected entry.
     pub at: u64,
 }
 
-/// How a node crashes.
+/// The point at which a node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Crash {
-    /// At once.
+    /// Immediately.
     Now,
-    /// At a step of its commit pipeline, when that was passed so many times.
+    /// At a commit pipeline step, after passing it the given number of times.
     AtStep(Step, u64),
-    /// In the middle of an operation of its disks, after so many.
+    /// During a disk operation, after the given number of operations.
     AtOperation(u64),
 }
 
-/// Bounds of a plan.
+/// Constraints on a generated plan.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wishes {
-    /// Exactly so many nodes.
+    /// A fixed number of nodes.
     pub nodes: Option<u64>,
-    /// No faults at all.
+    /// Whether to omit all faults.
     pub calm: bool,
 }
 
 impl Plan {
-    /// The plan of a seed.
+    /// Generates the plan for a seed.
     #[must_use]
     pub fn new(seed: u64, wishes: Wishes) -> Self {
         let mut dice = Dice::new(seed);
@@ -242,7 +247,8 @@ impl Plan {
             }
             faults.extend(paces(seed, storm_ms, wan));
         }
-        // Earlier versions do not compare; and when another node is lost for good, nobody may be left to say who is right.
+        // Earlier versions do not compare states. If another node is permanently lost, there may be no
+        // majority to identify the mutant.
         let can_compare =
             !wishes.calm && !begins_earlier && !faults.iter().any(|(_at, fault)| fault.loses_a_node());
         let mutant = can_compare.then(|| mutant(seed, nodes)).flatten();
@@ -271,14 +277,14 @@ impl Plan {
         }
     }
 
-    /// The highest level of rules that a node knows at one of its starts.
+    /// Returns the highest feature level that a node supports in its start number `starts`.
     #[must_use]
     pub fn level_max(&self, node: NodeId, starts: u64) -> Level {
         if self.begins_earlier && node.0 <= self.nodes && starts == 1 { Level::FIRST } else { levels::LATEST }
     }
 
-    /// What a node's settings say to the ledger at one of its starts: something else each time, except for what a cluster
-    /// begins with. Nodes of the first level need the same everywhere.
+    /// Returns a node's local ledger options for one start. They are random, except on the first node, whose
+    /// options initialize the cluster. Nodes at the first feature level all need the same options.
     #[must_use]
     pub fn ledger(&self, node: NodeId, mut dice: Dice) -> marquee_ledger::Options {
         let usual = marquee_ledger::Options::default();
@@ -347,13 +353,13 @@ impl Fault {
     }
 }
 
-/// By dice of its own, as below.
+/// Chooses the mutant with a separate generator, so that it does not affect the rest of the plan.
 fn mutant(seed: u64, nodes: u64) -> Option<Mutant> {
     let mut dice = Dice::new(seed ^ 0x0dd1_0000);
     dice.chance(500).then(|| Mutant { node: NodeId(dice.between(1, nodes)), at: dice.between(20, 400) })
 }
 
-/// Changes of timeouts, by dice of their own: what else comes over a seed's cluster does not depend on them.
+/// Generates timeout changes with a separate generator, so that they do not affect the rest of the plan.
 fn paces(seed: u64, storm_ms: u64, wan: bool) -> Vec<(u64, Fault)> {
     let mut dice = Dice::new(seed ^ 0x50ac_e000);
     let count = dice.roll(12);
@@ -364,7 +370,7 @@ fn paces(seed: u64, storm_ms: u64, wan: bool) -> Vec<(u64, Fault)> {
     (0..count).map(&mut pace).collect()
 }
 
-/// Clocks that are wrong, by dice of their own.
+/// Generates wrong-clock faults with a separate generator.
 fn wrong_clocks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     let mut dice = Dice::new(seed ^ 0xc10c_0000);
     let count = dice.roll(4);
@@ -378,7 +384,7 @@ fn wrong_clocks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     (0..count).map(&mut wrong).collect()
 }
 
-/// Nodes that are put back, by dice of their own.
+/// Generates disk rollbacks with a separate generator.
 fn old_disks(seed: u64, storm_ms: u64) -> Vec<(u64, Fault)> {
     let mut dice = Dice::new(seed ^ 0x01dd_15c5);
     let count = dice.roll(3);

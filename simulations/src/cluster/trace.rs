@@ -1,4 +1,4 @@
-//! What happened, in order: told as lines, and as one hash over all of them, so that two runs can be compared.
+//! The ordered event trace of a run, with a hash over all lines so that two runs can be compared.
 
 use std::fmt;
 use std::io::Write as _;
@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
-/// The virtual time, in milliseconds, for logs.
+/// Current virtual time in milliseconds, for log timestamps.
 static NOW_MS: AtomicU64 = AtomicU64::new(0);
 
-/// The virtual time of the run in this process, in milliseconds.
+/// Returns the virtual time of the run in this process, in milliseconds.
 #[must_use]
 pub fn now_ms() -> u64 {
     NOW_MS.load(Ordering::Relaxed)
 }
 
-/// The story of a run. Clones write the same one.
+/// The trace of a run. Clones append to the same trace.
 #[derive(Clone)]
 pub struct Trace(Arc<Mutex<Inner>>);
 
@@ -28,32 +28,32 @@ struct Inner {
 }
 
 impl Trace {
-    /// An empty story; with `is_told`, its lines go to the standard output as they come.
+    /// Creates an empty trace. If `is_told` is set, lines are also printed to standard output.
     #[must_use]
     pub fn new(is_told: bool) -> Self {
         let hasher = blake3::Hasher::new();
         Self(Arc::new(Mutex::new(Inner { hasher, lines: 0, now_ms: 0, is_told })))
     }
 
-    /// Moves the time of the lines that follow.
+    /// Sets the timestamp for subsequent lines.
     pub fn set_now(&self, now_ms: u64) {
         NOW_MS.store(now_ms, Ordering::Relaxed);
         self.0.lock().now_ms = now_ms;
     }
 
-    /// Adds a line.
+    /// Appends a line.
     pub fn note(&self, line: fmt::Arguments<'_>) {
         let mut inner = self.0.lock();
         let line = format!("{:>8} {line}\n", inner.now_ms);
         inner.hasher.update(line.as_bytes());
         inner.lines += 1;
         if inner.is_told {
-            // Nobody may be reading any more.
+            // Ignore write errors: the pipe may be closed.
             let _written = std::io::stdout().write_all(line.as_bytes());
         }
     }
 
-    /// The hash of all lines, and how many they are.
+    /// Returns the hash of all lines and their number.
     #[must_use]
     pub fn hash(&self) -> (String, u64) {
         let inner = self.0.lock();
@@ -61,7 +61,7 @@ impl Trace {
     }
 }
 
-/// Adds a line to a [`Trace`].
+/// Appends a formatted line to a [`Trace`].
 macro_rules! note {
     ($trace:expr, $($words:tt)*) => {
         $trace.note(format_args!($($words)*))

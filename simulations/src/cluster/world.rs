@@ -1,4 +1,4 @@
-//! The world: nodes, those who ask them, the network between them, and one virtual clock, moved on a millisecond at a
+//! The simulated world: nodes, clients, the network and a virtual clock that advances one millisecond at a
 //! time on one thread.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -32,53 +32,53 @@ use super::plan::{Plan, Wishes};
 use super::situation::{self, Situation};
 use super::trace::{Trace, note};
 
-/// How often the cluster is looked at as a whole, in milliseconds.
+/// Interval between cluster-wide checks, in milliseconds.
 const LOOK_MS: u64 = 20;
-/// How long a cluster may take to be built up, in milliseconds.
+/// Timeout for setting up the cluster, in milliseconds.
 pub(super) const BUILD_MS_MAX: u64 = 60_000;
-/// How long it may take from the last fault until everything is as it should be, in milliseconds.
+/// Timeout for convergence after the last fault, in milliseconds.
 pub(super) const CALM_MS_MAX: u64 = 90_000;
-/// After how long an operator says whose state is right, when replicas differ and none has a majority, in milliseconds.
+/// Time until the operator resolves a divergence that has no majority, in milliseconds.
 const SPLIT_MS_MAX: u64 = 5_000;
-/// How many earlier states of a node's disks are kept.
+/// Number of earlier disk states retained per node.
 const COPIES_MAX: usize = 3;
-/// How many replicas a group has that a node may be taken from.
+/// Minimum number of replicas that a group needs before it can lose one.
 pub(super) const REPLICAS_MIN: usize = 3;
 
-/// What panicked and was not looked at yet.
+/// Panic messages that have not been handled yet.
 static PANICS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// How a seed is run.
+/// Options for running a seed.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
-    /// Bounds of the plan.
+    /// Constraints on the plan.
     pub wishes: Wishes,
-    /// What nodes do wrong, to prove the checks.
+    /// Bugs injected into the nodes to test the checks.
     pub sabotage: Sabotage,
-    /// With a box office, in place of customers.
+    /// If set, runs the box office scenario instead of the customer workload.
     pub office: Option<Scenario>,
-    /// Whether the story is told as it happens.
+    /// Whether to print the trace while running.
     pub is_told: bool,
 }
 
-/// What came of a seed.
+/// The result of running a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// What is wrong.
+    /// The violations found.
     pub violations: Vec<String>,
-    /// The hash of the story, the same in every run of the seed.
+    /// Hash of the trace. It is the same in every run of the seed.
     pub hash: String,
-    /// How many lines the story has.
+    /// Number of lines in the trace.
     pub lines: u64,
-    /// How much virtual time passed, in milliseconds.
+    /// Elapsed virtual time, in milliseconds.
     pub virtual_ms: u64,
-    /// How many nodes there were, those that were lost or removed counted as well.
+    /// Number of nodes, including lost and removed ones.
     pub nodes: u64,
-    /// How often one of them went off.
+    /// Number of node crashes and shutdowns.
     pub crashes: u64,
-    /// How much was audited.
+    /// Statistics on what was audited.
     pub counts: Counts,
-    /// What happened at box offices, if there were any.
+    /// Statistics of the box office scenario, if it ran.
     pub office: Option<Tally>,
     /// The situations that the run reached.
     pub situations: BTreeSet<Situation>,
@@ -87,9 +87,9 @@ pub struct Outcome {
 /// Runs a seed.
 ///
 /// # Errors
-/// When there is no runtime to be had.
+/// Fails if a runtime cannot be created.
 pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
-    // Whoever panics is found, not told to whoever looks on: rot makes databases panic.
+    // Collect panics instead of printing them, because injected corruption makes the database panic.
     std::panic::set_hook(Box::new(|panic| PANICS.lock().push(panic.to_string())));
     let trace = Trace::new(options.is_told);
     let plan = Plan::new(seed, options.wishes);
@@ -117,69 +117,71 @@ pub fn run(seed: u64, options: Options) -> std::io::Result<Outcome> {
     })
 }
 
-/// A node, whether it runs or not.
+/// A node's machine, whether running or not.
 pub(super) struct Site {
     pub(super) life: Option<Life>,
     pub(super) content: Content,
-    /// What stood on its disks at earlier stops, the first of them first.
+    /// Disk contents at earlier shutdowns, oldest first.
     copies: VecDeque<Content>,
     pub(super) starts: u64,
     pub(super) skew_ms: Arc<AtomicI64>,
-    /// How much of that is no skew: its clock is wrong by hours or days.
+    /// The part of `skew_ms` that comes from a wrong-clock fault of hours or days.
     pub(super) wrong_by_ms: i64,
-    /// When it is started again.
+    /// Time of the next restart.
     pub(super) back_at_ms: Option<u64>,
     pub(super) paused_until_ms: u64,
-    /// Its files rotted: it may fail at any time, and is replaced then.
+    /// Whether its files are corrupted. Such a node may fail at any time and is then replaced.
     pub(super) is_rotten: bool,
-    /// Pages that are to rot while it is down.
+    /// Number of pages to corrupt while the node is down.
     pub(super) rots: u64,
-    /// Its disks are those of an earlier stop: its peers turn it away, and it is replaced then.
+    /// Whether its disks were rolled back. Its peers reject such a node, and it is then replaced.
     pub(super) is_outdated: bool,
-    /// It is not started any more.
+    /// Whether the node is permanently down.
     pub(super) is_given_up: bool,
 }
 
 impl Site {
-    /// Whether its disks are what it left on them.
+    /// Returns whether the disks were neither corrupted nor rolled back.
     pub(super) const fn is_sound(&self) -> bool {
         !self.is_rotten && !self.is_outdated
     }
 
-    /// The first of its disks' earlier states that is outdated.
+    /// Returns the oldest retained disk state that peers would recognize as outdated.
     pub(super) fn outdated(&self) -> Option<&Content> {
         let latest = self.life.as_ref()?.disks.belonging.kept();
         self.copies.iter().find(|copy| copy.kept.is_outdated_by(&latest))
     }
 
-    /// Lets its clock be wrong by so much, in place of what it was before.
+    /// Sets the clock error, replacing any previous one.
     pub(super) fn set_wrong(&mut self, by_ms: i64) {
         self.skew_ms.fetch_add(by_ms - self.wrong_by_ms, Ordering::Relaxed);
         self.wrong_by_ms = by_ms;
     }
 }
 
-/// What stands on a node's disks while it is down.
+/// A node's disk contents while it is down.
 #[derive(Clone, Default)]
 pub(super) struct Content {
     log: Vec<u8>,
     state: Vec<u8>,
     feed: Vec<u8>,
-    /// The pages that the log's last commit wrote. If one of them rots, the database takes the commit for one that the power
-    /// cut in two, and undoes it: an entry that the node has acknowledged has one copy less then than a quorum counts on,
-    /// which no replica can know after a power cut: `log.witness` is not synced.
+    /// The pages written by the log's last commit, which are never corrupted.
+    ///
+    /// The database would mistake corruption there for a write torn by the power cut and roll the commit
+    /// back. An acknowledged entry would then have one copy fewer than its quorum assumes. No replica can
+    /// detect that after a power cut, because `log.witness` is not synced.
     log_latest: BTreeSet<usize>,
     kept: Kept,
 }
 
-/// The home of a group with the highest term, as the world sees it.
+/// A group's leader with the highest term, as the simulation sees it.
 pub(super) struct Homestead {
     pub(super) node: NodeId,
     pub(super) replica: Replica,
     pub(super) term: u64,
 }
 
-/// See the module.
+/// The state of one simulation run.
 pub struct World {
     pub(super) plan: Plan,
     sabotage: Sabotage,
@@ -195,18 +197,19 @@ pub struct World {
     pub(super) public: Public,
     pub(super) board: Board,
     pub(super) sites: BTreeMap<NodeId, Site>,
-    /// What ends, and when: the faults that last for a while.
+    /// Scheduled ends of temporary faults, ordered by time.
     pub(super) endings: BTreeMap<(u64, u64), Ending>,
     pub(super) ended: u64,
     visitors: u64,
     crashes: u64,
-    /// Since when every group has had its home and its replicas.
+    /// The time since which every group has had a leader and its assigned replicas.
     pub(super) settled_at_ms: Option<u64>,
     /// See [`Settings::has_offices`].
     pub(super) has_offices: bool,
-    /// Whether the faults are over.
+    /// Whether the fault phase has ended.
     pub(super) is_healed: bool,
-    /// Groups whose replicas differ without a majority, and since when, or since the operator was last there.
+    /// Groups that have diverged without a majority, with the time of detection or of the operator's last
+    /// attempt.
     split: BTreeMap<GroupId, u64>,
 }
 
@@ -300,7 +303,7 @@ impl World {
         self.run_until(begin_ms + self.plan.storm_ms);
     }
 
-    /// Somebody who asks nodes on behalf of the operator.
+    /// Creates a client that acts as the operator.
     pub(super) fn director(&mut self) -> Director {
         self.visitors += 1;
         let dice = self.dice.fork(10_000 + self.visitors);
@@ -308,13 +311,13 @@ impl World {
         Director { visitor, board: self.board.clone() }
     }
 
-    /// Has an operator do something.
+    /// Starts an operator action in the background.
     pub(super) fn have_done(&mut self, duty: Duty) {
         let director = self.director();
         self.outside.spawn(director.carry_out(duty));
     }
 
-    // Time.
+    // Advancing time.
 
     fn run_until(&mut self, until_ms: u64) {
         while self.now_ms < until_ms {
@@ -322,7 +325,7 @@ impl World {
         }
     }
 
-    /// Lets time pass while something is so; `false` when that takes too long.
+    /// Advances time while `is_so` holds. Returns `false` if that takes longer than `patience_ms`.
     pub(super) fn run_while(&mut self, patience_ms: u64, is_so: impl Fn(&Self) -> bool) -> bool {
         let until_ms = self.now_ms + patience_ms;
         while is_so(self) {
@@ -334,7 +337,7 @@ impl World {
         true
     }
 
-    /// A millisecond.
+    /// Advances the world by one millisecond.
     pub(super) fn step(&mut self) {
         self.now_ms += 1;
         self.clock_ms.store(self.now_ms, Ordering::Relaxed);
@@ -354,7 +357,7 @@ impl World {
         }
     }
 
-    /// Lets one node work for a millisecond, and sees what became of it.
+    /// Runs one node for a millisecond, then handles any crash or failure and audits its replicas.
     fn work(&mut self, node: NodeId) {
         let Some(site) = self.sites.get_mut(&node) else { return };
         let Some(life) = &site.life else { return };
@@ -362,7 +365,7 @@ impl World {
             return;
         }
         life.run_until(self.now_ms);
-        // Also when it has crashed since: somebody may have been answered.
+        // Do this even if the node has just crashed, because it may already have sent a response.
         for replica in life.seen.replicas() {
             self.auditor.hear(replica.id(), *replica.watch().borrow());
         }
@@ -379,8 +382,8 @@ impl World {
         }
     }
 
-    /// Reads a node's state. One that meets rot does not tell what it has, or its database panics: it is replaced then, as
-    /// an operator would.
+    /// Reads a node's state. Corruption makes the read fail or the database panic. The node is then replaced,
+    /// as an operator would do.
     fn read(&mut self, node: NodeId, read: impl FnOnce() -> Result<(), Failure>) {
         match catch_unwind(AssertUnwindSafe(read)) {
             Ok(Ok(())) => {}
@@ -395,7 +398,8 @@ impl World {
         }
     }
 
-    /// A node stopped by itself: only rot makes it do so, or old disks, or that it got an entry wrong.
+    /// Handles a node that stopped by itself. This is a violation unless its disks were corrupted or rolled
+    /// back, or it is the mutant.
     fn fail(&mut self, node: NodeId, failure: &str) {
         note!(self.trace, "{} stops: {failure}", name(node));
         let is_sound = self.sites.get(&node).is_none_or(Site::is_sound);
@@ -412,9 +416,9 @@ impl World {
         }
     }
 
-    // Nodes.
+    // Starting and stopping nodes.
 
-    /// Starts a node for the first time.
+    /// Adds a node and schedules its first start.
     pub(super) fn found(&mut self, node: NodeId) {
         let site = Site {
             life: None,
@@ -510,7 +514,7 @@ impl World {
         }
     }
 
-    /// Takes the power from a node, and keeps what its disks have then.
+    /// Cuts a node's power and saves what survives on its disks.
     pub(super) fn crash(&mut self, node: NodeId, why: &str) {
         let mut dice = self.dice.fork(node.0);
         let Some(site) = self.sites.get_mut(&node) else { return };
@@ -521,7 +525,7 @@ impl World {
         self.doors.close(node);
         self.auditor.forget(node);
         let disks = life.crash();
-        // Whatever its tasks did when they were dropped is no news.
+        // Ignore panics caused by dropping the node's tasks.
         PANICS.lock().clear();
         site.content = Content {
             log: disks.log.survivors(&mut dice),
@@ -556,9 +560,9 @@ impl World {
         }
     }
 
-    // Looking at the cluster as a whole.
+    // Cluster-wide checks.
 
-    /// Each group's home with the highest term.
+    /// Returns each group's leader with the highest term.
     pub(super) fn homesteads(&self) -> BTreeMap<GroupId, Homestead> {
         let mut homes: BTreeMap<GroupId, Homestead> = BTreeMap::new();
         for (node, replica) in self.replicas() {
@@ -571,7 +575,7 @@ impl World {
         homes
     }
 
-    /// All replicas on nodes that run.
+    /// Returns all replicas on running nodes.
     pub(super) fn replicas(&self) -> Vec<(NodeId, Replica)> {
         let lives = self.sites.iter().filter_map(|(node, site)| Some((*node, site.life.as_ref()?)));
         lives
@@ -579,7 +583,7 @@ impl World {
             .collect()
     }
 
-    /// The directory as its home knows it.
+    /// Returns the directory as its leader sees it.
     pub(super) fn view(&self) -> Option<Arc<View>> {
         let homes = self.homesteads();
         homes.get(&GroupId(1)).map(|at| at.replica.context().views.now())
@@ -587,7 +591,8 @@ impl World {
 
     fn look(&mut self) {
         if self.is_healed {
-            // Nodes measure their round trips, and give up timeouts that do not fit whenever another node is home.
+            // Production nodes measure round-trip times and correct unsuitable timeouts whenever they are
+            // followers.
             let round_trip = usual_round_trip(self.plan.wan);
             self.sites
                 .values()
@@ -603,12 +608,12 @@ impl World {
         self.settled_at_ms = if is_settled { self.settled_at_ms.or(Some(self.now_ms)) } else { None };
         self.board.tell(is_founded, is_settled);
         if self.has_offices {
-            // They have books of their own.
+            // The box office scenario has its own audit.
             return;
         }
         let auditor = self.auditor.clone();
         for at in homes.values() {
-            // One that stopped at what was read before has no power any more.
+            // Skip a node that failed during an earlier read in this loop.
             if self.is_on(at.node) {
                 self.read(at.node, || auditor.examine(at.node, &at.replica, at.term));
             }
@@ -618,8 +623,8 @@ impl World {
         auditor.examine_owners(&homes);
     }
 
-    /// Has an operator say whose state is right where nobody else can. Of the nodes that are there, it knows which had broken
-    /// memory or disks.
+    /// Makes the operator choose the correct state for groups that have diverged without a majority. The
+    /// operator knows which nodes had faulty memory or disks.
     fn reconcile(&mut self) {
         let mut split = BTreeMap::<GroupId, Vec<NodeId>>::new();
         for (node, replica) in self.replicas() {
@@ -640,7 +645,8 @@ impl World {
         }
     }
 
-    /// What is missing until every node is there, and every group has its home and its replicas.
+    /// Describes the first reason why the cluster is not settled: a node is down, a venue is moving, or a
+    /// group lacks its leader or replicas.
     pub(super) fn unsettled(&self, view: &View, homes: &BTreeMap<GroupId, Homestead>) -> Option<String> {
         for node in view.members() {
             let life = self.sites.get(&node.id).and_then(|site| site.life.as_ref());
@@ -672,7 +678,7 @@ impl World {
         None
     }
 
-    /// What is missing, as of now.
+    /// Describes why the cluster is currently not settled, if it is not.
     pub(super) fn why_unsettled(&self) -> Option<String> {
         match self.view() {
             Some(view) => self.unsettled(&view, &self.homesteads()),
@@ -681,7 +687,7 @@ impl World {
     }
 }
 
-/// Flips the last bit of the first of these keys in every page that has one.
+/// In every page that contains one of the keys, flips the last bit of the first occurrence.
 fn rot_keys(state: &mut [u8], keys: &[[u8; 16]]) {
     for page in state.chunks_exact_mut(4_096).filter(|page| **page != [0; 4_096]) {
         if let Some(at) = page.array_windows().position(|bytes| keys.contains(bytes)) {

@@ -1,6 +1,6 @@
-//! etcd as three members on this machine, and clients that put values by gRPC.
+//! Runs a local three-member etcd cluster and benchmarks puts over gRPC.
 //!
-//! The few messages that this takes are written by hand: a put's key and value, and a member's status.
+//! The few protobuf messages needed, a put request and a member's status, are encoded and decoded directly.
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
@@ -19,23 +19,23 @@ use super::COMMAND_BYTES;
 use super::measure::{Measured, measure};
 
 const MEMBERS: usize = 3;
-/// How many connections the callers share.
+/// Maximum number of connections shared by the callers.
 const CONNECTIONS_MAX: usize = 16;
 const KEY_BYTES: usize = 8;
-/// How long the members may take to elect a leader.
+/// Timeout for the first leader election.
 const READY_MAX: Duration = Duration::from_secs(30);
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 type Client = SendRequest<Full<Bytes>>;
 
-/// Three members that run; they end with this.
+/// Three running etcd members. They are killed on drop.
 #[derive(Debug)]
 pub struct Etcd {
     members: Vec<Child>,
     leader: SocketAddr,
 }
 
-/// The version of the etcd on this machine; none if there is none.
+/// Returns the version of the installed etcd, or `None` if it is not installed.
 #[must_use]
 pub fn version() -> Option<String> {
     let output = Command::new("etcd").arg("--version").output().ok()?;
@@ -44,10 +44,10 @@ pub fn version() -> Option<String> {
 }
 
 impl Etcd {
-    /// Starts three members in a folder that is empty, and waits until they have a leader.
+    /// Starts three members in an empty directory and waits until they have a leader.
     ///
     /// # Errors
-    /// If they do not.
+    /// Fails if a member cannot start or no leader is elected in time.
     pub async fn start(folder: &Path) -> anyhow::Result<Self> {
         let listeners =
             (0..2 * MEMBERS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
@@ -90,10 +90,10 @@ impl Etcd {
         Ok(etcd)
     }
 
-    /// Lets so many callers put values at the leader, each under a key of its own that changes with every put.
+    /// Measures puts at the leader from `callers` concurrent callers. Every put uses a new key.
     ///
     /// # Errors
-    /// If a put is refused.
+    /// Fails if a put is rejected.
     pub async fn measure(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
         let mut clients = Vec::new();
         for _ in 0..callers.min(CONNECTIONS_MAX) {
@@ -119,7 +119,7 @@ impl Etcd {
 impl Drop for Etcd {
     fn drop(&mut self) {
         for member in &mut self.members {
-            // One that has ended is no harm.
+            // Ignore errors: the process may already have exited.
             let _killed = member.kill();
             let _status = member.wait();
         }
@@ -130,12 +130,12 @@ async fn connect(address: SocketAddr) -> anyhow::Result<Client> {
     let stream = tokio::net::TcpStream::connect(address).await?;
     stream.set_nodelay(true)?;
     let (client, connection) = handshake(TokioExecutor::new(), TokioIo::new(stream)).await?;
-    // It ends with its client.
+    // The connection task ends when its client is dropped.
     tokio::spawn(async move { _ = connection.await });
     Ok(client)
 }
 
-/// Asks by gRPC; returns the answer's message.
+/// Makes a unary gRPC call and returns the response message.
 async fn ask(client: &mut Client, authority: &str, path: &str, message: &[u8]) -> anyhow::Result<Bytes> {
     let mut body = BytesMut::with_capacity(5 + message.len());
     body.put_u8(0);
@@ -158,17 +158,17 @@ async fn ask(client: &mut Client, authority: &str, path: &str, message: &[u8]) -
     Ok(message.split_off(5))
 }
 
-/// Whether a member is the leader, as it says itself.
+/// Returns whether a member reports itself as the leader.
 async fn leads(address: SocketAddr) -> anyhow::Result<bool> {
     let mut client = connect(address).await?;
     let status = ask(&mut client, &address.to_string(), "/etcdserverpb.Maintenance/Status", &[]).await?;
-    // StatusResponse: 1 = header (2 = the member's own number), 4 = the leader's number.
+    // `StatusResponse`: field 1 is the header, whose field 2 is the member's id. Field 4 is the leader's id.
     let own = bytes_field(&status, 1).and_then(|header| number_field(header, 2));
     let leader = number_field(&status, 4);
     Ok(own.is_some() && own == leader && leader != Some(0))
 }
 
-/// Appends a field of bytes to a protobuf message. It is shorter than 128 bytes.
+/// Appends a bytes field to a protobuf message. `content` must be shorter than 128 bytes.
 fn field(message: &mut BytesMut, number: u8, content: &[u8]) {
     debug_assert!(content.len() < 128, "its length takes one byte");
     message.put_u8(number << 3 | 2);
@@ -195,7 +195,7 @@ enum Field<'m> {
     Bytes(&'m [u8]),
 }
 
-/// The fields of a message, as long as they are numbers and bytes.
+/// Iterates over a message's fields, stopping at the first that is neither a varint nor bytes.
 fn fields(mut message: &[u8]) -> impl Iterator<Item = (u64, Field<'_>)> {
     std::iter::from_fn(move || {
         let tag = varint(&mut message)?;

@@ -1,4 +1,4 @@
-//! Callers that each do one thing after the other, and how long each thing takes.
+//! Closed-loop measurement of throughput and latency.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -8,23 +8,23 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 
-/// How fast something was done.
+/// Throughput and latency of one measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Measured {
-    /// How many callers there were.
+    /// Number of concurrent callers.
     pub callers: usize,
-    /// How many commands were answered in a second.
+    /// Commands completed per second.
     pub per_second: f64,
-    /// The middle one took so many microseconds.
+    /// Median latency in microseconds.
     pub p50_us: u64,
-    /// Of a hundred, the slowest took so many microseconds.
+    /// 99th percentile latency in microseconds.
     pub p99_us: u64,
 }
 
-/// Lets so many callers do something for so long, after a fifth of that to get warm.
+/// Runs `ask` in a loop on `callers` tasks for `lasts`, after a warm-up of one fifth of that time.
 ///
 /// # Errors
-/// The first error of a caller.
+/// Returns the first error of any caller.
 pub async fn measure<F>(
     callers: usize,
     lasts: Duration,
@@ -48,7 +48,7 @@ where
                 }
                 ask(caller).await?;
                 if begun >= from {
-                    // What takes longer than a minute counts as a minute.
+                    // Latencies above one minute are recorded as one minute.
                     took_us.saturating_record(u64::try_from(begun.elapsed().as_micros())?);
                 }
             }

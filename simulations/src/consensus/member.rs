@@ -1,4 +1,4 @@
-//! One of our three: a process that holds a replica, and does what it reads from its standard input.
+//! A benchmark member: a process that hosts one Marquee replica and reads instructions from standard input.
 
 use std::io::{BufRead, BufReader, Write as _};
 use std::net::{SocketAddr, UdpSocket};
@@ -25,18 +25,18 @@ use super::measure::{Measured, measure};
 use super::{COMMAND_BYTES, Work};
 use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, ask};
 
-/// The first argument that makes a program a member; its [`Orders`] follow as JSON.
+/// First argument that makes the program run as a member. Its [`Orders`] follow as JSON.
 pub const SUBCOMMAND: &str = "__member";
 
 /// Default number of stadiums on sale: enough seats for every hold of a full-size run.
 pub const STADIUMS: u64 = 200;
 
 const MEMBERS: u64 = 3;
-/// The number of the process that measures.
+/// Node id of the measuring process.
 const CALLER: u64 = 9;
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// What a member is told.
+/// Startup configuration of a member.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Orders {
     node: u64,
@@ -45,7 +45,7 @@ pub struct Orders {
     work: Work,
 }
 
-/// What a member is asked, a line of JSON each; each is answered with a line.
+/// An instruction to a member, sent as one line of JSON. The response is also one line.
 #[derive(Debug, Serialize, Deserialize)]
 enum Question {
     /// Makes all three members voters and, for [`Work::Hold`], puts `stadiums` stadiums on sale.
@@ -54,11 +54,11 @@ enum Question {
     Acknowledged,
     /// Waits until the log is applied up to `index`, and returns the number of commands that are stored.
     Stored { index: u64 },
-    /// Lets callers in the member's own process propose commands.
+    /// Measures callers that propose commands inside the member's own process.
     Run { callers: usize, seconds: u64 },
 }
 
-/// Three members that run, seen by who measures.
+/// The measuring process's handle on three running members.
 #[derive(Debug)]
 pub struct Three {
     members: Vec<(Child, ChildStdin, BufReader<ChildStdout>)>,
@@ -67,10 +67,10 @@ pub struct Three {
 }
 
 impl Three {
-    /// Starts them in a folder that is empty. Must be called within a runtime.
+    /// Starts three members in an empty directory. Must be called within a runtime.
     ///
     /// # Errors
-    /// If one does not start.
+    /// Fails if a member does not start.
     pub fn start(folder: &Path, work: Work) -> anyhow::Result<Self> {
         Self::start_with(folder, work, STADIUMS)
     }
@@ -116,18 +116,18 @@ impl Three {
         Ok(three)
     }
 
-    /// Measures callers in the home's own process.
+    /// Measures callers in the leader's own process.
     ///
     /// # Errors
-    /// If a command is not answered.
+    /// Fails if a command gets no response.
     pub fn measure_inside(&mut self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
         self.ask(0, &Question::Run { callers, seconds: lasts.as_secs() })
     }
 
-    /// Measures callers in this process, who send each command over QUIC.
+    /// Measures callers in this process, which send each command over QUIC.
     ///
     /// # Errors
-    /// If a command is not answered.
+    /// Fails if a command gets no response.
     pub async fn measure_outside(&self, callers: usize, lasts: Duration) -> anyhow::Result<Measured> {
         let transport = Arc::clone(&self.transport);
         measure(callers, lasts, move |_caller| {
@@ -159,10 +159,10 @@ impl Three {
         Ok(acknowledged)
     }
 
-    /// Stops them.
+    /// Stops the members.
     ///
     /// # Errors
-    /// If one does not end well.
+    /// Fails if a member exits unsuccessfully.
     pub fn stop(mut self) -> anyhow::Result<()> {
         for (mut child, input, _output) in self.members.drain(..) {
             drop(input);
@@ -188,7 +188,7 @@ impl Three {
 impl Drop for Three {
     fn drop(&mut self) {
         for (child, ..) in &mut self.members {
-            // One that has ended is no harm.
+            // Ignore errors: the process may already have exited.
             let _killed = child.kill();
             let _status = child.wait();
         }
@@ -200,17 +200,17 @@ fn free_addresses(count: u64) -> anyhow::Result<Vec<SocketAddr>> {
     Ok(sockets.iter().map(UdpSocket::local_addr).collect::<Result<Vec<_>, _>>()?)
 }
 
-/// Is a member until its input ends.
+/// Runs as a member until standard input is closed.
 ///
 /// # Errors
-/// If it cannot be, or a command is not answered.
+/// Fails if the replica cannot start or a command gets no response.
 pub fn run(orders: &str) -> anyhow::Result<()> {
     let orders: Orders = serde_json::from_str(orders)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(Replica::serve(orders))
 }
 
-/// What commands are proposed to.
+/// The state machine that commands are proposed to.
 #[derive(Clone)]
 enum Proposed {
     Records { group: Group<Recorder>, next: Arc<AtomicU64> },
@@ -227,7 +227,7 @@ impl Proposed {
             Self::Holds { home, next } => {
                 let nth = next.fetch_add(1, Ordering::Relaxed);
                 let stadium = Stadium::nth(nth / u64::from(STADIUM_SEATS));
-                // Less than the seats of a stadium.
+                // The remainder is below `STADIUM_SEATS`, so it fits.
                 let seat = (nth % u64::from(STADIUM_SEATS)) as u32;
                 ask(home, None, stadium.hold_chosen(seat)).await?;
             }
@@ -312,19 +312,19 @@ impl Replica {
                     Ok(()) => Bytes::from_static(&[1]),
                     Err(_refused) => Bytes::new(),
                 });
-                // Who asked is gone.
+                // Ignore errors: the caller may have disconnected.
                 let _ = answered.await;
             });
         });
         Self { proposed, work }.obey().await
     }
 
-    /// Does what it reads until there is nothing more to read.
+    /// Executes instructions until standard input is closed.
     async fn obey(self) -> anyhow::Result<()> {
         let mut out = std::io::stdout();
         writeln!(out, "null")?;
         let (lines, mut questions) = tokio::sync::mpsc::channel(1);
-        // Reading a line blocks.
+        // Reading standard input blocks, so it needs its own thread.
         std::thread::spawn(move || {
             for line in std::io::stdin().lines().map_while(Result::ok) {
                 if lines.blocking_send(line).is_err() {

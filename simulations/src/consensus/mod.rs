@@ -1,9 +1,10 @@
-//! Three replicas as processes of their own, and how many commands a second they commit, beside etcd.
+//! Benchmarks the commit rate of three Marquee replicas in separate processes against etcd.
 //!
-//! Both sides have three members on this machine, over loopback, with an fsync before anything is answered. Ours run a
-//! recorder, which writes each command under the next number, or the real ledger ([`Work`]). The callers are either in
-//! the home's process, as the HTTP layer of a node is, or in the process of the measurement, and come over the network:
-//! to etcd by gRPC, as its own clients do, to ours by a QUIC stream for each command.
+//! Both systems run three members on this machine over loopback, and both fsync before responding. Marquee
+//! runs either a recorder, which stores each command under a sequence number, or the real ledger ([`Work`]).
+//!
+//! Callers run either inside the leader's process, like a node's HTTP layer, or in the measuring process.
+//! From there they reach etcd over gRPC, like its own clients, and Marquee over one QUIC stream per command.
 
 pub mod etcd;
 pub mod measure;
@@ -12,15 +13,15 @@ pub mod member;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-/// How long a command is, in bytes: as long as etcd's key and value together.
+/// Size of a command in bytes, equal to etcd's key and value combined.
 pub const COMMAND_BYTES: usize = 64;
 
-/// What a command does.
+/// The workload that each command performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Work {
-    /// A record is written under the next number.
+    /// Store a record under the next sequence number.
     Record,
-    /// The ledger holds a seat of a stadium.
+    /// Hold a stadium seat in the ledger.
     Hold,
 }

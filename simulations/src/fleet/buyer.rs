@@ -1,4 +1,5 @@
-//! Buyers who do not give up: they ask again with the same key, through another node if need be, until they know.
+//! Buyers that retry with the same idempotency key, switching nodes if necessary, until they get a definite
+//! response.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,40 +13,40 @@ use crate::load::connection::Connection;
 use crate::load::customer::{Possession, has_valid_tickets};
 use crate::load::request::Request;
 
-/// How long a buyer waits between two purchases.
+/// Pause between two purchases.
 const THINKS: Duration = Duration::from_millis(20);
-/// How long before the same is asked again.
+/// Delay before a retry.
 const AGAIN: Duration = Duration::from_millis(5);
-/// How long a buyer waits for one answer before they ask elsewhere.
+/// Response timeout, after which a buyer tries another node.
 const ANSWER_MAX: Duration = Duration::from_secs(15);
 
-/// What a purchase was, and when.
+/// A completed purchase and its timing.
 #[derive(Debug)]
 pub struct Bought {
-    /// What the buyer has.
+    /// The order and its seats.
     pub possession: Possession,
-    /// Index of the node that answered.
+    /// Index of the node that responded.
     pub through: usize,
-    /// When the seats were asked for.
+    /// When the hold was requested.
     pub asked_at: Instant,
-    /// When they were held.
+    /// When the hold was granted.
     pub held_at: Instant,
-    /// When they were booked and paid.
+    /// When the order was booked and paid.
     pub booked_at: Instant,
 }
 
-/// What all buyers were answered.
+/// The record of all buyers' results.
 #[derive(Debug, Default)]
 pub struct Book {
-    /// Purchases, in the order in which they were acknowledged.
+    /// Purchases in order of acknowledgment.
     pub bought: Vec<Bought>,
-    /// Definite refusals, by their code: none of them should come.
+    /// Status and code of each definite rejection. There should be none.
     pub refused: Vec<String>,
-    /// How many answers were lost, late, or said that the outcome is unknown; each was asked again.
+    /// Number of retries after a lost, late or inconclusive response.
     pub asked_again: u64,
 }
 
-/// Buyers at work.
+/// A set of running buyers.
 #[derive(Debug)]
 pub struct Buyers {
     book: Arc<Mutex<Book>>,
@@ -54,8 +55,8 @@ pub struct Buyers {
 }
 
 impl Buyers {
-    /// So many buyers at each of these nodes; they buy single seats of one performance. `run` tells their keys from those
-    /// of any others.
+    /// Starts `each` buyers at each node. They buy single seats for one performance. `run` makes their
+    /// idempotency keys unique.
     #[must_use]
     pub fn start(nodes: &[SocketAddr], each: usize, performance: &str, run: &str) -> Self {
         let (book, stop) = (Arc::<Mutex<Book>>::default(), CancellationToken::new());
@@ -74,19 +75,19 @@ impl Buyers {
         Self { book, tasks, stop }
     }
 
-    /// How many purchases there are.
+    /// Returns the number of completed purchases.
     #[must_use]
     pub fn bought(&self) -> usize {
         lock(&self.book).bought.len()
     }
 
-    /// Whether a purchase that began after an instant is through.
+    /// Returns whether a purchase that started after `instant` has completed.
     #[must_use]
     pub fn has_bought_since(&self, instant: Instant) -> bool {
         lock(&self.book).bought.iter().rev().any(|bought| bought.asked_at > instant)
     }
 
-    /// Lets every buyer finish what they began; returns what they were answered.
+    /// Lets every buyer finish its current purchase and returns the results.
     pub async fn stop(mut self) -> Book {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}
@@ -175,12 +176,13 @@ impl Buyer {
         Ok(())
     }
 
-    /// Asks until there is a definite answer; returns the body of one with the wanted status.
+    /// Retries until the response is definite. Returns the body if the status is `wanted`.
     async fn insist(&mut self, request: &Request<'_>, wanted: u16) -> Result<Vec<u8>, String> {
         loop {
             match self.ask(request).await {
                 Some((status, body)) if status == wanted => return Ok(body),
-                // Nothing was done, or nobody knows: the key makes it harmless to ask again.
+                // The request was not executed or its outcome is unknown. The idempotency key makes a retry
+                // safe.
                 Some((202 | 429 | 500..=599, _)) | None => {
                     lock(&self.book).asked_again += 1;
                     tokio::time::sleep(AGAIN).await;
@@ -192,7 +194,7 @@ impl Buyer {
         }
     }
 
-    /// Asks once; none if there is no answer, and the next time another node is asked.
+    /// Sends the request once. If there is no response, returns `None` and switches to the next node.
     async fn ask(&mut self, request: &Request<'_>) -> Option<(u16, Vec<u8>)> {
         let address = self.nodes[self.at];
         let asked = async {

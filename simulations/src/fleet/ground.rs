@@ -1,7 +1,7 @@
-//! What a fleet stands on: network namespaces that are joined by a bridge, or the addresses of the loopback device.
+//! The network of a test cluster: network namespaces joined by a bridge, or loopback IP addresses.
 //!
-//! A member's namespace lives and dies with its process, so that nothing is left behind by one that is killed. The
-//! bridge belongs to this process's namespace and is removed when the ground is dropped.
+//! A member's namespace belongs to its process, so a killed member leaves nothing behind. The bridge is in
+//! this process's namespace and is removed when the `Ground` is dropped.
 
 use std::net::{Ipv4Addr, SocketAddrV4, TcpListener};
 use std::process::{Command, Stdio};
@@ -11,35 +11,35 @@ use anyhow::{Context as _, bail, ensure};
 
 use super::settings::GATEWAY;
 
-/// How long a process may take to get a namespace of its own.
+/// Timeout for a process to get its own network namespace.
 const NAMESPACE_MAX: Duration = Duration::from_secs(10);
-/// Who listens here, at a subnet's host, has the subnet.
+/// Lock port. The process that listens on it at a subnet's host IP address owns the subnet.
 const CLAIM: u16 = 8_082;
 
-/// See the module.
+/// The network that connects the members of a fleet.
 #[derive(Debug)]
 pub enum Ground {
-    /// Every member has a network namespace.
+    /// Every member has its own network namespace.
     Namespaces {
-        /// The third number of all addresses, and part of the bridge's name.
+        /// Third octet of all IP addresses. It is also part of the bridge's name.
         subnet: u8,
     },
-    /// Every member has a loopback address; links cannot be cut.
+    /// Every member has a loopback IP address. Links cannot be cut.
     Loopback {
-        /// The third number of all addresses.
+        /// Third octet of all IP addresses.
         subnet: u8,
-        /// Keeps other fleets off the subnet.
+        /// Listener that reserves the subnet for this fleet.
         claim: TcpListener,
     },
 }
 
 impl Ground {
-    /// Namespaces if this process may make them, else loopback addresses.
+    /// Uses network namespaces if this process can create them, and loopback IP addresses otherwise.
     ///
     /// # Errors
-    /// If no subnet is free.
+    /// Fails if no subnet is free.
     pub fn choose() -> anyhow::Result<Self> {
-        // Several fleets may run at a time: the first subnet that nobody has.
+        // Several fleets may run at once, so take the first free subnet.
         let first = std::process::id() as u8;
         if !rustix::process::geteuid().is_root()
             || !["ip", "nft", "nsenter", "sysctl", "unshare"].into_iter().all(is_there)
@@ -49,7 +49,8 @@ impl Ground {
         for step in 0..8 {
             let subnet = first.wrapping_add(step);
             let bridge = bridge(subnet);
-            // An address of its own: else it changes with the devices on it, and members look for it in vain.
+            // Give the bridge a fixed MAC address. Otherwise it changes with the attached devices and members
+            // cannot reach it.
             if ip(&format!("link add {bridge} address 02:4d:51:{subnet:02x}:01:01 type bridge")).is_ok() {
                 let ground = Self::Namespaces { subnet };
                 ip(&format!("addr add {}/24 dev {bridge}", ground.host()))?;
@@ -69,13 +70,13 @@ impl Ground {
         claimed.context("no loopback subnet is free")
     }
 
-    /// Whether links can be cut.
+    /// Returns whether links can be cut.
     #[must_use]
     pub const fn has_links(&self) -> bool {
         matches!(self, Self::Namespaces { .. })
     }
 
-    /// The address of a member.
+    /// Returns a member's IP address.
     #[must_use]
     pub const fn address(&self, member: u8) -> Ipv4Addr {
         match self {
@@ -84,7 +85,7 @@ impl Ground {
         }
     }
 
-    /// The address of this process, as members see it.
+    /// Returns the IP address at which members reach this process.
     #[must_use]
     pub const fn host(&self) -> Ipv4Addr {
         match self {
@@ -93,7 +94,7 @@ impl Ground {
         }
     }
 
-    /// Where members reach the gateway.
+    /// Returns the socket address at which members reach the payment gateway.
     pub(super) fn gateway(&self) -> SocketAddrV4 {
         let at = match self {
             Self::Namespaces { .. } => Ipv4Addr::LOCALHOST,
@@ -102,7 +103,7 @@ impl Ground {
         SocketAddrV4::new(at, GATEWAY)
     }
 
-    /// A command that waits for a line on its standard input, and then becomes the program that its arguments name.
+    /// Builds a command that waits for a line on standard input and then executes its arguments.
     pub(super) fn waiting(&self) -> Command {
         const WAIT: [&str; 4] = ["sh", "-c", "read -r go && exec \"$@\"", "sh"];
         let (program, arguments) = match self {
@@ -114,20 +115,20 @@ impl Ground {
         command
     }
 
-    /// Connects the namespace of a member's process with the bridge.
+    /// Connects a member's namespace to the bridge.
     pub(super) fn connect(&self, member: u8, pid: u32) -> anyhow::Result<()> {
         let Self::Namespaces { subnet } = self else { return Ok(()) };
         until_namespace(pid)?;
         let (bridge, link) = (bridge(*subnet), format!("mq{subnet}v{member}"));
-        // A member keeps its hardware address, so that the others need not learn another one when it comes back.
+        // Use a stable MAC address, so that the other members' ARP entries stay valid across restarts.
         let hardware = format!("02:4d:51:{subnet:02x}:00:{member:02x}");
-        // A namespace outlives its process for minutes while a connection of it has data that nobody acknowledges, as when
-        // the other end was killed as well. So the device of a former process is taken away here.
+        // A namespace can outlive its process by minutes while a connection has unacknowledged data, for
+        // example if the peer was killed too. So delete the previous process's device if it still exists.
         let begun = Instant::now();
         let add = format!("link add {link} type veth peer name eth0 address {hardware} netns {pid}");
         while let Err(error) = ip(&add) {
             ensure!(begun.elapsed() < NAMESPACE_MAX, "{error:#}");
-            // It may just be going by itself.
+            // Ignore errors: the device may be disappearing on its own.
             let _removed = ip(&format!("link del {link}"));
             std::thread::sleep(Duration::from_millis(2));
         }
@@ -138,7 +139,8 @@ impl Ground {
         self.share_gateway(pid)
     }
 
-    /// Lets the namespace reach the gateway of this process's as its own: nodes speak plain HTTP with this machine only.
+    /// Forwards the gateway's port on the namespace's loopback to the host, because nodes use plain HTTP only
+    /// for local gateways.
     fn share_gateway(&self, pid: u32) -> anyhow::Result<()> {
         for device in ["all", "eth0"] {
             within(pid, "sysctl", &format!("-q -w net.ipv4.conf.{device}.route_localnet=1"))?;
@@ -156,7 +158,7 @@ impl Ground {
         Ok(())
     }
 
-    /// Loses what a member sends to the namespace of a process.
+    /// Drops all packets from member `from` to the namespace of process `pid`.
     pub(super) fn cut(&self, from: u8, pid: u32) -> anyhow::Result<()> {
         ensure!(self.has_links(), "loopback addresses have no links that could be cut");
         let from = self.address(from);
@@ -165,12 +167,12 @@ impl Ground {
         within(pid, "nft", &format!("add rule ip cut lost ip saddr {from} drop"))
     }
 
-    /// Loses nothing any more.
+    /// Stops dropping packets to the namespace of process `pid`.
     pub(super) fn heal(&self, pid: u32) -> anyhow::Result<()> {
         if !self.has_links() {
             return Ok(());
         }
-        // A table that is not there cannot be deleted.
+        // Add the table first, because deleting a missing table fails.
         within(pid, "nft", "add table ip cut")?;
         within(pid, "nft", "delete table ip cut")
     }
@@ -179,7 +181,7 @@ impl Ground {
 impl Drop for Ground {
     fn drop(&mut self) {
         if let Self::Namespaces { subnet } = self {
-            // Nothing more can be done about one that does not go.
+            // Nothing can be done if the bridge cannot be removed.
             let _removed = ip(&format!("link del {}", bridge(*subnet)));
         }
     }
@@ -198,7 +200,7 @@ fn is_there(program: &str) -> bool {
     found.is_ok()
 }
 
-/// Waits until the process has another network than this one.
+/// Waits until the process is in a different network namespace than this one.
 fn until_namespace(pid: u32) -> anyhow::Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
     let begun = Instant::now();
@@ -218,7 +220,7 @@ fn ip(arguments: &str) -> anyhow::Result<()> {
     done(Command::new("ip").args(arguments.split_whitespace()))
 }
 
-/// Runs a command in the namespace of a process.
+/// Runs a command in the network namespace of a process.
 fn within(pid: u32, program: &str, arguments: &str) -> anyhow::Result<()> {
     let pid = pid.to_string();
     done(Command::new("nsenter").args(["-t", &pid, "-n", program]).args(arguments.split_whitespace()))

@@ -16,17 +16,17 @@ use super::{Program, until};
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
-/// A process on a member's address. It is killed when this is dropped.
+/// A process that runs at a member's IP address. It is killed on drop.
 #[derive(Debug)]
 pub(super) struct Member {
     child: Child,
-    /// A node stops in order when it ends.
+    /// Standard input. Closing it shuts a node down gracefully.
     input: Option<ChildStdin>,
     log: PathBuf,
 }
 
 impl Member {
-    /// Runs `marquee` with these arguments; what it says is added to the log.
+    /// Runs `marquee` with the given arguments and appends its output to `log`.
     pub(super) fn spawn(
         ground: &Ground,
         program: &Program,
@@ -83,14 +83,14 @@ impl Member {
         Ok(kill_process(pid, signal)?)
     }
 
-    /// Waits until the process has ended, which it must not do well; returns the end of its log.
+    /// Waits for the process to exit with an error, and returns the end of its log.
     pub(super) async fn ended(mut self) -> anyhow::Result<String> {
         let status = until("the end of a process", async || self.child.try_wait().transpose()).await??;
         ensure!(!status.success(), "it ended well");
         Ok(last_lines(&self.log))
     }
 
-    /// Gives the process the rest of its input, and waits until it has ended; it must do so well.
+    /// Writes `input` to the process, closes its standard input and waits for it to exit successfully.
     pub(super) async fn finish(mut self, input: &str) -> anyhow::Result<()> {
         if let Some(mut to) = self.input.take() {
             to.write_all(input.as_bytes())?;
@@ -104,7 +104,7 @@ impl Member {
 impl Drop for Member {
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
-            // Nothing more can be done about a process that cannot be ended.
+            // Nothing can be done if the process cannot be killed.
             let _killed = self.child.kill();
             let _status = self.child.wait();
         }

@@ -1,9 +1,10 @@
-//! A cluster of real processes on this machine: each node with its own folder, its own address, and, where the system
-//! allows it, a network namespace of its own whose links can be cut.
+//! A cluster of real processes on this machine. Each node has its own directory and IP address and, if the
+//! system allows it, its own network namespace with links that can be cut.
 //!
-//! [`Fleet::start`] makes the cluster as an operator would, with the commands `cluster init`, `account create`, `serve`
-//! and `cluster join`, and the admin API for tokens. Then nodes are [killed](Fleet::kill), [paused](Fleet::pause), cut off
-//! and started again, while [buyers](buyer) buy through the others and write down what they were answered.
+//! [`Fleet::start`] sets up the cluster as an operator would, with the commands `cluster init`,
+//! `account create`, `serve` and `cluster join`, and the admin API for join tokens. Nodes can then be
+//! [killed](Fleet::kill), [paused](Fleet::pause), partitioned and restarted, while [buyers](buyer) purchase
+//! through the other nodes and record the responses.
 
 pub mod buyer;
 mod ground;
@@ -28,34 +29,35 @@ use self::member::Member;
 use crate::load::session::Session;
 use crate::node::Login;
 
-/// How long anything may take that must happen.
+/// Timeout for every wait.
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 const PASSWORD: &str = "correct horse battery";
 const OPERATOR: &str = "operator@fleet.example";
 const ORGANIZER: &str = "organizer@fleet.example";
 
-/// How `marquee` is run: a program, and the arguments that come before its own.
+/// The command that runs `marquee`: an executable and leading arguments.
 #[derive(Debug, Clone)]
 pub struct Program {
-    /// The file.
+    /// Path of the executable.
     pub file: PathBuf,
-    /// Arguments before those of `marquee`.
+    /// Arguments placed before those of `marquee`.
     pub before: Vec<OsString>,
 }
 
 impl Program {
-    /// This very program, which must treat [`SUBCOMMAND`](crate::node::SUBCOMMAND) as `onsale` does.
+    /// Returns the current executable, which must handle [`SUBCOMMAND`](crate::node::SUBCOMMAND) as `onsale`
+    /// does.
     ///
     /// # Errors
-    /// If the system does not tell where it is.
+    /// Fails if the executable's path cannot be determined.
     pub fn this() -> anyhow::Result<Self> {
         let file = std::env::current_exe().context("cannot find this program")?;
         Ok(Self { file, before: vec![crate::node::SUBCOMMAND.into()] })
     }
 }
 
-/// A cluster that runs. Its processes end with it.
+/// A running cluster. Its processes are killed on drop.
 #[derive(Debug)]
 pub struct Fleet {
     ground: Ground,
@@ -65,22 +67,22 @@ pub struct Fleet {
     gateway: Option<Child>,
 }
 
-/// Where a group has its home, and who votes.
+/// A group's leader and replication status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupView {
-    /// The home, by the member's number.
+    /// Member number of the leader.
     pub home: Option<u8>,
-    /// How many vote.
+    /// Number of voters.
     pub voters: usize,
-    /// How many entries the slowest of the replicas lacks.
+    /// Number of entries by which the slowest replica lags.
     pub lag_max: u64,
 }
 
 impl Fleet {
-    /// Makes a cluster of so many nodes in a folder that is empty.
+    /// Starts a cluster of `nodes` nodes in an empty directory.
     ///
     /// # Errors
-    /// If one of them does not become ready; the end of its log is in the error.
+    /// Fails if a node does not become ready. The error includes the end of its log.
     pub async fn start(program: Program, nodes: u8, folder: &Path) -> anyhow::Result<Self> {
         let ground = Ground::choose()?;
         let folder = folder.to_owned();
@@ -94,30 +96,30 @@ impl Fleet {
         Ok(fleet)
     }
 
-    /// Where it runs.
+    /// Returns the fleet's network.
     #[must_use]
     pub const fn ground(&self) -> &Ground {
         &self.ground
     }
 
-    /// Where a member serves HTTP.
+    /// Returns a member's HTTP socket address.
     #[must_use]
     pub fn address(&self, member: u8) -> SocketAddr {
         settings::http(&self.ground, member)
     }
 
-    /// Where a member serves `/metrics` and `/readyz`.
+    /// Returns the socket address at which a member serves `/metrics` and `/readyz`.
     #[must_use]
     pub fn monitor(&self, member: u8) -> SocketAddr {
         settings::monitor(&self.ground, member)
     }
 
-    /// The members that run.
+    /// Returns the numbers of the running members.
     pub fn running(&self) -> impl Iterator<Item = u8> {
         self.members.keys().copied()
     }
 
-    /// The data folder of a member.
+    /// Returns a member's data directory.
     #[must_use]
     pub fn data(&self, member: u8) -> PathBuf {
         settings::data(&self.folder, member)
@@ -145,17 +147,17 @@ impl Fleet {
         self.restart(1).await
     }
 
-    /// Lets a member with an empty data folder join by the first one, and starts it.
+    /// Joins a new member through member 1 and starts it. Its data directory must be empty.
     pub async fn join(&mut self, member: u8) -> anyhow::Result<()> {
         self.join_by(member, &json!({"lifetime_seconds": 600})).await
     }
 
-    /// The same for a confined box office, whose group nobody takes over by itself.
+    /// Like `join`, for a confined box office, whose group has no automatic failover.
     pub async fn join_box_office(&mut self, member: u8) -> anyhow::Result<()> {
         self.join_by(member, &json!({"lifetime_seconds": 600, "box_office": true})).await
     }
 
-    /// Joins by the token that is made from `form`.
+    /// Joins a member with a token created from `form`.
     async fn join_by(&mut self, member: u8, form: &Value) -> anyhow::Result<()> {
         let file = settings::write(&self.ground, &self.folder, member, "")?;
         let mut operator = self.sign_in(1, OPERATOR).await?;
@@ -167,19 +169,20 @@ impl Fleet {
         self.restart(member).await
     }
 
-    /// Writes a member's settings anew, with these lines under `[cluster.selling]`. It reads them when it starts.
+    /// Rewrites a member's settings with the given lines under `[cluster.selling]`. They take effect at its
+    /// next start.
     ///
     /// # Errors
-    /// If the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn edit_selling(&self, member: u8, selling: &str) -> anyhow::Result<()> {
         settings::write(&self.ground, &self.folder, member, selling)?;
         Ok(())
     }
 
-    /// Runs a command of `marquee` to its end, on the address of a member that does not run.
+    /// Runs a `marquee` command to completion at the IP address of a stopped member.
     ///
     /// # Errors
-    /// If it does not end well; the end of the member's log is in the error.
+    /// Fails if the command fails. The error includes the end of the member's log.
     pub async fn run(&self, member: u8, arguments: &[&str], input: &str) -> anyhow::Result<()> {
         ensure!(!self.members.contains_key(&member), "{member} runs, and has its address to itself");
         let log = self.folder.join(format!("{member}.log"));
@@ -187,19 +190,19 @@ impl Fleet {
         running.finish(input).await.with_context(|| format!("marquee {}", arguments.join(" ")))
     }
 
-    /// Starts a member that does not run, and waits until it answers.
+    /// Starts a stopped member and waits until it responds.
     ///
     /// # Errors
-    /// If it does not.
+    /// Fails if it does not become ready.
     pub async fn restart(&mut self, member: u8) -> anyhow::Result<()> {
         self.start_member(member)?;
         self.until_ready(member).await
     }
 
-    /// Starts a member that does not run.
+    /// Starts a stopped member without waiting for it.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// Fails if the process cannot be started.
     pub fn start_member(&mut self, member: u8) -> anyhow::Result<()> {
         self.start_member_as(member, &self.program.clone())
     }
@@ -213,75 +216,75 @@ impl Fleet {
         Ok(())
     }
 
-    /// Waits until a member answers.
+    /// Waits until a member responds.
     ///
     /// # Errors
-    /// If it does not, or ends; the end of its log is in the error.
+    /// Fails if it times out or exits. The error includes the end of its log.
     pub async fn until_ready(&mut self, member: u8) -> anyhow::Result<()> {
         let address = self.address(member);
         let running = self.members.get_mut(&member).context("it does not run")?;
         running.until_ready(address).await
     }
 
-    /// Takes a member's power away: SIGKILL.
+    /// Kills a member with SIGKILL.
     ///
     /// # Errors
-    /// If it does not run.
+    /// Fails if the member is not running.
     pub fn kill(&mut self, member: u8) -> anyhow::Result<()> {
         self.members.remove(&member).context("it does not run")?.kill()
     }
 
-    /// Waits until a member has ended by itself, which it must not do well; returns the end of its log.
+    /// Waits for a member to exit with an error by itself, and returns the end of its log.
     ///
     /// # Errors
-    /// If it goes on.
+    /// Fails if it keeps running or exits successfully.
     pub async fn ended(&mut self, member: u8) -> anyhow::Result<String> {
         self.members.remove(&member).context("it does not run")?.ended().await
     }
 
-    /// The settings of a member.
+    /// Returns the path of a member's settings file.
     #[must_use]
     pub fn settings(&self, member: u8) -> String {
         settings::file(&self.folder, member).display().to_string()
     }
 
-    /// Stops a member in order.
+    /// Shuts a member down gracefully.
     ///
     /// # Errors
-    /// If it does not end well.
+    /// Fails if it exits unsuccessfully.
     pub async fn stop(&mut self, member: u8) -> anyhow::Result<()> {
         self.members.remove(&member).context("it does not run")?.finish("").await
     }
 
-    /// Lets a member stand still: SIGSTOP.
+    /// Suspends a member with SIGSTOP.
     ///
     /// # Errors
-    /// If it does not run.
+    /// Fails if the member is not running.
     pub fn pause(&self, member: u8) -> anyhow::Result<()> {
         self.members.get(&member).context("it does not run")?.signal(rustix::process::Signal::STOP)
     }
 
-    /// Lets it go on: SIGCONT.
+    /// Resumes a member with SIGCONT.
     ///
     /// # Errors
-    /// If it does not run.
+    /// Fails if the member is not running.
     pub fn go_on(&self, member: u8) -> anyhow::Result<()> {
         self.members.get(&member).context("it does not run")?.signal(rustix::process::Signal::CONT)
     }
 
-    /// Loses everything that one member sends to another.
+    /// Drops all packets from one member to another.
     ///
     /// # Errors
-    /// If the [ground](Ground) has no links of its own.
+    /// Fails if the [network](Ground) does not use namespaces.
     pub fn cut(&self, from: u8, to: u8) -> anyhow::Result<()> {
         let receiver = self.members.get(&to).context("it does not run")?;
         self.ground.cut(from, receiver.pid())
     }
 
-    /// Cuts a member off from all other members, both ways. Customers reach it still.
+    /// Partitions a member from all other members in both directions. Clients can still reach it.
     ///
     /// # Errors
-    /// If the [ground](Ground) has no links of its own.
+    /// Fails if the [network](Ground) does not use namespaces.
     pub fn cut_off(&self, member: u8) -> anyhow::Result<()> {
         for other in self.running().filter(|other| *other != member) {
             self.cut(member, other)?;
@@ -290,26 +293,26 @@ impl Fleet {
         Ok(())
     }
 
-    /// Mends all links.
+    /// Restores all links.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// Fails if the firewall rules cannot be removed.
     pub fn heal(&self) -> anyhow::Result<()> {
         self.members.values().try_for_each(|member| self.ground.heal(member.pid()))
     }
 
-    /// Signs the organizer in, through a member.
+    /// Signs in as the organizer through a member.
     ///
     /// # Errors
-    /// If nobody can be signed in there.
+    /// Fails if signing in does not succeed in time.
     pub async fn organizer(&self, member: u8) -> anyhow::Result<Session> {
         self.sign_in(member, ORGANIZER).await
     }
 
-    /// Signs the operator in, through a member.
+    /// Signs in as the operator through a member.
     ///
     /// # Errors
-    /// If nobody can be signed in there.
+    /// Fails if signing in does not succeed in time.
     pub async fn operator(&self, member: u8) -> anyhow::Result<Session> {
         self.sign_in(member, OPERATOR).await
     }
@@ -317,14 +320,14 @@ impl Fleet {
     async fn sign_in(&self, member: u8, email: &str) -> anyhow::Result<Session> {
         let login = Login { role: String::new(), email: email.to_owned(), password: PASSWORD.to_owned() };
         let address = self.address(member);
-        // While a group has no home, signing in has to wait.
+        // Retry, because signing in fails while the account's group has no leader.
         until("signing in", async || Session::open(address, &login).await.ok()).await
     }
 
-    /// What a member knows of the groups.
+    /// Returns the status of all groups as a member reports it.
     ///
     /// # Errors
-    /// If it does not answer.
+    /// Fails if the member does not respond.
     pub async fn groups(&self, member: u8) -> anyhow::Result<BTreeMap<String, GroupView>> {
         let mut operator = self.sign_in(member, OPERATOR).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await?;
@@ -343,10 +346,10 @@ impl Fleet {
             .collect())
     }
 
-    /// The group of a venue.
+    /// Returns the id of the group that owns a venue.
     ///
     /// # Errors
-    /// If the member does not answer, or does not know the venue.
+    /// Fails if the member does not respond or does not know the venue.
     pub async fn group_of(&self, member: u8, venue: &str) -> anyhow::Result<String> {
         let mut operator = self.sign_in(member, OPERATOR).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster?venues=100000", None).await?;
@@ -355,10 +358,10 @@ impl Fleet {
         Ok(known["group"].as_str().context("it has no group")?.to_owned())
     }
 
-    /// Waits until every group has so many voters, a home, and no replica that is behind.
+    /// Waits until every group has a leader, `voters` voters and no lagging replica.
     ///
     /// # Errors
-    /// If that does not happen.
+    /// Fails on timeout.
     pub async fn until_whole(&self, voters: usize) -> anyhow::Result<()> {
         let member = self.running().next().context("no node runs")?;
         let is_whole = async || {
@@ -369,10 +372,10 @@ impl Fleet {
         until("all groups with all their replicas", is_whole).await
     }
 
-    /// Waits until a group's home is this member.
+    /// Waits until member `home` leads a group.
     ///
     /// # Errors
-    /// If that does not happen.
+    /// Fails on timeout.
     pub async fn until_home(&self, group: &str, home: u8) -> anyhow::Result<()> {
         let is_home = async || {
             let groups = self.groups(home).await.ok()?;
@@ -381,10 +384,10 @@ impl Fleet {
         until("a group's home", is_home).await
     }
 
-    /// Stops all nodes in order.
+    /// Shuts all nodes down gracefully.
     ///
     /// # Errors
-    /// If one does not end well.
+    /// Fails if a node exits unsuccessfully.
     pub async fn stop_all(&mut self) -> anyhow::Result<()> {
         for member in self.running().collect::<Vec<_>>() {
             self.stop(member).await?;
@@ -392,10 +395,10 @@ impl Fleet {
         Ok(())
     }
 
-    /// Proves the ledgers of a stopped member whole; returns the report of `marquee ledger verify`.
+    /// Runs `marquee ledger verify` on a stopped member and returns its report.
     ///
     /// # Errors
-    /// If something is wrong.
+    /// Fails if verification fails.
     pub fn verify(&self, member: u8) -> anyhow::Result<Value> {
         let file = settings::file(&self.folder, member);
         let output =
@@ -421,17 +424,17 @@ impl Program {
 impl Drop for Fleet {
     fn drop(&mut self) {
         if let Some(mut gateway) = self.gateway.take() {
-            // One that has ended is no harm.
+            // Ignore errors: the process may already have exited.
             let _killed = gateway.kill();
             let _status = gateway.wait();
         }
     }
 }
 
-/// Looks again and again until there is something to see.
+/// Polls `look` until it returns a value.
 ///
 /// # Errors
-/// If there is nothing for too long.
+/// Fails on timeout.
 pub async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> anyhow::Result<T> {
     let seen = async {
         loop {

@@ -1,4 +1,4 @@
-//! A venue moves from node to node while it sells, and the homes that move it are killed in the middle.
+//! Moves a venue between nodes under load, and kills the source leader during the moves.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -15,40 +15,40 @@ use crate::stage::Stage;
 
 const NODES: u8 = 3;
 const SEATS: u32 = 50_000;
-/// The home that moves the venue is killed so long after it was told to, by turns: before it begins, while it copies,
-/// while the venue changes hands, and while it clears up, more or less.
+/// Delays between requesting a move and killing the source leader. They roughly hit four phases: before the
+/// start, copying, the ownership change and cleanup.
 const KILLED_AFTER_MS: [u64; 4] = [0, 40, 120, 400];
 
-/// What came of the moves.
+/// Results of the moves.
 #[derive(Debug, Serialize)]
 pub struct Moved {
-    /// For how long nobody could buy when nothing went wrong, in milliseconds.
+    /// How long sales were frozen in each undisturbed move, in milliseconds.
     pub frozen_ms: Vec<u64>,
-    /// From the death of a home to the first purchase after it, in milliseconds.
+    /// Time from each leader kill to the first purchase after it, in milliseconds.
     pub outages_ms: Vec<u64>,
-    /// How many purchases were acknowledged.
+    /// Number of acknowledged purchases.
     pub bought: usize,
-    /// How many answers were lost, late, or said that the outcome is unknown; each was asked again.
+    /// Number of retries after a lost, late or inconclusive response.
     pub asked_again: u64,
-    /// Definite refusals. None should come.
+    /// Definite rejections. There should be none.
     pub refused: Vec<String>,
-    /// What reading everything back found.
+    /// Discrepancies found when reading everything back.
     pub findings: Findings,
 }
 
 impl Moved {
-    /// Whether everything is as it was acknowledged.
+    /// Returns whether all acknowledged sales are intact and no buyer was rejected.
     #[must_use]
     pub fn is_right(&self) -> bool {
         self.findings.is_clean() && self.refused.is_empty()
     }
 }
 
-/// Moves a venue of 50,000 seats so many times while nothing goes wrong, then as often as there are moments to kill the
-/// home in, with so many buyers at each node that stays; then reads every purchase back and proves all ledgers whole.
+/// Moves a venue of 50,000 seats `calm` times undisturbed, then once for each kill delay, with `buyers`
+/// buyers at each surviving node. Finally reads every purchase back and verifies all ledgers.
 ///
 /// # Errors
-/// If a move does not come to its end, nobody can buy any more, or a ledger is not whole.
+/// Fails if a move does not finish, sales do not resume, or a ledger fails verification.
 pub async fn move_about(
     program: Program,
     data: &Path,
@@ -98,7 +98,7 @@ impl Tour {
         self.owner % NODES + 1
     }
 
-    /// Buyers at these members, once they have bought.
+    /// Starts buyers at the given members and waits for their first purchases.
     async fn rush(&mut self, members: &[u8]) -> anyhow::Result<Buyers> {
         self.rounds += 1;
         let nodes: Vec<_> = members.iter().map(|member| self.fleet.address(*member)).collect();
@@ -117,7 +117,8 @@ impl Tour {
         Ok(())
     }
 
-    /// Waits until the venue has moved, as a member sees it, and, if nothing went wrong, until its home has told how it was.
+    /// Waits until a member reports the move as complete and, for an undisturbed move, reports the freeze
+    /// time.
     async fn has_moved(&self, through: u8, is_calm: bool) -> anyhow::Result<Value> {
         let mut operator = self.fleet.operator(through).await?;
         let path = format!("/v1/cluster/venues/{}/move", self.venue);
@@ -130,7 +131,7 @@ impl Tour {
         looked.await
     }
 
-    /// One move that nothing disturbs; tells for how many milliseconds nobody could buy.
+    /// Performs one undisturbed move and returns how long sales were frozen, in milliseconds.
     async fn move_on(&mut self) -> anyhow::Result<u64> {
         let all: Vec<_> = self.fleet.running().collect();
         let buyers = self.rush(&all).await?;
@@ -143,7 +144,8 @@ impl Tour {
         look["frozen_ms"].as_u64().context("nobody knows for how long nobody could buy")
     }
 
-    /// One move whose home is killed so long after it was told to; tells how long it took until somebody bought again.
+    /// Performs one move and kills the source leader after the given delay. Returns the time until the next
+    /// purchase.
     async fn move_and_kill(&mut self, after: Duration) -> anyhow::Result<Duration> {
         let replica = self.owner;
         self.fleet.until_home(&format!("g{replica}"), replica).await?;

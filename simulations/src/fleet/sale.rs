@@ -1,4 +1,4 @@
-//! A sale during which homes die, hang and are cut off, at nodes that are real processes.
+//! A sale on real node processes during which leaders are killed, paused and partitioned.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -14,25 +14,25 @@ use crate::load::customer::{Errand, Possession, Wish};
 use crate::stage::Stage;
 
 const NODES: u8 = 3;
-/// How long buyers go on when the fault is over, or another home was found.
+/// How long buyers continue after the fault has ended or a new leader has taken over.
 const AFTERWARDS: Duration = Duration::from_secs(1);
 
-/// What goes wrong with a home.
+/// A fault injected into the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Fault {
-    /// SIGKILL.
+    /// Kill the leader with SIGKILL.
     Kill,
-    /// SIGSTOP, for ten seconds.
+    /// Suspend the leader with SIGSTOP for ten seconds.
     Pause,
-    /// Nothing passes between the home and the others, for five seconds.
+    /// Block all traffic between the leader and the other nodes for five seconds.
     Cut,
-    /// Nothing reaches the home from the others, for five seconds; they hear it.
+    /// Block traffic from the other nodes to the leader for five seconds.
     Deaf,
 }
 
 impl Fault {
-    /// How long it lasts; without an end if it says nothing.
+    /// Returns the fault's duration, or `None` if it has no fixed duration.
     #[must_use]
     pub const fn lasts(self) -> Option<Duration> {
         match self {
@@ -42,54 +42,56 @@ impl Fault {
         }
     }
 
-    /// Whether it takes links that can be cut.
+    /// Returns whether the fault requires links that can be cut.
     #[must_use]
     pub const fn needs_links(self) -> bool {
         matches!(self, Self::Cut | Self::Deaf)
     }
 }
 
-/// What came of one kind of fault.
+/// Outage times for one kind of fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Outage {
-    /// Which.
+    /// The kind of fault.
     pub fault: Fault,
-    /// From the fault until seats were held for the first buyer who asked after it, in milliseconds, in ascending order.
+    /// Time from the fault to the first hold requested after it, in milliseconds, in ascending order.
     pub held_ms: Vec<u64>,
-    /// From the fault until the first of their purchases was booked, paid and had its ticket.
+    /// Time from the fault to the first complete purchase started after it, in milliseconds, in ascending
+    /// order.
     pub booked_ms: Vec<u64>,
 }
 
-/// What came of the sale.
+/// Results of the sale.
 #[derive(Debug, Serialize)]
 pub struct Sold {
-    /// Whether links could be cut; else the faults that need it were left out.
+    /// Whether links could be cut. If not, the network faults were skipped.
     pub has_links: bool,
-    /// What came of the faults.
+    /// Outage times for each kind of fault.
     pub outages: Vec<Outage>,
-    /// How many purchases were acknowledged.
+    /// Number of acknowledged purchases.
     pub bought: usize,
-    /// How many answers were lost, late, or said that the outcome is unknown; each was asked again.
+    /// Number of retries after a lost, late or inconclusive response.
     pub asked_again: u64,
-    /// Definite refusals. None should come.
+    /// Definite rejections. There should be none.
     pub refused: Vec<String>,
-    /// What reading everything back found.
+    /// Discrepancies found when reading everything back.
     pub findings: Findings,
 }
 
 impl Sold {
-    /// Whether everything is as it was acknowledged.
+    /// Returns whether all acknowledged sales are intact and no buyer was rejected.
     #[must_use]
     pub fn is_right(&self) -> bool {
         self.findings.is_clean() && self.refused.is_empty()
     }
 }
 
-/// Sells single seats through the nodes that are not home, so many buyers at each, while the home meets each fault so many
-/// times; then reads every purchase back and proves the ledgers of all nodes whole. `tell` hears how it goes.
+/// Sells single seats through the followers, with `buyers` buyers at each, while injecting each fault into
+/// the leader the given number of times. Then reads every purchase back and verifies the ledgers of all
+/// nodes. `tell` receives progress messages.
 ///
 /// # Errors
-/// If the nodes do not work together, nobody can buy any more, or a ledger is not whole.
+/// Fails if the cluster does not form, sales do not resume, or a ledger fails verification.
 pub async fn sell(
     program: Program,
     data: &Path,
@@ -131,7 +133,7 @@ pub async fn sell(
 struct Sale {
     fleet: Fleet,
     group: String,
-    /// Who is home when all is well.
+    /// The member that leads the group when there is no fault.
     preferred: u8,
     performance: String,
     buyers: usize,
@@ -140,7 +142,8 @@ struct Sale {
 }
 
 impl Sale {
-    /// One fault, from a whole cluster to a whole cluster.
+    /// Injects one fault and waits for full recovery. Returns the times to the first hold and the first
+    /// booking.
     async fn outage(&mut self, fault: Fault) -> anyhow::Result<[Duration; 2]> {
         self.rounds += 1;
         let replica = self.preferred;

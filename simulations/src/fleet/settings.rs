@@ -1,4 +1,4 @@
-//! Where a fleet's nodes listen, and what their settings say.
+//! Socket addresses and settings files of a fleet's nodes.
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use super::ground::Ground;
 const HTTP: u16 = 8_080;
 const MONITOR: u16 = 9_090;
 const QUIC: u16 = 7_400;
-/// The port of the gateway.
+/// Port of the payment gateway.
 pub(super) const GATEWAY: u16 = 8_081;
 
 pub(super) fn http(ground: &Ground, member: u8) -> SocketAddr {
@@ -36,7 +36,7 @@ pub(super) fn file(folder: &Path, member: u8) -> PathBuf {
     folder.join(format!("{member}.toml"))
 }
 
-/// Writes a member's settings, with these lines about how much a customer may have; returns the file's name.
+/// Writes a member's settings, with `selling` under `[cluster.selling]`. Returns the file's path.
 pub(super) fn write(ground: &Ground, folder: &Path, member: u8, selling: &str) -> anyhow::Result<String> {
     let (http, monitor, quic) = (http(ground, member), monitor(ground, member), quic(ground, member));
     let data = data(folder, member).display().to_string();
@@ -45,7 +45,7 @@ pub(super) fn write(ground: &Ground, folder: &Path, member: u8, selling: &str) -
          [network]\nlisten = \"{quic}\"\n\n[storage]\ndata_dir = {data:?}\n\n[logging]\nfilter = \"info\"\n\n\
          [limits]\nloopback_exempt = true\n"
     );
-    // The crowd comes from one address.
+    // Raise the rate limits, because all buyers come from one IP address.
     for rate in ["per_address", "per_account", "sign_in"] {
         writeln!(text, "{rate} = {{ per_minute = 100_000_000, burst = 1_000_000 }}")?;
     }

@@ -1,18 +1,18 @@
-//! The parts of the API's answers that the crowd looks at, borrowed from the bytes that arrived.
+//! The parts of API responses that the load generator needs, borrowed from the response bytes.
 
 use std::borrow::Cow;
 
 use serde::Deserialize;
 
-/// A hold that was made.
+/// A granted hold.
 #[derive(Debug, Deserialize)]
 pub struct Held<'a> {
-    /// Its id.
+    /// Id of the hold.
     #[serde(borrow)]
     pub id: &'a str,
-    /// The secret that the order takes.
+    /// The token needed to order the hold.
     pub token: &'a str,
-    /// Its numbered seats.
+    /// The held seats, excluding standing areas.
     #[serde(default)]
     pub seats: Vec<HeldSeat<'a>>,
 }
@@ -20,21 +20,21 @@ pub struct Held<'a> {
 /// A seat of a hold.
 #[derive(Debug, Deserialize)]
 pub struct HeldSeat<'a> {
-    /// Its id.
+    /// Id of the seat.
     pub id: &'a str,
 }
 
 /// An order.
 #[derive(Debug, Deserialize)]
 pub struct Order<'a> {
-    /// Its id.
+    /// Id of the order.
     pub id: &'a str,
-    /// `booked` when it is paid.
+    /// Status of the order: `booked` once it is paid.
     pub status: &'a str,
-    /// The secret of a guest, only for who has just ordered.
+    /// A guest's order token. Only the response that creates the order includes it.
     #[serde(default)]
     pub token: Option<&'a str>,
-    /// Its tickets.
+    /// The order's tickets.
     #[serde(borrow, default)]
     pub tickets: Vec<Ticket<'a>>,
 }
@@ -42,18 +42,18 @@ pub struct Order<'a> {
 /// A ticket of an order.
 #[derive(Debug, Deserialize)]
 pub struct Ticket<'a> {
-    /// `valid` when it admits somebody.
+    /// Status of the ticket: `valid` if it grants admission.
     pub status: &'a str,
-    /// Where: the section's name.
+    /// Name of the section.
     #[serde(borrow, default)]
     pub section: Option<Cow<'a, str>>,
-    /// What is written on the row.
+    /// Label of the row.
     #[serde(borrow, default)]
     pub row: Option<Cow<'a, str>>,
-    /// What is written on the seat.
+    /// Label of the seat.
     #[serde(borrow, default)]
     pub number: Option<Cow<'a, str>>,
-    /// What a door reads, once it is paid.
+    /// The code scanned at the door. Present once the order is paid.
     #[serde(borrow, default)]
     pub code: Option<Cow<'a, str>>,
 }
@@ -61,7 +61,7 @@ pub struct Ticket<'a> {
 /// A problem document.
 #[derive(Debug, Deserialize)]
 pub struct Problem<'a> {
-    /// The stable word.
+    /// The stable problem code.
     #[serde(borrow)]
     pub code: Cow<'a, str>,
 }
@@ -69,7 +69,7 @@ pub struct Problem<'a> {
 /// The live seat map of a performance.
 #[derive(Debug, Deserialize)]
 pub struct SeatMap<'a> {
-    /// Its seats.
+    /// All seats with their status.
     #[serde(borrow)]
     pub seats: Vec<Seat<'a>>,
 }
@@ -77,22 +77,22 @@ pub struct SeatMap<'a> {
 /// A seat of a performance.
 #[derive(Debug, Deserialize)]
 pub struct Seat<'a> {
-    /// Its id.
+    /// Id of the seat.
     pub id: &'a str,
-    /// The section's name.
+    /// Name of the section.
     #[serde(borrow)]
     pub section: Cow<'a, str>,
-    /// What is written on the row.
+    /// Label of the row.
     #[serde(borrow)]
     pub row: Cow<'a, str>,
-    /// What is written on the seat.
+    /// Label of the seat.
     #[serde(borrow)]
     pub number: Cow<'a, str>,
     /// `free`, `held`, `booked` or `killed`.
     pub status: &'a str,
 }
 
-/// The code of a problem document, or what stands for one that cannot be read.
+/// Returns the code of a problem document, or `status-NNN` if the body cannot be parsed.
 #[must_use]
 pub fn problem_code(status: u16, body: &[u8]) -> String {
     match serde_json::from_slice::<Problem<'_>>(body) {

@@ -1,7 +1,8 @@
-//! Reading back what the crowd was told it has.
+//! Verifies acknowledged sales by reading them back.
 //!
-//! What a node acknowledged must be so afterwards: every order is found, booked and has valid tickets, every seat of it is
-//! booked in the seat map, and no seat is in two orders. The audit reads all of it through the API, as the organizer.
+//! Every acknowledged order must exist, be booked and have valid tickets. Each of its seats must be booked in
+//! the seat map, and no seat may be in two orders. The audit reads everything through the API as the
+//! organizer.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -16,30 +17,30 @@ use super::session::Session;
 
 const READERS: usize = 32;
 
-/// What was found. All of it should be 0.
+/// Discrepancies found by the audit. All counts should be 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Findings {
     /// Seats that are in more than one acknowledged order or hold.
     pub double_booked: u64,
-    /// Acknowledged orders and holds that are not found, not as acknowledged, or whose seats are not theirs.
+    /// Acknowledged orders and holds that are missing, have changed or have lost their seats.
     pub lost: u64,
-    /// Seats that are booked and in no acknowledged order.
+    /// Booked seats that are in no acknowledged order.
     pub unclaimed: u64,
-    /// Some of the findings, in words.
+    /// Descriptions of up to five discrepancies.
     pub examples: Vec<String>,
 }
 
-/// A seat as tickets name it: performance, section, row, number.
+/// A seat as identified on a ticket: performance, section, row and number.
 type SeatName = (usize, String, String, String);
 
 impl Findings {
-    /// Whether everything is as it was acknowledged.
+    /// Returns whether there are no discrepancies.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.double_booked + self.lost + self.unclaimed == 0
     }
 
-    /// Adds another's.
+    /// Merges other findings into these.
     pub fn add(&mut self, other: Self) {
         self.double_booked += other.double_booked;
         self.lost += other.lost;
@@ -55,10 +56,10 @@ impl Findings {
     }
 }
 
-/// Reads back everything that a crowd was given. `progress` is told how many orders have been read.
+/// Reads back all acknowledged holds or orders. `progress` receives the number of orders read so far.
 ///
 /// # Errors
-/// If the node does not answer; a wrong answer is a finding.
+/// Fails if the node does not respond. An incorrect order is a finding, not an error.
 pub async fn read_back(
     session: &mut Session,
     wish: &Wish,
@@ -86,7 +87,7 @@ pub async fn read_back(
     Ok(findings)
 }
 
-/// The seats that the tickets of the acknowledged orders name, with the orders' positions.
+/// Reads the acknowledged orders and returns their tickets' seats, each with the order's index.
 async fn read_orders(
     session: &Session,
     possessions: Arc<Vec<Possession>>,
@@ -149,7 +150,7 @@ async fn read_some(
     }
 }
 
-/// Every seat in one order only; those of the orders are booked, and no others.
+/// Checks that each seat is in one order only, and that exactly the ordered seats are booked.
 fn compare_orders(
     performance: usize,
     possessions: &[Possession],
@@ -185,7 +186,7 @@ fn compare_orders(
     }
 }
 
-/// Every seat in one hold only, and held.
+/// Checks that each seat is in one hold only and is shown as held.
 fn compare_holds(performance: usize, possessions: &[Possession], map: &SeatMap<'_>, findings: &mut Findings) {
     let held: HashSet<_> =
         map.seats.iter().filter(|seat| seat.status == "held").map(|seat| seat.id).collect();

@@ -1,4 +1,4 @@
-//! Latency over time, drawn as SVG: one panel per scenario, readable on light and on dark paper.
+//! Draws latency over time as SVG, with one panel per scenario, for light and dark color schemes.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -14,7 +14,8 @@ const RIGHT: f64 = 16.0;
 const TOP: f64 = 44.0;
 const BOTTOM: f64 = 36.0;
 
-/// The style of all panels. Colours keep a contrast of 4.5 : 1 with the paper and differ also in lightness.
+/// Style sheet of all panels. Colors have a contrast of at least 4.5:1 with the background and also differ in
+/// lightness.
 pub(crate) const STYLE: &str = "\
 :root{--paper:#ffffff;--ink:#1f2328;--faint:#57606a;--grid:#d8dee4;--p50:#0969da;--p99:#9a6700;--max:#cf222e}\
 @media(prefers-color-scheme:dark){:root{--paper:#0d1117;--ink:#e6edf3;--faint:#9198a1;--grid:#30363d;\
@@ -26,7 +27,7 @@ pub(crate) const STYLE: &str = "\
 .p50{stroke:var(--p50)}.p99{stroke:var(--p99);stroke-dasharray:7 3}.max{stroke:var(--max);stroke-dasharray:2 3}\
 text.p50{stroke:none;fill:var(--p50)}text.p99{stroke:none;fill:var(--p99)}text.max{stroke:none;fill:var(--max)}";
 
-/// The lines of a panel: name, class, and what is taken of a slice.
+/// A line in a panel: its label, its CSS class, and the statistic taken from each time slice.
 type Line = (&'static str, &'static str, fn(&Histogram<u64>) -> u64);
 
 const LINES: [Line; 3] = [
@@ -35,7 +36,7 @@ const LINES: [Line; 3] = [
     ("slowest", "max", |slice| slice.max()),
 ];
 
-/// A picture of what was counted in each scenario.
+/// Returns an SVG chart of each scenario's latencies.
 #[must_use]
 pub fn draw(scenarios: &[(&str, &Counts)]) -> String {
     let height = PANEL_HEIGHT * scenarios.len() as f64;
@@ -52,11 +53,11 @@ pub fn draw(scenarios: &[(&str, &Counts)]) -> String {
     svg
 }
 
-/// Where a panel's axes are.
+/// Position and axis ranges of a panel.
 struct Panel {
     top: f64,
     seconds: f64,
-    /// Powers of ten of a millisecond.
+    /// Lower bound of the latency axis, as a power of ten in milliseconds. `highest` is the upper bound.
     lowest: i32,
     highest: i32,
 }
@@ -69,7 +70,7 @@ impl Panel {
             .map(|slice| (ms(slice.value_at_quantile(0.5)), ms(slice.max())))
             .fold((f64::MAX, 0.0f64), |(low, high), (median, max)| (low.min(median), high.max(max)));
         let (fastest, slowest) = if slowest > 0.0 { (fastest, slowest) } else { (1.0, 10.0) };
-        // Powers of ten of milliseconds are few.
+        // The exponents are small, so the casts are safe.
         let lowest = fastest.log10().floor() as i32;
         let highest = (slowest.log10().ceil() as i32).max(lowest + 1);
         let seconds = (counts.slices.len() as f64 * counts.slice.as_secs_f64()).max(0.1);
@@ -115,7 +116,7 @@ impl Panel {
         }
     }
 
-    /// A line through the middles of the slices; where nothing ended there is a gap.
+    /// Draws a line through the slice midpoints, with a gap at each empty slice.
     fn line(
         &self,
         class: &str,
@@ -133,7 +134,7 @@ impl Panel {
             }
             let x = self.x((nth as f64 + 0.5) * slice.as_secs_f64());
             let y = self.y(value(histogram).max(1) as f64 / 1_000.0);
-            // Writing to a string does not fail. A lone point is drawn by its round cap.
+            // Writing to a string cannot fail.
             let _written = write!(path, "{pen}{x:.1} {y:.1}");
             pen = 'L';
         }
@@ -141,7 +142,7 @@ impl Panel {
     }
 }
 
-/// A round number of seconds between marks, so that there are at most ten.
+/// Returns a round tick interval in seconds that gives at most ten ticks.
 fn step(seconds: f64) -> f64 {
     let rough = seconds / 10.0;
     let power = 10f64.powf(rough.log10().floor());
@@ -151,7 +152,7 @@ fn step(seconds: f64) -> f64 {
 
 pub(crate) fn text(svg: &mut String, x: f64, y: f64, class: &str, anchor: &str, words: &str) {
     let words = words.replace('&', "&amp;").replace('<', "&lt;");
-    // Writing to a string does not fail.
+    // Writing to a string cannot fail.
     let _written = writeln!(
         svg,
         "<text x=\"{x:.1}\" y=\"{y:.1}\" class=\"{class}\" text-anchor=\"{anchor}\">{words}</text>"
@@ -159,7 +160,7 @@ pub(crate) fn text(svg: &mut String, x: f64, y: f64, class: &str, anchor: &str, 
 }
 
 pub(crate) fn grid(svg: &mut String, x1: f64, y1: f64, x2: f64, y2: f64) {
-    // Writing to a string does not fail.
+    // Writing to a string cannot fail.
     let _written =
         writeln!(svg, "<line class=\"grid\" x1=\"{x1:.1}\" y1=\"{y1:.1}\" x2=\"{x2:.1}\" y2=\"{y2:.1}\"/>");
 }

@@ -1,4 +1,4 @@
-//! A connection that costs little: HTTP/1.1 as a node speaks it, one request at a time, kept alive.
+//! A minimal keep-alive HTTP/1.1 client connection that sends one request at a time.
 
 use std::io;
 use std::net::SocketAddr;
@@ -9,71 +9,72 @@ use tokio::net::TcpStream;
 
 use super::request::Request;
 
-/// After this long a request counts as unanswered.
+/// Response timeout.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The longest head of an answer.
+/// Maximum size of the response headers.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 const READ_BYTES: usize = 4 * 1024;
 
-/// Why a request has no answer.
+/// The reason why a request got no response.
 #[derive(Debug, thiserror::Error)]
 pub enum Unanswered {
-    /// The connection broke.
+    /// An I/O error occurred.
     #[error("the connection broke")]
     Broken(#[from] io::Error),
-    /// The node closed the connection in the middle.
+    /// The node closed the connection before the response was complete.
     #[error("the node closed the connection before it had answered")]
     Closed,
-    /// What came is not HTTP/1.1.
+    /// The response is not valid HTTP/1.1.
     #[error("the answer is not HTTP/1.1: {0}")]
     Garbled(&'static str),
-    /// Nothing came for a minute.
+    /// No response arrived within a minute.
     #[error("no answer for {} s", PATIENCE.as_secs())]
     Late,
 }
 
-/// An answer; its body is valid until the next request.
+/// A response. Its body is valid until the next request.
 #[derive(Debug, Clone, Copy)]
 pub struct Answer<'a> {
     /// The HTTP status.
     pub status: u16,
-    /// The body, whole.
+    /// The complete body.
     pub body: &'a [u8],
 }
 
-/// One kept-alive connection. A node closes those that are idle for long, which is no failure: they are opened again.
+/// A keep-alive connection. If the node closes it while idle, it reconnects on the next request.
 #[derive(Debug)]
 pub struct Connection {
     stream: TcpStream,
     address: SocketAddr,
     host: String,
     output: Vec<u8>,
-    /// What has arrived; the answer's body stands in it.
+    /// Receive buffer, which holds the response body.
     input: Vec<u8>,
     usable: bool,
 }
 
 impl Connection {
-    /// Connects.
+    /// Connects to a node.
     ///
     /// # Errors
-    /// If nobody listens there, or the machine has no more sockets.
+    /// Fails if nothing listens at `address` or no socket is available.
     pub async fn open(address: SocketAddr) -> io::Result<Self> {
         let stream = connect(address).await?;
         let host = address.to_string();
         Ok(Self { stream, address, host, output: Vec::new(), input: Vec::new(), usable: true })
     }
 
-    /// Whether another request can be sent.
+    /// Returns whether another request can be sent.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         self.usable
     }
 
-    /// Sends a request and waits for the whole answer.
+    /// Sends a request and waits for the complete response.
     ///
     /// # Errors
-    /// [`Unanswered`]; whether the node carried the request out is not known then, and the connection is used up.
+    /// Returns [`Unanswered`] if there is no response. The request may or may not have been executed, and the
+    /// connection is no longer usable.
     pub async fn exchange(&mut self, request: &Request<'_>) -> Result<Answer<'_>, Unanswered> {
         request.write(&self.host, &mut self.output);
         self.usable = false;
@@ -86,9 +87,10 @@ impl Connection {
         Ok(Answer { status: head.status, body: &self.input[head.body_from..head.body_until] })
     }
 
-    /// Whether the node has closed the connection since the last answer.
+    /// Returns whether the node has closed the connection since the last response.
     fn was_closed(&self) -> bool {
-        // Nothing was asked for, so nothing but the end can have come. Without news this is no system call.
+        // No request is pending, so only EOF can have arrived. This makes no system call unless the socket is
+        // readable.
         let read = self.stream.try_read(&mut [0]);
         !matches!(read, Err(error) if error.kind() == io::ErrorKind::WouldBlock)
     }
@@ -122,7 +124,7 @@ impl Connection {
     }
 
     async fn read_more(&mut self) -> Result<(), Unanswered> {
-        // Grows with what has arrived, so that a large seat map takes few reads.
+        // Grow the buffer geometrically, so that a large seat map needs few reads.
         self.input.reserve(READ_BYTES.max(self.input.len()));
         match self.stream.read_buf(&mut self.input).await? {
             0 => Err(Unanswered::Closed),
@@ -130,7 +132,7 @@ impl Connection {
         }
     }
 
-    /// Moves the chunks' contents together; returns where they end.
+    /// Concatenates the chunks of a chunked body in place and returns the end offset.
     async fn join_chunks(&mut self, body_from: usize) -> Result<usize, Unanswered> {
         let (mut joined, mut at) = (body_from, body_from);
         loop {
@@ -184,7 +186,7 @@ impl Head {
             .and_then(|line| line.strip_prefix(b"HTTP/1.1 "))
             .and_then(|rest| number(rest.get(..3)?, 10))
             .ok_or(Unanswered::Garbled("it has no status"))?;
-        // Answers without a body say so by their status.
+        // Without framing headers, the body is empty, as for status 204.
         let mut framing = Framing::Length(0);
         let mut keep_alive = true;
         for line in lines.filter(|line| !line.is_empty()) {
@@ -199,7 +201,7 @@ impl Head {
                 keep_alive = !value.eq_ignore_ascii_case(b"close");
             }
         }
-        // Three digits fit.
+        // A three-digit status fits in a `u16`.
         Ok(Self { status: status as u16, framing, keep_alive, body_from: 0, body_until: 0 })
     }
 }

@@ -1,4 +1,4 @@
-//! Many customers: as fast as they are answered, or by a schedule.
+//! Runs many customers, either in a closed loop or at a fixed rate.
 
 use std::net::SocketAddr;
 use std::sync::Mutex;
@@ -12,46 +12,46 @@ use super::connection::Connection;
 use super::customer::{Customer, Ended, Errand, Possession, Wish};
 use super::meter::{Counts, Meter};
 
-/// How many connections are opened at a time, so that the listener's backlog is not what is measured.
+/// Maximum number of connections being opened at once, so that the listener's backlog does not affect the
+/// results.
 const CONNECTING_MAX: usize = 256;
 
-/// When customers come.
+/// The arrival pattern of customers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Pace {
-    /// The next one as soon as a connection is free: a closed loop, which finds the highest rate.
+    /// Closed loop: the next customer starts as soon as a connection is free. This finds the maximum rate.
     AsAnswered,
-    /// So many a second on average, at random instants, however slow the answers are: an open loop. What each waits
-    /// for a free connection counts as latency, so that a stall is felt by everyone who would have come meanwhile
-    /// (no coordinated omission).
+    /// Open loop: customers arrive at random times, regardless of response times. Waiting for a free
+    /// connection counts as latency, which avoids coordinated omission.
     Scheduled {
-        /// How many a second.
+        /// Average arrivals per second.
         per_second: f64,
     },
 }
 
-/// A crowd.
+/// The configuration of a load run.
 #[derive(Debug, Clone)]
 pub struct Crowd {
-    /// Where the node listens.
+    /// Socket address of the node.
     pub address: SocketAddr,
-    /// What they come for.
+    /// Whether customers only hold seats or complete a purchase.
     pub errand: Errand,
-    /// What they want.
+    /// The performances, ticket count and payment method.
     pub wish: Wish,
-    /// How many they are.
+    /// Number of customers.
     pub customers: u64,
-    /// How many connections they share.
+    /// Number of connections shared by the customers.
     pub connections: usize,
-    /// When they come.
+    /// The arrival pattern.
     pub pace: Pace,
 }
 
-/// What became of a crowd.
+/// Results of a load run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// What was counted.
+    /// Counts and latencies.
     pub counts: Counts,
-    /// What the customers have got.
+    /// The acknowledged holds or orders.
     pub possessions: Vec<Possession>,
 }
 
@@ -59,16 +59,16 @@ struct Gate {
     next: AtomicU64,
     meter: Meter,
     possessions: Mutex<Vec<Possession>>,
-    /// When each customer is due, after the beginning. Empty if nobody waits.
+    /// Each customer's arrival time relative to the start. Empty in a closed loop.
     schedule: Vec<Duration>,
 }
 
 impl Crowd {
-    /// Connects, lets everyone in, and returns when the last one is through. `progress` is told now and then how many
-    /// are.
+    /// Opens the connections and runs all customers to completion. `progress` periodically receives the
+    /// number finished.
     ///
     /// # Errors
-    /// If not all connections can be opened.
+    /// Fails if a connection cannot be opened.
     pub async fn run(self, mut progress: impl FnMut(u64)) -> std::io::Result<Outcome> {
         let connections = self.connect().await?;
         let schedule = match self.pace {
@@ -99,14 +99,14 @@ impl Crowd {
             }
         }
         progress(gate.meter.ended());
-        // Every lane has ended and given back its share.
+        // All tasks have ended and dropped their references.
         let gate = std::sync::Arc::into_inner(gate).expect("the lanes have ended");
         let possessions = gate.possessions.into_inner().unwrap_or_else(PoisonError::into_inner);
         Ok(Outcome { counts: gate.meter.finish(), possessions })
     }
 
     async fn connect(&self) -> std::io::Result<Vec<Connection>> {
-        // No more than there are customers.
+        // Do not open more connections than there are customers.
         let wanted = self.connections.min(usize::try_from(self.customers).unwrap_or(usize::MAX));
         let mut open = Vec::with_capacity(wanted);
         let mut opening = JoinSet::new();
@@ -125,7 +125,7 @@ impl Crowd {
         Ok(open)
     }
 
-    /// Serves one customer after another on a connection.
+    /// Runs customers one after another on a connection.
     async fn serve(&self, connection: Connection, gate: &Gate) {
         let mut customer = Customer::new(&self.wish, connection);
         loop {
@@ -156,9 +156,9 @@ impl Crowd {
 }
 
 impl Gate {
-    /// Waits until the `nth` customer is due; returns when that was.
+    /// Waits for the `nth` customer's scheduled arrival and returns that time.
     async fn due(&self, nth: u64) -> Instant {
-        // One entry per customer, if there is a schedule.
+        // A schedule has one entry per customer.
         match self.schedule.get(nth as usize) {
             Some(after) => {
                 let due = self.meter.began() + *after;
@@ -170,7 +170,7 @@ impl Gate {
     }
 }
 
-/// Arrivals at random, independent of each other (a Poisson process), the same in every run.
+/// Generates Poisson arrival times, identical in every run.
 fn schedule(customers: u64, per_second: f64) -> Vec<Duration> {
     let mut random = SplitMix(0x6d61_7271_7565_6531);
     let mut at = 0.0;
@@ -181,11 +181,11 @@ fn schedule(customers: u64, per_second: f64) -> Vec<Duration> {
     arrivals.collect()
 }
 
-/// Steele, Lea and Flood's `SplitMix64`: enough for arrivals.
+/// The `SplitMix64` generator of Steele, Lea and Flood, which is sufficient for arrival times.
 struct SplitMix(u64);
 
 impl SplitMix {
-    /// From 0 up to, not including, 1.
+    /// Returns a number from 0 inclusive to 1 exclusive.
     fn fraction(&mut self) -> f64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -206,7 +206,7 @@ mod tests {
         assert!(arrivals.windows(2).all(|pair| pair[0] <= pair[1]));
         let seconds = arrivals.last().unwrap().as_secs_f64();
         assert!((seconds - 20.0).abs() < 1.0, "{seconds}");
-        // Of a Poisson process, 1 / e of the gaps are longer than the average.
+        // In a Poisson process, 1/e of the gaps are longer than the mean.
         let long = arrivals.windows(2).filter(|pair| pair[1] - pair[0] > Duration::from_millis(2)).count();
         assert!((3_400..3_950).contains(&long), "{long}");
     }

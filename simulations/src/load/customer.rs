@@ -1,4 +1,4 @@
-//! What one customer does.
+//! The requests of one simulated customer.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -7,61 +7,61 @@ use super::answers::{Held, Order, problem_code};
 use super::connection::{Connection, Unanswered};
 use super::request::Request;
 
-/// How long an order may await its payment before it counts as unanswered.
+/// How long an order may await payment before it counts as unanswered.
 const PAYMENT_PATIENCE: Duration = Duration::from_secs(30);
-/// How long a customer waits before they look at a payment again, if the node could not wait for it.
+/// Polling interval for an order whose payment was still pending in the response.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// What the customers of a crowd come for.
+/// The operation that each customer performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Errand {
-    /// Seats that are kept.
+    /// Only hold seats.
     Hold,
-    /// A hold, an order, a captured payment, and valid tickets.
+    /// Hold, order and pay, ending with valid tickets.
     Purchase,
 }
 
-/// What is on sale, and how it is asked for.
+/// The parameters of each customer's purchase.
 #[derive(Debug, Clone)]
 pub struct Wish {
-    /// Ids of the performances; customers spread over them in turn.
+    /// Ids of the performances. Customers are assigned to them round-robin.
     pub performances: Vec<String>,
-    /// How many seats side by side.
+    /// Number of adjacent seats per customer.
     pub tickets: u32,
-    /// The means of payment, one of the gateway's test cards.
+    /// The payment method: one of the gateway's test cards.
     pub card: String,
-    /// Tells this run's customers and idempotency keys from those of any other.
+    /// A name that makes this run's customers and idempotency keys unique.
     pub run: String,
 }
 
-/// What became of an errand.
+/// The result of a customer's operation.
 #[derive(Debug)]
 pub enum Ended {
-    /// The customer has what they came for.
+    /// The operation succeeded.
     Got(Possession),
-    /// The node said no.
+    /// The node rejected a request.
     Refused {
         /// The HTTP status.
         status: u16,
-        /// The problem's code.
+        /// The problem code.
         code: String,
     },
-    /// There is no answer.
+    /// There was no usable response, for the given reason.
     Unanswered(String),
 }
 
-/// What a customer has got.
+/// An acknowledged hold or order.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Possession {
-    /// Index into the wish's performances.
+    /// Index into the `performances` of the `Wish`.
     pub performance: usize,
-    /// The order, or the hold if that was all.
+    /// Id of the order, or of the hold if no order was placed.
     pub id: String,
     /// Ids of the seats.
     pub seats: Vec<String>,
 }
 
-/// One connection and whoever uses it.
+/// A connection with reusable buffers, used by one customer at a time.
 #[derive(Debug)]
 pub struct Customer<'a> {
     wish: &'a Wish,
@@ -74,20 +74,20 @@ pub struct Customer<'a> {
 }
 
 impl<'a> Customer<'a> {
-    /// A customer on this connection.
+    /// Creates a customer on a connection.
     #[must_use]
     pub fn new(wish: &'a Wish, connection: Connection) -> Self {
         let [path, key, body, hold, token] = [const { String::new() }; 5];
         Self { wish, connection, path, key, body, hold, token }
     }
 
-    /// Whether the connection can serve another customer.
+    /// Returns whether the connection can serve another customer.
     #[must_use]
     pub fn is_usable(&self) -> bool {
         self.connection.is_usable()
     }
 
-    /// Runs the errand of the `nth` customer of the run.
+    /// Performs the operation of the run's `nth` customer.
     pub async fn run(&mut self, nth: u64, errand: Errand) -> Ended {
         let held = match self.hold(nth).await {
             Ok(held) => held,
@@ -102,10 +102,10 @@ impl<'a> Customer<'a> {
         }
     }
 
-    /// Holds seats; hold and token stay in the customer.
+    /// Holds seats and stores the hold's id and token in `self`.
     async fn hold(&mut self, nth: u64) -> Result<Possession, Ended> {
         let Wish { performances, tickets, run, .. } = self.wish;
-        // There are at most as many performances as fit.
+        // The remainder is below the slice length, so it fits.
         let performance = (nth % performances.len() as u64) as usize;
         set(&mut self.path, format_args!("/v1/performances/{}/holds", performances[performance]));
         set(&mut self.key, format_args!("{run}-{nth}-hold"));
@@ -128,7 +128,7 @@ impl<'a> Customer<'a> {
         Ok(Possession { performance, id: String::new(), seats })
     }
 
-    /// Orders what is held; returns the order's id once it is booked.
+    /// Orders the held seats and returns the order's id once it is booked.
     async fn order(&mut self, nth: u64) -> Result<String, Ended> {
         let Wish { card, run, .. } = self.wish;
         set(&mut self.key, format_args!("{run}-{nth}-order"));
@@ -198,13 +198,14 @@ impl Progress {
         match order.status {
             "awaiting_payment" => Self::Awaited,
             "booked" if has_valid_tickets(order) => Self::Booked,
-            // Lapsed, declined, unfulfilled, cancelled; or booked without a ticket, which nobody should see.
+            // Expired, declined, unfulfilled or cancelled, or booked without valid tickets, which must never
+            // happen.
             _ended => Self::Ended,
         }
     }
 }
 
-/// Whether every ticket of the order admits somebody.
+/// Returns whether the order has tickets and all of them are valid and have a code.
 #[must_use]
 pub fn has_valid_tickets(order: &Order<'_>) -> bool {
     let valid = |ticket: &super::answers::Ticket<'_>| {
@@ -223,13 +224,13 @@ fn refused(status: u16, body: &[u8]) -> Ended {
 }
 
 fn unanswered(why: Unanswered) -> Ended {
-    // The whole chain of causes.
+    // Include the whole error chain.
     Ended::Unanswered(format!("{:#}", anyhow::Error::new(why)))
 }
 
-/// Replaces a text without giving its memory back.
+/// Replaces the contents of a string and reuses its allocation.
 fn set(text: &mut String, with: std::fmt::Arguments<'_>) {
     text.clear();
-    // Writing to a string does not fail.
+    // Writing to a string cannot fail.
     let _written = text.write_fmt(with);
 }

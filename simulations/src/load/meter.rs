@@ -1,4 +1,4 @@
-//! What a crowd experiences, counted, and over time.
+//! Records the outcomes and latencies of a load run, in total and over time.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
 
-/// How many slices of time a curve has at the most.
+/// Maximum number of time slices.
 const SLICES_MAX: usize = 240;
 const FIRST_SLICE: Duration = Duration::from_millis(50);
 
-/// Counts for a crowd; shared by its customers.
+/// A recorder shared by all customers of a run.
 #[derive(Debug)]
 pub struct Meter {
     began: Instant,
@@ -19,37 +19,37 @@ pub struct Meter {
     counts: Mutex<Counts>,
 }
 
-/// What was counted.
+/// The recorded outcomes and latencies.
 #[derive(Debug)]
 pub struct Counts {
-    /// How long what succeeded took, from the instant it was due, in microseconds.
+    /// Latency of successful operations from their scheduled start, in microseconds.
     pub latency_us: Histogram<u64>,
-    /// The same by when it ended.
+    /// The same latencies, grouped into time slices by completion time.
     pub slices: Vec<Histogram<u64>>,
-    /// How long a slice lasts.
+    /// Duration of a time slice.
     pub slice: Duration,
-    /// How many succeeded.
+    /// Number of successful operations.
     pub succeeded: u64,
-    /// Refusals by their problem code.
+    /// Rejections by problem code.
     pub refusals: BTreeMap<String, u64>,
-    /// Answers with a status of 500 and above.
+    /// Responses with a status of 500 or above.
     pub status_5xx: u64,
-    /// Requests that got no answer, and orders that nothing became of.
+    /// Requests without a response, and orders whose payment never completed.
     pub unanswered: u64,
-    /// One cause of those, to look at.
+    /// The cause of the first unanswered request, for diagnosis.
     pub unanswered_because: Option<String>,
-    /// From the beginning until the last success.
+    /// Time from the start to the last success.
     pub span: Duration,
 }
 
-/// A histogram of microseconds up to two minutes, two digits exact.
+/// Creates a histogram of microseconds up to two minutes, with two significant digits.
 fn histogram() -> Histogram<u64> {
-    // The bounds are fit for a histogram.
+    // The bounds are valid constants.
     Histogram::new_with_bounds(1, 120_000_000, 2).expect("fit bounds")
 }
 
 impl Meter {
-    /// A meter whose time begins.
+    /// Creates a meter for a run that starts at `began`.
     #[must_use]
     pub fn start(began: Instant) -> Self {
         let counts = Counts {
@@ -66,26 +66,26 @@ impl Meter {
         Self { began, ended: AtomicU64::new(0), counts: Mutex::new(counts) }
     }
 
-    /// When it began.
+    /// Returns the start time of the run.
     #[must_use]
     pub fn began(&self) -> Instant {
         self.began
     }
 
-    /// How many customers are through, however it ended for them.
+    /// Returns the number of customers that have finished, with any outcome.
     #[must_use]
     pub fn ended(&self) -> u64 {
         self.ended.load(Ordering::Relaxed)
     }
 
-    /// A customer got what they came for; it was due at `due`.
+    /// Records a successful operation that was scheduled for `due`.
     pub fn succeed(&self, due: Instant) {
         let at = Instant::now();
         self.ended.fetch_add(1, Ordering::Relaxed);
         self.counts().succeed(at.duration_since(due), at.duration_since(self.began));
     }
 
-    /// A customer was told no, with this problem code.
+    /// Records a rejection with its status and problem code.
     pub fn refuse(&self, status: u16, code: String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
@@ -93,7 +93,7 @@ impl Meter {
         *counts.refusals.entry(code).or_default() += 1;
     }
 
-    /// A customer was left without an answer.
+    /// Records a request that got no response.
     pub fn leave_unanswered(&self, because: impl FnOnce() -> String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
@@ -101,21 +101,21 @@ impl Meter {
         counts.unanswered_because.get_or_insert_with(because);
     }
 
-    /// What was counted, at the end.
+    /// Returns the final results.
     #[must_use]
     pub fn finish(self) -> Counts {
         self.counts.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn counts(&self) -> MutexGuard<'_, Counts> {
-        // Counting does not panic half way.
+        // Updates cannot panic halfway, so a poisoned lock is still consistent.
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Counts {
     fn succeed(&mut self, latency: Duration, at: Duration) {
-        // Saturates at two minutes; half a million years fit.
+        // A `u64` holds half a million years of microseconds. The histogram saturates at two minutes.
         let latency_us = latency.as_micros() as u64;
         self.succeeded += 1;
         self.span = self.span.max(at);
@@ -132,11 +132,11 @@ impl Counts {
     }
 
     fn slice_of(&self, at: Duration) -> usize {
-        // Far fewer than 2^32 slices.
+        // There are far fewer than 2^32 slices.
         (at.as_nanos() / self.slice.as_nanos()) as usize
     }
 
-    /// Makes slices twice as long, so that a long run has no more of them than a short one.
+    /// Doubles the slice duration by merging pairs, which bounds the number of slices in a long run.
     fn join_pairs(&mut self) {
         self.slice *= 2;
         let mut slices = std::mem::take(&mut self.slices).into_iter();
@@ -149,14 +149,14 @@ impl Counts {
         }
     }
 
-    /// How many succeeded in a second.
+    /// Returns the successful operations per second.
     #[must_use]
     pub fn per_second(&self) -> f64 {
         let seconds = self.span.as_secs_f64();
         if seconds > 0.0 { self.succeeded as f64 / seconds } else { 0.0 }
     }
 
-    /// The latency that this share of what succeeded did not exceed, in milliseconds.
+    /// Returns the latency of successful operations at quantile `share`, in milliseconds.
     #[must_use]
     pub fn latency_ms(&self, share: f64) -> f64 {
         self.latency_us.value_at_quantile(share) as f64 / 1_000.0

@@ -1,4 +1,4 @@
-//! A crowd of buyers over HTTP, and what it measures.
+//! An HTTP load generator that simulates buyers and measures the results.
 
 pub mod answers;
 pub mod audit;

@@ -1,4 +1,4 @@
-//! What a run tells at its end.
+//! The final report of a load test.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -9,74 +9,75 @@ use serde::Serialize;
 use super::audit::Findings;
 use super::meter::Counts;
 
-/// What was measured in one scenario.
+/// Results of one scenario.
 #[derive(Debug, Clone, Serialize)]
 pub struct Scenario {
-    /// Its name.
+    /// Name of the scenario.
     pub name: &'static str,
-    /// How many customers came.
+    /// Number of customers.
     pub customers: u64,
-    /// How many got what they came for.
+    /// Number of successful operations.
     pub succeeded: u64,
-    /// How many of those in a second.
+    /// Successful operations per second.
     pub per_second: f64,
-    /// Milliseconds that half of those took at the most.
+    /// Median latency in milliseconds.
     pub p50_ms: f64,
-    /// Milliseconds that 99 % took at the most.
+    /// 99th percentile latency in milliseconds.
     pub p99_ms: f64,
-    /// Milliseconds that 99.9 % took at the most.
+    /// 99.9th percentile latency in milliseconds.
     pub p999_ms: f64,
-    /// Milliseconds that the slowest took.
+    /// Maximum latency in milliseconds.
     pub max_ms: f64,
-    /// Answers with a status of 500 and above.
+    /// Responses with a status of 500 or above.
     pub status_5xx: u64,
-    /// Refusals by problem code.
+    /// Rejections by problem code.
     pub refusals: BTreeMap<String, u64>,
-    /// Customers without an answer.
+    /// Customers that got no response.
     pub unanswered: u64,
-    /// One cause of that.
+    /// The cause of the first unanswered request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unanswered_because: Option<String>,
-    /// Processor seconds of the node, if it is on this machine.
+    /// CPU seconds used by the node, if it runs on this machine.
     pub node_cpu_s: Option<f64>,
-    /// Processor seconds of the generator.
+    /// CPU seconds used by the load generator.
     pub generator_cpu_s: Option<f64>,
-    /// What reading everything back found.
+    /// Discrepancies found when reading everything back.
     #[serde(flatten)]
     pub findings: Findings,
 }
 
-/// What was measured in all scenarios. The figures of the first level are what a script compares.
+/// Results of all scenarios. The top-level figures are meant for comparison by scripts.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Complete purchases in a second, of the scenario `purchases`.
+    /// Complete purchases per second in the `purchases` scenario.
     pub purchases_per_s: Option<f64>,
-    /// Holds in a second, of the scenario `holds`.
+    /// Holds per second in the `holds` scenario.
     pub holds_per_s: Option<f64>,
-    /// Median latency of a purchase in milliseconds: of the scenario `half` if it ran, else of `purchases`.
+    /// Median purchase latency in milliseconds, from the `half` scenario if it ran and otherwise from
+    /// `purchases`.
     pub p50_ms: Option<f64>,
-    /// The same for 99 %.
+    /// 99th percentile of the same latency.
     pub p99_ms: Option<f64>,
-    /// The same for 99.9 %.
+    /// 99.9th percentile of the same latency.
     pub p999_ms: Option<f64>,
-    /// Over all scenarios: answers with a status of 500 and above.
+    /// Total responses with a status of 500 or above.
     pub status_5xx: u64,
-    /// Over all scenarios: refusals by problem code.
+    /// Total rejections by problem code.
     pub refusals: BTreeMap<String, u64>,
-    /// Over all scenarios: seats that were sold or held twice.
+    /// Total seats that were sold or held twice.
     pub double_booked: u64,
-    /// Over all scenarios: what was acknowledged and is not so.
+    /// Total acknowledged orders and holds that were lost or changed.
     pub lost: u64,
-    /// Over all scenarios: seats that are booked and in no acknowledged order.
+    /// Total booked seats that are in no acknowledged order.
     pub unclaimed: u64,
-    /// Over all scenarios: customers without an answer.
+    /// Total customers that got no response.
     pub unanswered: u64,
-    /// Each scenario.
+    /// Results of each scenario.
     pub scenarios: Vec<Scenario>,
 }
 
 impl Scenario {
-    /// What was counted, found and used.
+    /// Builds a scenario's results from its counts and audit findings.
     #[must_use]
     pub fn new(name: &'static str, customers: u64, counts: &Counts, findings: Findings) -> Self {
         Self {
@@ -98,7 +99,7 @@ impl Scenario {
         }
     }
 
-    /// Adds the processor time that was used meanwhile.
+    /// Adds the CPU time used during the scenario.
     #[must_use]
     pub fn with_processor_time(self, node: Option<Duration>, generator: Option<Duration>) -> Self {
         let seconds = |time: Option<Duration>| time.map(|time| rounded(time.as_secs_f64()));
@@ -107,7 +108,7 @@ impl Scenario {
 }
 
 impl Report {
-    /// Sums the scenarios up.
+    /// Aggregates the results of the scenarios.
     #[must_use]
     pub fn new(scenarios: Vec<Scenario>) -> Self {
         let find = |name: &str| scenarios.iter().find(|scenario| scenario.name == name);
@@ -133,17 +134,17 @@ impl Report {
         }
     }
 
-    /// Whether the sale was right, however fast it was: nobody unanswered, nothing sold twice, nothing lost, and nobody
-    /// met a failure of the node.
+    /// Returns whether the run was correct, regardless of speed: no audit findings, unanswered requests or
+    /// server errors.
     #[must_use]
     pub fn is_right(&self) -> bool {
         self.double_booked + self.lost + self.unclaimed + self.unanswered + self.status_5xx == 0
     }
 
-    /// Writes it for people.
+    /// Writes the report as human-readable text.
     ///
     /// # Errors
-    /// If `out` cannot be written to.
+    /// Fails if writing to `out` fails.
     pub fn write(&self, out: &mut impl Write) -> io::Result<()> {
         writeln!(
             out,
@@ -200,7 +201,7 @@ impl Report {
     }
 }
 
-/// To three decimals: more is noise.
+/// Rounds to three decimals, because further digits are noise.
 fn rounded(value: f64) -> f64 {
     (value * 1_000.0).round() / 1_000.0
 }

@@ -1,26 +1,26 @@
-//! The bytes of a request.
+//! Serialization of HTTP requests.
 
 use std::io::Write as _;
 
-/// A request, as its parts.
+/// An HTTP request.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Request<'a> {
-    /// `GET`, `POST`, ....
+    /// The HTTP method, such as `GET` or `POST`.
     pub method: &'a str,
-    /// The path with its query.
+    /// The path, including the query string.
     pub path: &'a str,
-    /// The access token, if somebody is signed in.
+    /// The access token, if signed in.
     pub bearer: Option<&'a str>,
-    /// The idempotency key, if there is one.
+    /// The idempotency key, if any.
     pub key: Option<&'a str>,
-    /// One more header, such as a hold's token.
+    /// One additional header, such as a hold token.
     pub header: Option<(&'a str, &'a str)>,
-    /// The JSON body; none if it is empty.
+    /// The JSON body. If it is empty, no body is sent.
     pub body: &'a [u8],
 }
 
 impl Request<'_> {
-    /// Replaces what is in `bytes` with the request to `host`.
+    /// Serializes the request for `host` into `bytes`, replacing their contents.
     pub fn write(&self, host: &str, bytes: &mut Vec<u8>) {
         bytes.clear();
         let mut head =
@@ -38,7 +38,7 @@ impl Request<'_> {
         if self.body.is_empty() {
             head(&["\r\n"]);
         } else {
-            // Writing to a vector does not fail.
+            // Writing to a vector cannot fail.
             let _written = write!(
                 bytes,
                 "content-type: application/json\r\ncontent-length: {}\r\n\r\n",

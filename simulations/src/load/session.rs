@@ -1,4 +1,4 @@
-//! Somebody who is signed in, for what need not be fast.
+//! A signed-in API client for setup and auditing, where speed does not matter.
 
 use std::net::SocketAddr;
 
@@ -10,7 +10,7 @@ use super::connection::Connection;
 use super::request::Request;
 use crate::node::Login;
 
-/// A signed-in account on a connection of its own.
+/// A signed-in account with its own connection.
 #[derive(Debug)]
 pub struct Session {
     address: SocketAddr,
@@ -19,10 +19,10 @@ pub struct Session {
 }
 
 impl Session {
-    /// Signs in.
+    /// Connects and signs in.
     ///
     /// # Errors
-    /// If the node cannot be reached or does not know the account.
+    /// Fails if the node is unreachable or rejects the login.
     pub async fn open(address: SocketAddr, login: &Login) -> anyhow::Result<Self> {
         let connection =
             Connection::open(address).await.with_context(|| format!("no node listens on {address}"))?;
@@ -36,19 +36,19 @@ impl Session {
         Ok(session)
     }
 
-    /// The same account on another connection.
+    /// Opens another connection for the same account.
     ///
     /// # Errors
-    /// If the node cannot be reached.
+    /// Fails if the node is unreachable.
     pub async fn another(&self) -> anyhow::Result<Self> {
         let connection = Connection::open(self.address).await?;
         Ok(Self { address: self.address, connection, bearer: self.bearer.clone() })
     }
 
-    /// Sends a request; the answer must be a success.
+    /// Sends a request and parses the JSON response.
     ///
     /// # Errors
-    /// If it is not, or cannot be read.
+    /// Fails if the status is not 2xx or the body cannot be parsed.
     pub async fn call<T: DeserializeOwned>(
         &mut self,
         method: &str,
@@ -64,10 +64,10 @@ impl Session {
             .with_context(|| format!("{method} {path} was answered: {}", String::from_utf8_lossy(answer)))
     }
 
-    /// Sends a request; returns the status and the body.
+    /// Sends a request and returns the status and the body.
     ///
     /// # Errors
-    /// If it is not answered.
+    /// Fails if there is no response.
     pub async fn exchange(&mut self, method: &str, path: &str, body: &[u8]) -> anyhow::Result<(u16, &[u8])> {
         if !self.connection.is_usable() {
             self.connection = Connection::open(self.address).await?;

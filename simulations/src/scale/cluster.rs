@@ -1,4 +1,4 @@
-//! A cluster of some size: it forms, rests, changes its catalog, and loses a node.
+//! Measures a simulated cluster as it forms, idles, changes its catalog and loses a node.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,43 +17,43 @@ use tokio::time::{Instant, sleep};
 
 use super::network::WorldNetwork;
 
-/// How often the measuring looks.
+/// Polling interval for conditions.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
-/// How long a cluster may take for anything before the measurement gives up.
+/// Timeout for each phase.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// For how long the cluster rests while its bytes are counted.
+/// Duration of the idle traffic measurement.
 const REST: Duration = Duration::from_secs(30);
-/// How many changes are published, and how long each has for itself.
+/// Number of changes published. `CHANGE_INTERVAL` is the time allowed for each.
 const CHANGES: u64 = 10;
 const CHANGE_INTERVAL: Duration = Duration::from_secs(6);
-/// How long a body is: a performance with its prices.
+/// Size of a change, roughly that of a performance with its prices.
 const BODY_BYTES: usize = 1_024;
 const GROUP: GroupId = GroupId(1);
 
-/// What was measured with some number of nodes. Times are in seconds, bytes per node and second.
+/// Results for one cluster size. Times are in seconds, and traffic is in bytes per node per second.
 #[derive(Clone, Debug)]
 pub struct Measured {
-    /// How many nodes there were.
+    /// Number of nodes.
     pub nodes: u64,
-    /// Until everybody knew everybody, when all had started at once.
+    /// Time until all nodes knew each other, after a simultaneous start.
     pub formed_s: f64,
-    /// Until a value that one node told was known to all, by gossip.
+    /// Time until a value gossiped by one node reached all nodes.
     pub told_s: f64,
-    /// From a change at its home until half, 99 % and all of the nodes had it: the median of all changes.
+    /// Median time until a change published at the leader reached half of the nodes.
     pub half_s: f64,
-    /// See [`half_s`](Self::half_s).
+    /// Like [`half_s`](Self::half_s), for 99 % of the nodes.
     pub most_s: f64,
-    /// See [`half_s`](Self::half_s).
+    /// Like [`half_s`](Self::half_s), for all nodes.
     pub all_s: f64,
-    /// The slowest change, until all had it.
+    /// Time until the slowest change reached all nodes.
     pub slowest_s: f64,
-    /// From the death of a node until somebody suspected it.
+    /// Time from a node's failure until another node suspected it.
     pub suspected_s: f64,
-    /// Until 99 % of the others called it down.
+    /// Time from a node's failure until 99 % of the others marked it as down.
     pub down_s: f64,
-    /// At rest, by kind.
+    /// Idle traffic by message kind.
     pub rest: BTreeMap<Kind, f64>,
-    /// Bytes of the feed per node and change, above what it sends at rest.
+    /// Feed bytes per node and change, in addition to idle traffic.
     pub bytes_per_change: f64,
 }
 
@@ -63,7 +63,7 @@ struct Node {
     feed: Feed,
 }
 
-/// When each node got each change.
+/// Arrival times of each change at each node.
 #[derive(Default)]
 struct Arrivals(Mutex<BTreeMap<FeedKey, Vec<Instant>>>);
 
@@ -78,10 +78,10 @@ impl FeedSink for Arrivals {
     fn take_fleeting(&self, _objects: &[FleetingObject]) {}
 }
 
-/// Measures a cluster of this many nodes.
+/// Measures a cluster of `nodes` nodes.
 ///
 /// # Errors
-/// When the cluster does not get there, or its stores cannot be made.
+/// Fails if a phase times out or a store cannot be created.
 pub fn measure(nodes: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Result<Measured> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_time().start_paused(true).build()?;
@@ -180,7 +180,7 @@ fn address(node: u64) -> SocketAddr {
     SocketAddr::from(([10, 0, high, low], 4_433))
 }
 
-/// Lets virtual time pass until something is so.
+/// Advances virtual time until `is_so` holds, and returns the elapsed time.
 async fn until(what: &str, is_so: impl Fn() -> bool) -> anyhow::Result<Duration> {
     let start = Instant::now();
     while !is_so() {

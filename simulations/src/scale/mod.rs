@@ -1,8 +1,8 @@
-//! How the cluster's spreading grows: the real membership, gossip and feed of up to a thousand nodes, on one thread and on
-//! virtual time, over the distances of the world.
+//! Measures how propagation scales with cluster size. Runs the production membership, gossip and feed code
+//! for up to a thousand nodes on one thread and on virtual time, with real-world latencies.
 //!
-//! [`world`] says how far nodes are from each other, [`network`] carries what they send and counts it, [`cluster`] starts
-//! them and measures, [`plot`] draws.
+//! [`world`] computes the latencies between nodes, [`network`] delivers and counts their messages,
+//! [`cluster`] runs the measurements, and [`plot`] draws the results.
 
 pub mod cluster;
 pub mod network;

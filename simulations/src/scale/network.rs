@@ -1,4 +1,4 @@
-//! A network that delays by distance, loses a little, and counts what is sent, by kind.
+//! A simulated network with distance-based latency and slight packet loss. It counts bytes by message kind.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,14 +18,14 @@ use tokio::time::{Instant, sleep_until};
 
 use super::world;
 
-/// What every packet costs beside its payload: IP, UDP, QUIC's header, frame and tag.
+/// Per-packet overhead of IP, UDP and QUIC (header, frame and tag).
 const OVERHEAD_BYTES: usize = 60;
-/// Of how many datagrams one is lost.
+/// One in this many datagrams is lost.
 const LOST_ONE_IN: u64 = 500;
-/// How many frames a stream holds before its sender waits.
+/// Number of frames that a stream buffers before its sender blocks.
 const FRAMES_IN_FLIGHT_MAX: usize = 16;
 
-/// The network that all nodes share. Clones are handles on the same one.
+/// The network shared by all nodes. Clones refer to the same network.
 #[derive(Clone)]
 pub struct WorldNetwork(Arc<Inner>);
 
@@ -55,7 +55,7 @@ impl fmt::Debug for WorldNetwork {
 }
 
 impl WorldNetwork {
-    /// A network without nodes; chance by the seed.
+    /// Creates an empty network whose jitter and loss are determined by `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         let state = State {
@@ -75,18 +75,18 @@ impl WorldNetwork {
         Arc::new(WorldTransport { node, network: self.clone() })
     }
 
-    /// Takes a node off: nothing reaches it any more.
+    /// Disconnects a node, so that it receives nothing further.
     pub fn leave(&self, node: NodeId) {
         self.state().nodes.remove(&node);
     }
 
-    /// What was sent since this was last asked, by kind.
+    /// Returns the bytes sent since the last call, by message kind.
     #[must_use]
     pub fn take_bytes(&self) -> BTreeMap<Kind, u64> {
         std::mem::take(&mut self.state().bytes)
     }
 
-    /// Delivers for ever.
+    /// Delivers messages until the task is aborted.
     pub async fn deliver(self) {
         loop {
             let next = self.state().under_way.first_key_value().map(|((due, _number), _parcel)| *due);
@@ -144,13 +144,13 @@ impl WorldNetwork {
         }
     }
 
-    /// Counts what is sent, and says when it arrives.
+    /// Counts the bytes of a message and returns its arrival time.
     fn arrival(&self, from: NodeId, to: NodeId, kind: Kind, bytes: usize) -> Instant {
         let mut state = self.state();
         let packets = bytes.div_ceil(DATAGRAM_BYTES_MAX).max(1);
         *state.bytes.entry(kind).or_default() += (bytes + packets * OVERHEAD_BYTES) as u64;
         let delay = world::delay(from.0, to.0);
-        // Up to a tenth more, and a millisecond, by chance.
+        // Add random jitter of up to a tenth of the delay plus one millisecond.
         let jitter = delay.mul_f64(0.1).saturating_add(Duration::from_millis(1));
         let share = (state.random() % 1_000) as f64 / 1_000.0;
         Instant::now() + delay + jitter.mul_f64(share)
@@ -158,7 +158,7 @@ impl WorldNetwork {
 }
 
 impl State {
-    /// `SplitMix64`.
+    /// Returns the next `SplitMix64` number.
     fn random(&mut self) -> u64 {
         self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.random ^ (self.random >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -167,7 +167,7 @@ impl State {
     }
 }
 
-/// A node's end.
+/// A node's endpoint on the simulated network.
 pub struct WorldTransport {
     node: NodeId,
     network: WorldNetwork,
@@ -241,7 +241,7 @@ impl Transport for WorldTransport {
     }
 }
 
-/// A frame and when it arrives; none is the end.
+/// An arrival time and a frame. `None` marks the end of the stream.
 type Passing = (Instant, Option<Bytes>);
 
 struct WorldSender {
@@ -267,7 +267,7 @@ impl FrameSender for WorldSender {
         let due = self.network.arrival(self.from, self.to, self.kind, 0);
         let frames = self.frames.clone();
         tokio::spawn(async move {
-            // The receiver may have gone.
+            // Ignore errors: the receiver may have been dropped.
             let _ = frames.send((due, None)).await;
         });
         Ok(())

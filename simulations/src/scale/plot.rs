@@ -1,5 +1,4 @@
-//! Growth with the number of nodes, drawn as SVG: one panel each for times and bytes, the number of nodes to the right on
-//! a logarithmic scale.
+//! Draws SVG plots of times and traffic against cluster size, which is on a logarithmic horizontal axis.
 
 use std::fmt::Write as _;
 
@@ -15,13 +14,13 @@ const RIGHT: f64 = 24.0;
 const TOP: f64 = 64.0;
 const BOTTOM: f64 = 36.0;
 
-/// The classes of lines, by their place in a panel.
+/// CSS classes of a panel's lines, in order.
 const CLASSES: [&str; 3] = ["p50", "p99", "max"];
 
-/// A line: its name, and its value for each size.
+/// A line's label and its value for each cluster size.
 type Line<'a> = (&'a str, &'a dyn Fn(&Measured) -> f64);
 
-/// How long a change takes to reach everybody, and a death to be known.
+/// Plots the time for a change to propagate and for a failure to be detected.
 #[must_use]
 pub fn times(measured: &[Measured]) -> String {
     let spread: [Line<'_>; 3] =
@@ -39,7 +38,7 @@ pub fn times(measured: &[Measured]) -> String {
     )
 }
 
-/// What a node sends.
+/// Plots the traffic per node.
 #[must_use]
 pub fn bytes(measured: &[Measured]) -> String {
     let of = |at: &Measured, kind: Kind| at.rest.get(&kind).copied().unwrap_or_default();
@@ -102,14 +101,14 @@ fn panel(svg: &mut String, top: f64, title: &str, measured: &[Measured], lines: 
         let mut path = String::new();
         for (nth, size) in measured.iter().enumerate() {
             let pen = if nth == 0 { 'M' } else { 'L' };
-            // Writing to a string does not fail.
+            // Writing to a string cannot fail.
             let _written = write!(path, "{pen}{:.1} {:.1}", x(size.nodes), y(value(size)));
         }
         let _written = writeln!(svg, "<path class=\"line {class}\" d=\"{path}\"/>");
     }
 }
 
-/// A round distance between marks, so that there are at most six.
+/// Returns a round tick interval that gives at most six ticks.
 fn round_step(highest: f64) -> f64 {
     let rough = highest.max(1e-3) / 6.0;
     let power = 10f64.powf(rough.log10().floor());

@@ -1,11 +1,11 @@
-//! Where nodes are, and how long the way between them takes.
+//! Node locations and the network latency between them.
 
 use std::time::Duration;
 
-/// A city with a data centre: name, latitude and longitude in degrees.
+/// A city with a data center: name, and latitude and longitude in degrees.
 type City = (&'static str, f64, f64);
 
-/// Nodes are spread over these in turn, so that a small cluster is as wide as a large one.
+/// Nodes are assigned to these cities round-robin, so even a small cluster spans the world.
 const CITIES: [City; 40] = [
     ("Ashburn", 39.0, -77.5),
     ("Dublin", 53.3, -6.3),
@@ -50,20 +50,20 @@ const CITIES: [City; 40] = [
 ];
 
 const EARTH_RADIUS_KM: f64 = 6_371.0;
-/// Light in glass: two thirds of its speed in vacuum.
+/// Speed of light in optical fiber: two thirds of its speed in a vacuum.
 const KM_PER_S: f64 = 200_000.0;
-/// How much longer cables are than great circles.
+/// Ratio of cable length to great-circle distance.
 const DETOUR: f64 = 1.4;
-/// What takes time at both ends, also next door.
+/// Minimum delay from processing at both ends, even within one city.
 const AT_LEAST: Duration = Duration::from_micros(250);
 
-/// The city of a node.
+/// Returns the city of a node.
 #[must_use]
 pub fn city(node: u64) -> &'static str {
     place(node).0
 }
 
-/// How long a packet takes one way, without jitter.
+/// Returns the one-way delay between two nodes, without jitter.
 #[must_use]
 pub fn delay(from: u64, to: u64) -> Duration {
     let km = great_circle_km(place(from), place(to));
@@ -75,7 +75,7 @@ fn place(node: u64) -> &'static City {
     &CITIES[(node % CITIES.len() as u64) as usize]
 }
 
-/// By the haversine formula.
+/// Computes the distance between two cities with the haversine formula.
 fn great_circle_km(from: &City, to: &City) -> f64 {
     let (from_lat, to_lat) = (from.1.to_radians(), to.1.to_radians());
     let lat = (to_lat - from_lat) / 2.0;

@@ -1,9 +1,9 @@
-//! A made-up catalog that looks like a real one: venues over the US zip codes, more of them where more people live;
-//! events with names from word lists, a few of which everybody wants and most of which hardly anybody; tours, runs
-//! and repertory cinemas.
+//! Generates a realistic synthetic catalog. Venues are spread over US zip codes, weighted toward large
+//! cities. Events are named from word lists, a few are very popular and most are not, and they include tours,
+//! runs and repertory cinema.
 //!
-//! It is a pure function of its seed and size. Venues are kept; events are made one after the other, each from its own
-//! number, so that any number of them takes no memory.
+//! The catalog is a pure function of its seed and size. Venues are stored. Each event is generated on demand
+//! from its number, so events need no memory.
 
 use jiff::{Timestamp, ToSpan as _};
 use marquee_search::document::{
@@ -17,94 +17,94 @@ use super::words::{
     ADJECTIVES, FIRST_NAMES, LAST_NAMES, NOUNS, SENTENCE_BEGINNINGS, SENTENCE_ENDS, VENUE_NAMES,
 };
 
-/// Events of a venue, on average.
+/// Average number of events per venue.
 const EVENTS_PER_VENUE: u32 = 10;
-/// Events of a person, on average.
+/// Average number of events per performer.
 const EVENTS_PER_PERSON: u32 = 4;
 /// The popularity of the most popular event.
 const POPULARITY_MAX: f64 = 1_000_000.0;
 
-/// How large a catalog is and which one.
+/// The size and seed of a catalog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Size {
-    /// All chance comes from it.
+    /// Random seed.
     pub seed: u64,
-    /// How many events.
+    /// Number of events.
     pub events: u32,
-    /// How many performances in all; at least one for each event.
+    /// Total number of performances. Every event has at least one.
     pub performances: u32,
-    /// The first day of performances; the last is a year later.
+    /// First day of performances. They are spread over the following year.
     pub from: Timestamp,
 }
 
-/// A place where events are shown.
+/// A generated venue.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Venue {
-    /// From 0 on.
+    /// Zero-based index of the venue.
     pub number: u32,
-    /// Its id in documents.
+    /// Id of the venue in search documents.
     pub id: u128,
-    /// Its name.
+    /// Name of the venue.
     pub name: String,
-    /// Its zip code, city and point.
+    /// Zip code, city and coordinates.
     pub place: Place,
-    /// What it is for.
+    /// Whether the venue is a cinema.
     pub is_cinema: bool,
 }
 
 /// An event with all its performances.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Event {
-    /// From 0 on.
+    /// Zero-based index of the event.
     pub number: u32,
-    /// Its id in documents.
+    /// Id of the event in search documents.
     pub id: u128,
-    /// What it is.
+    /// Kind of the event.
     pub kind: Kind,
-    /// Its title.
+    /// Title of the event.
     pub title: String,
-    /// Who performs.
+    /// Names of the performers.
     pub people: Vec<String>,
-    /// Its genres.
+    /// One or two genres.
     pub genres: Vec<&'static str>,
-    /// Some sentences.
+    /// A description of a few sentences.
     pub description: String,
-    /// The language's tag.
+    /// Language tag.
     pub language: &'static str,
-    /// By Zipf's law.
+    /// Popularity, distributed according to Zipf's law.
     pub popularity: u64,
-    /// What visitors thought of it.
+    /// Visitor rating.
     pub rating: Rating,
-    /// In cents.
+    /// Lowest price in cents.
     pub price_min: u64,
-    /// In cents.
+    /// Highest price in cents.
     pub price_max: u64,
-    /// By venue, in order.
+    /// Performances, sorted by venue and start.
     pub performances: Vec<Performance>,
 }
 
 /// One showing of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Performance {
-    /// The venue's number.
+    /// Index of the venue.
     pub venue: u32,
-    /// When.
+    /// Start time.
     pub starts: Timestamp,
 }
 
-/// A made-up catalog.
+/// A synthetic catalog.
 #[derive(Debug, Clone)]
 pub struct Catalog {
     size: Size,
     venues: Vec<Venue>,
-    /// What the performances of the most popular event are scaled by.
+    /// Scale factor for performance counts: about the count of the most popular event.
     scale: f64,
-    /// So many of the most popular events get one more, so that the number of all is as asked.
+    /// Number of top events that get one extra performance, so that the total is exact.
     more: u32,
 }
 
 impl Catalog {
-    /// The catalog of that size and seed.
+    /// Generates the catalog for a size and seed.
     #[must_use]
     pub fn new(size: Size) -> Self {
         let count = (size.events / EVENTS_PER_VENUE).max(1);
@@ -113,23 +113,24 @@ impl Catalog {
         Self { size, venues, scale, more }
     }
 
-    /// All venues.
+    /// Returns all venues.
     #[must_use]
     pub fn venues(&self) -> &[Venue] {
         &self.venues
     }
 
-    /// All events, one after the other.
+    /// Generates all events lazily.
     pub fn events(&self) -> impl Iterator<Item = Event> + '_ {
         (0..self.size.events).map(|number| self.event(number))
     }
 
-    /// The names of all performers.
+    /// Returns the names of all performers.
     pub fn people(&self) -> impl Iterator<Item = String> + '_ {
         (0..self.people_count()).map(|number| self.person(number))
     }
 
-    /// All documents: an engagement for each event and venue, and one for each venue and performer.
+    /// Generates all search documents: one per venue, one per performer, and one per event and venue (an
+    /// engagement).
     pub fn documents(&self) -> impl Iterator<Item = Document> + '_ {
         let venues = self.venues.iter().map(|venue| {
             let mut document = Document::new(Key::single(Class::Venue, venue.id), Kind::Venue, &venue.name);
@@ -145,7 +146,7 @@ impl Catalog {
         venues.chain(people).chain(self.events().flat_map(|event| event.documents(&self.venues)))
     }
 
-    /// One event.
+    /// Generates the event with the given index.
     #[must_use]
     pub fn event(&self, number: u32) -> Event {
         let mut dice = dice(self.size.seed, 2, number);
@@ -155,7 +156,7 @@ impl Catalog {
         let genres = style.genres(&mut dice);
         let people: Vec<String> = (0..dice.random_range(style.people.clone()))
             .map(|_| {
-                // The first ones are in most.
+                // Skew the choice, so that the first performers appear in the most events.
                 let share = dice.random::<f64>().powi(2);
                 self.person((share * f64::from(self.people_count())) as u32)
             })
@@ -188,7 +189,7 @@ impl Catalog {
         }
     }
 
-    /// The performances of an event that stays at a venue for a run of some.
+    /// Generates `shows` performances in runs of `run` days at one venue.
     fn performances(&self, dice: &mut StdRng, kind: Kind, run: u32, shows: u32) -> Vec<Performance> {
         let mut performances = Vec::with_capacity(shows as usize);
         while performances.len() < shows as usize {
@@ -205,7 +206,7 @@ impl Catalog {
                 if kind == Kind::Movie { dice.random_range(12..23) } else { dice.random_range(17..22) };
             for day in 0..i64::from(run) {
                 if performances.len() < shows as usize {
-                    // Six hours behind UTC is the middle of the country.
+                    // Use UTC-6, the time zone of the central US.
                     let starts = self.size.from + ((first_day + day) * 24 + hour + 6).hours();
                     let venue = venue as u32;
                     performances.push(Performance { venue, starts });
@@ -220,7 +221,7 @@ impl Catalog {
         (self.size.events / EVENTS_PER_PERSON).clamp(1, (FIRST_NAMES.len() * LAST_NAMES.len()) as u32)
     }
 
-    /// The name of a performer: each number has another one.
+    /// Returns a unique performer name for each number.
     fn person(&self, number: u32) -> String {
         let mixed = rank(number, (FIRST_NAMES.len() * LAST_NAMES.len()) as u32) as usize;
         format!("{} {}", FIRST_NAMES[mixed % FIRST_NAMES.len()], LAST_NAMES[mixed / FIRST_NAMES.len()])
@@ -228,7 +229,7 @@ impl Catalog {
 }
 
 impl Venue {
-    /// Its place as documents have it.
+    /// Returns the venue's location as search documents store it.
     #[must_use]
     pub fn document_place(&self) -> DocumentPlace {
         DocumentPlace {
@@ -243,7 +244,7 @@ impl Venue {
 }
 
 impl Event {
-    /// One document for each venue where it is shown.
+    /// Returns one search document for each venue that shows the event.
     pub fn documents(self, venues: &[Venue]) -> impl Iterator<Item = Document> + '_ {
         let mut document = Document::new(Key::single(Class::Event, self.id), self.kind, self.title);
         document.people = self.people;
@@ -269,13 +270,13 @@ impl Event {
     }
 }
 
-/// What is usual for a kind of event.
+/// Typical properties of a kind of event.
 struct Style {
     genres: &'static [&'static str],
     people: std::ops::Range<usize>,
-    /// In major units.
+    /// Range of the lowest price, in major units.
     price: std::ops::Range<u32>,
-    /// How many performances in a row at one venue.
+    /// Number of consecutive performances at one venue.
     run: u32,
 }
 
@@ -401,7 +402,7 @@ fn description(dice: &mut StdRng, genres: &[&str]) -> String {
     text
 }
 
-/// Venues where people live: a zip code of a large city is drawn more often than one of a village.
+/// Generates venues, choosing zip codes of large cities more often than those of villages.
 fn venues(seed: u64, count: u32) -> Vec<Venue> {
     let zips: Vec<Place> = places::all().filter(|place| place.point.is_some()).collect();
     (0..count)
@@ -430,7 +431,8 @@ fn venues(seed: u64, count: u32) -> Vec<Venue> {
         .collect()
 }
 
-/// The scale at which all events have at most that many performances, and how many are missing then.
+/// Finds the largest scale at which the total does not exceed `performances`, and returns it with the
+/// shortfall.
 fn scaled(events: u32, performances: u32) -> (f64, u32) {
     let sum = |scale: f64| -> u64 {
         (0..events).map(|rank| ((scale / f64::from(rank + 1).sqrt()) as u64).max(1)).sum()
@@ -444,13 +446,13 @@ fn scaled(events: u32, performances: u32) -> (f64, u32) {
     (low, u32::try_from(missing).unwrap_or(u32::MAX))
 }
 
-/// Another number below `count`: a permutation that looks like chance.
+/// Maps `number` through a pseudorandom permutation of the numbers below `count`.
 fn rank(number: u32, count: u32) -> u32 {
-    // A prime that is larger than any count shares no factor with it.
+    // The multiplier is a prime larger than any count, so the two are coprime.
     ((u64::from(number) * 2_654_435_761 + 12_345) % u64::from(count)) as u32
 }
 
-/// An id whose halves are spread.
+/// Returns an id with well-distributed bits in both halves.
 fn id(sort: u128, number: u32) -> u128 {
     let mut bits = StdRng::seed_from_u64(u64::from(number));
     sort << 120 | (u128::from(bits.next_u64()) << 32) | u128::from(number)

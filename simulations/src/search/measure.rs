@@ -1,4 +1,4 @@
-//! Building and asking the index.
+//! Benchmarks building and querying the search index.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -12,22 +12,22 @@ use marquee_search::query::{Query, Where};
 use super::catalog::{Catalog, Event};
 use super::questions::{Question, RADIUS_KM};
 
-/// So many events are changed, one after the other.
+/// Number of events updated one at a time to measure indexing latency.
 const CHANGES: usize = 200;
 
-/// How long some things took, from the shortest to the longest.
+/// Latencies of a series of queries, in ascending order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Times {
     sorted: Vec<Duration>,
-    /// How many results they gave, all together.
+    /// Total number of results.
     pub results: usize,
 }
 
 impl Times {
-    /// Asks all questions, a tenth of them twice: the first time only to get warm.
+    /// Times all queries, after running the first tenth once as a warm-up.
     ///
     /// # Errors
-    /// The first error of `ask`, which returns how many results there were.
+    /// Returns the first error of `ask`, which otherwise returns the number of results.
     pub fn of<Q>(questions: &[Q], mut ask: impl FnMut(&Q) -> anyhow::Result<usize>) -> anyhow::Result<Self> {
         for question in &questions[..questions.len() / 10] {
             ask(question)?;
@@ -42,7 +42,7 @@ impl Times {
         Ok(times)
     }
 
-    /// Milliseconds that this share of them took at the most.
+    /// Returns the latency at quantile `share`, in milliseconds.
     #[must_use]
     pub fn ms(&self, share: f64) -> f64 {
         let at = (self.sorted.len() as f64 * share) as usize;
@@ -51,36 +51,36 @@ impl Times {
             .map_or(0.0, |time| time.as_secs_f64() * 1e3)
     }
 
-    /// How many were asked.
+    /// Returns the number of timed queries.
     #[must_use]
     pub fn count(&self) -> usize {
         self.sorted.len()
     }
 }
 
-/// What building an index took.
+/// Measurements of an index build.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Built {
-    /// How many documents.
+    /// Number of documents.
     pub documents: u64,
-    /// How long it took, with making the catalog up.
+    /// Build time, including generating the catalog.
     pub time: Duration,
-    /// How long making the catalog up takes by itself.
+    /// Time to generate the catalog alone.
     pub generating: Duration,
-    /// The size of its files.
+    /// Size of the index files.
     pub bytes: u64,
-    /// The most memory that the process had.
+    /// Peak resident memory of the process.
     pub memory_bytes: u64,
-    /// How long it takes until one changed event, wherever it is shown, is found.
+    /// Time until a changed event is searchable at all its venues.
     pub following: Times,
-    /// How long opening the index takes, which checks all files.
+    /// Time to open the index, which includes checking all files.
     pub opening: Duration,
 }
 
-/// Builds an index of all documents in `folder`, changes some, and opens it again.
+/// Builds an index of all documents in `folder`, updates some of them, and reopens it.
 ///
 /// # Errors
-/// If the index cannot be made or written.
+/// Fails if the index cannot be created or written.
 pub fn build(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, Built)> {
     let began = Instant::now();
     let documents = catalog.documents().count() as u64;
@@ -109,31 +109,31 @@ pub fn build(catalog: &Catalog, folder: &Path) -> anyhow::Result<(Index, Built)>
     Ok((index, Built { documents, time, generating, bytes, memory_bytes, following, opening }))
 }
 
-/// A way to ask the index a question.
+/// A kind of query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Asked {
-    /// Words, a place and dates as filters.
+    /// Text with location and date filters.
     TextPlaceDate,
-    /// The same, and counted by kind, genre, city, language and price.
+    /// Like `TextPlaceDate`, with facet counts by kind, genre, city, language and price.
     WithFacets,
-    /// All in one text: "jazz near 60601", with the dates as filters.
+    /// Free text that includes the location, such as "jazz near 60601", with date filters.
     FreeText,
-    /// Words alone, everywhere and at any time.
+    /// Text without filters.
     TextOnly,
-    /// A place and dates without words.
+    /// Location and date filters without text.
     PlaceDate,
     /// A misspelled word.
     Misspelled,
-    /// As one types, from the third letter on.
+    /// Suggestions for a prefix of three or more characters.
     Suggest,
-    /// The first or the second letter.
+    /// Suggestions for a prefix of one or two characters.
     SuggestFirst,
-    /// What a visitor may like.
+    /// Candidates for a visitor's feed.
     Feed,
 }
 
 impl Asked {
-    /// All of them.
+    /// All kinds of query.
     pub const ALL: [Self; 9] = [
         Self::TextPlaceDate,
         Self::WithFacets,
@@ -146,7 +146,7 @@ impl Asked {
         Self::Feed,
     ];
 
-    /// Its name in a table.
+    /// Returns the label used in the results table.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -163,10 +163,10 @@ impl Asked {
     }
 }
 
-/// Asks the index all questions in one way. `now` is before all performances.
+/// Times all questions as one kind of query. `now` must be before all performances.
 ///
 /// # Errors
-/// If the index fails, or refuses a question.
+/// Fails if the index fails or rejects a query.
 pub fn ask(index: &Index, now: Timestamp, questions: &[Question], way: Asked) -> anyhow::Result<Times> {
     Times::of(questions, |question| {
         let mut query = Query::new("", now);
@@ -214,7 +214,7 @@ pub fn ask(index: &Index, now: Timestamp, questions: &[Question], way: Asked) ->
     })
 }
 
-/// The most memory that this process ever had in use.
+/// Returns the peak resident memory of this process, in bytes.
 fn memory_most() -> anyhow::Result<u64> {
     let status = std::fs::read_to_string("/proc/self/status").context("cannot read /proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no VmHWM")?;

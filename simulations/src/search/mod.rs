@@ -1,10 +1,10 @@
-//! Search over a large made-up catalog: how fast it is built, how large it gets, and how fast it answers, beside
-//! Postgres's full-text search over the same documents.
+//! Benchmarks search on a large synthetic catalog: build time, index size and query latency, compared with
+//! Postgres full-text search on the same documents.
 //!
-//! [`catalog`] is made up by a seed: anyone who needs venues, events and performances by the hundred thousand can take
-//! them from there. [`questions`] are what visitors would ask about it. [`measure`] asks the index, [`postgres`] a
-//! database server that it starts for that,
-//! [`over_http`] a whole node. [`report`] sets both beside each other.
+//! [`catalog`] generates venues, events and performances from a seed, and can be reused wherever a large
+//! catalog is needed. [`questions`] generates typical visitor queries. [`measure`] runs them against the
+//! index, [`postgres`] against a database server that it starts, and [`over_http`] against a full node.
+//! [`report`] compares the index with Postgres.
 
 pub mod catalog;
 pub mod measure;

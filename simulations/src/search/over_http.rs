@@ -1,8 +1,9 @@
-//! The made-up catalog in a node, asked over HTTP at a steady rate.
+//! Queries a node that holds the synthetic catalog over HTTP at a fixed rate.
 //!
-//! The catalog goes where a cluster's feed would bring it: into the node's copy, past the ledger, since nothing is sold. From
-//! there on everything is the node's own: the index follows the copy, and requests go through HTTP. Client and node share the
-//! machine. A request's time counts from when it was due, whether a connection was free then or not.
+//! The catalog is injected directly into the node's catalog copy, where a cluster's feed would put it. The
+//! ledger is bypassed because nothing is sold. Indexing and HTTP handling use the production code. Client and
+//! node share the machine. Latency is measured from each request's scheduled time, including any wait for a
+//! free connection.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -34,29 +35,29 @@ use super::questions::{Question, RADIUS_KM};
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
-/// Whose the catalog is told to be: a group that the node has no replica of.
+/// The group that nominally owns the catalog. The node has no replica of it.
 const ELSEWHERE: GroupId = GroupId(1_000);
-/// How many connections there are.
+/// Number of client connections.
 const CONNECTIONS: usize = 64;
-/// How many changes are told at a time.
+/// Number of changes injected per batch.
 const CHUNK: usize = 4_096;
 
-/// What is asked.
+/// A kind of request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Way {
-    /// Text, place and dates.
+    /// A search by text, location and dates.
     Search,
-    /// A beginning of a name.
+    /// Suggestions for a name prefix.
     Suggest,
-    /// A feed near a place.
+    /// The feed for a location.
     Feed,
 }
 
 impl Way {
-    /// All of them.
+    /// All kinds of request.
     pub const ALL: [Self; 3] = [Self::Search, Self::Suggest, Self::Feed];
 
-    /// In a table.
+    /// Returns the label used in the results table.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -90,29 +91,29 @@ impl Way {
     }
 }
 
-/// How long requests took, from when each was due.
+/// Request latencies, measured from each request's scheduled time.
 #[derive(Debug)]
 pub struct Answered {
-    /// In microseconds.
+    /// Latencies in microseconds.
     pub took_us: Histogram<u64>,
-    /// How many were not answered with 200.
+    /// Number of responses with a status other than 200.
     pub wrong: usize,
 }
 
-/// A node with the catalog.
+/// A node loaded with the catalog.
 pub struct Stage {
     node: Arc<Node>,
     address: SocketAddr,
     serving: tokio::task::JoinHandle<()>,
-    /// How long it took until the index had all of it.
+    /// Time until the catalog was indexed.
     pub filled_in: Duration,
 }
 
 impl Stage {
-    /// Opens a node over a folder and waits until its index has the catalog.
+    /// Opens a node in `folder` and waits until it has indexed the catalog.
     ///
     /// # Errors
-    /// When the node does not open.
+    /// Fails if the node cannot be opened.
     pub async fn open(folder: &Path, catalog: &Catalog) -> anyhow::Result<Self> {
         let mut settings = Settings::default();
         settings.storage.data_dir = folder.to_owned();
@@ -134,10 +135,10 @@ impl Stage {
         Ok(Self { node, address, serving, filled_in: begun.elapsed() })
     }
 
-    /// Asks at a steady rate.
+    /// Sends `count` requests at `rate` per second.
     ///
     /// # Errors
-    /// When the node cannot be reached.
+    /// Fails if the node is unreachable.
     pub async fn ask(
         &self,
         way: Way,
@@ -181,7 +182,7 @@ impl Stage {
     /// Stops the node.
     ///
     /// # Errors
-    /// When its storage broke.
+    /// Fails if its storage reports an error.
     pub async fn close(self) -> anyhow::Result<()> {
         self.node.app().stopping.cancel();
         self.serving.await?;
@@ -192,7 +193,7 @@ impl Stage {
     }
 }
 
-/// Tells the node of the whole catalog.
+/// Injects the whole catalog into the node.
 fn tell(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
     let spread = Arc::clone(&node.app().replica.context().spread);
     let (mut stamp, mut changes) = (0, Vec::new());
@@ -231,7 +232,7 @@ fn tell(node: &Node, catalog: &Catalog) -> anyhow::Result<()> {
         }
         say(Change::Event(Arc::new(event(shown))), false);
     }
-    // The last ones, with something that is there already.
+    // Flush the last batch by resending an existing venue.
     if let Some(first) = catalog.venues().first() {
         say(Change::Venue(Arc::new(venue(first))), true);
     }

@@ -1,8 +1,9 @@
-//! Postgres over the same documents: `tsvector` and `pg_trgm`, both indexed, places by a `gist` index.
+//! The Postgres baseline for the same documents, with indexed `tsvector` and `pg_trgm` columns and a `gist`
+//! index for locations.
 //!
-//! The server is a private one: its data is in a temporary folder, it listens on a socket there and nowhere else, and is
-//! run as the user `postgres` if this process may change users. It is asked over that socket, so that a question costs what it
-//! costs a program.
+//! The server is private. Its data is in a temporary directory, and it listens only on a Unix socket there.
+//! If this process is root, the server runs as the user `postgres`. Queries go over the socket, so the
+//! timings include what a real client would pay.
 
 use std::io::Write;
 use std::path::Path;
@@ -17,14 +18,14 @@ use super::catalog::Catalog;
 use super::measure::{Asked, Times};
 use super::questions::{Question, RADIUS_KM};
 
-/// Where Debian's package has its programs.
+/// Directory of the Postgres binaries in Debian's package.
 const PROGRAMS: &str = "/usr/lib/postgresql/15/bin";
 
-/// How long the server may take until it listens.
+/// Timeout for the server to accept connections.
 const START: Duration = Duration::from_secs(30);
 
-/// What a server on this machine would be given. Without fsync it loads faster, which is not what is compared; compiling
-/// queries takes longer than they run.
+/// Server settings suited to this benchmark. Disabling fsync only speeds up loading, which is not compared.
+/// JIT is off because compiling these queries takes longer than running them.
 const SETTINGS: &[&str] = &[
     "listen_addresses=",
     "shared_buffers=1GB",
@@ -59,26 +60,26 @@ const INDEXES: &str = "
     CREATE INDEX ON performances (starts);
     CREATE INDEX ON names USING gin (name gin_trgm_ops)";
 
-/// A question as a statement.
+/// Converts a question into an SQL statement.
 type Ask = fn(&Question) -> String;
 
-/// What was measured of the database.
+/// Measurements of the database.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Measured {
-    /// Copying all rows, with their `tsvector`s.
+    /// Time to copy all rows and compute their `tsvector`s.
     pub loading: Duration,
-    /// Making the indexes.
+    /// Time to create the indexes.
     pub indexing: Duration,
-    /// Tables and indexes.
+    /// Total size of tables and indexes.
     pub bytes: u64,
-    /// How it answered.
+    /// Latencies for each kind of query.
     pub asked: Vec<(Asked, Times)>,
 }
 
-/// Starts a server, loads it with the catalog and asks it all questions in the ways that it can be asked.
+/// Starts a server, loads the catalog, and times every kind of query that Postgres supports.
 ///
 /// # Errors
-/// If the server is not there or fails.
+/// Fails if Postgres is not installed or reports an error.
 pub fn measure(catalog: &Catalog, questions: &[Question], tell: impl Fn(&str)) -> anyhow::Result<Measured> {
     let server = Server::start()?;
     let mut connection = server.connect()?;
@@ -145,7 +146,7 @@ fn place_and_date(question: &Question) -> String {
     )
 }
 
-/// The twenty best events, how many there are, and when each is next shown.
+/// Builds a query for the top twenty events, the total count, and each event's next start.
 fn searched(condition: &str, words: Option<&str>) -> String {
     let popularity = "(1 + 0.05 * ln(1 + d.popularity))";
     let (from, score) = match words {
@@ -202,7 +203,7 @@ fn load(connection: &mut Client, catalog: &Catalog) -> anyhow::Result<()> {
         connection,
         "names",
         catalog.documents().filter_map(|document| {
-            // An event's engagements follow each other.
+            // The documents of one event are consecutive.
             let is_other = last.replace((document.key.class, document.key.id))
                 != Some((document.key.class, document.key.id));
             let is_event = document.key.class == Class::Event;
@@ -212,7 +213,7 @@ fn load(connection: &mut Client, catalog: &Catalog) -> anyhow::Result<()> {
 }
 
 fn copy(connection: &mut Client, table: &str, rows: impl Iterator<Item = String>) -> anyhow::Result<()> {
-    // It gathers what it sends by itself.
+    // The writer does its own buffering.
     let mut writer = connection.copy_in(&format!("COPY {table} FROM STDIN"))?;
     for row in rows {
         writer.write_all(row.as_bytes())?;
@@ -239,7 +240,7 @@ fn document_row(number: u32, document: &Document) -> String {
     format!("{number}\t{}\t{}\t{point}\n", texts.join("\t"), document.popularity)
 }
 
-/// As `COPY` reads it.
+/// Escapes text for `COPY`.
 fn escaped(text: &str) -> String {
     text.replace('\\', "\\\\").replace(['\t', '\n', '\r'], " ")
 }
@@ -282,7 +283,7 @@ impl Server {
         let began = Instant::now();
         while server.connect().is_err() {
             anyhow::ensure!(began.elapsed() < START, "the server does not listen");
-            // Nothing tells when it does.
+            // There is no readiness signal, so poll.
             std::thread::sleep(Duration::from_millis(50));
         }
         Ok(server)
@@ -296,7 +297,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // SIGINT is its fast shutdown; what is left in a temporary folder does not matter.
+        // SIGINT requests a fast shutdown. The data is temporary, so nothing needs to be saved.
         if let Some(process) = i32::try_from(self.process.id()).ok().and_then(rustix::process::Pid::from_raw)
         {
             let _signalled = rustix::process::kill_process(process, rustix::process::Signal::INT);
@@ -305,7 +306,8 @@ impl Drop for Server {
     }
 }
 
-/// One of the server's programs, as a user that may run it: it refuses to be run by root.
+/// Builds a command for a Postgres binary. If this process is root, it runs as `postgres`, because Postgres
+/// refuses to run as root.
 fn program(name: &str) -> Command {
     let path = Path::new(PROGRAMS).join(name);
     if rustix::process::geteuid().is_root() {

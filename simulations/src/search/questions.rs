@@ -1,5 +1,5 @@
-//! What visitors would ask about a made-up catalog: popular things more often, near where they are shown, around the days
-//! when they are.
+//! Generates typical visitor queries for a synthetic catalog. Each is based on a random event, near one of
+//! its venues and around the day of a performance.
 
 use jiff::{Timestamp, ToSpan as _};
 use marquee_search::places::{Place, Point};
@@ -8,29 +8,29 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use super::catalog::{Catalog, Event};
 
-/// How far visitors would go.
+/// Search radius around the visitor.
 pub const RADIUS_KM: f64 = 40.0;
 
-/// One visitor's question, in the forms that it can take.
+/// One visitor's query, with the inputs for each kind of search.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Question {
-    /// Words that something in the catalog has.
+    /// Search terms that match something in the catalog.
     pub words: String,
-    /// Where the visitor is, near a venue that shows it.
+    /// The visitor's location, near a venue that shows the event.
     pub place: Place,
-    /// The place's point.
+    /// Coordinates of that location.
     pub point: Point,
-    /// Some days when it is shown.
+    /// Start of a date range that contains a performance.
     pub from: Timestamp,
-    /// The end of those days.
+    /// End of the date range.
     pub to: Timestamp,
-    /// Words of a title, with a typing error.
+    /// A word of the title with a typo.
     pub misspelled: String,
-    /// Three to nine letters of a name.
+    /// The first three to nine characters of a title or name.
     pub beginning: String,
 }
 
-/// So many questions about `catalog` with `events` events, by `seed`.
+/// Generates `count` queries from `seed` for a catalog with `events` events.
 #[must_use]
 pub fn questions(catalog: &Catalog, events: u32, seed: u64, count: usize) -> Vec<Question> {
     let mut dice = StdRng::seed_from_u64(seed);
@@ -72,7 +72,7 @@ fn question(dice: &mut StdRng, catalog: &Catalog, event: &Event) -> Option<Quest
     })
 }
 
-/// Two neighbours within the word change places.
+/// Swaps two adjacent characters of a word.
 fn misspelled(dice: &mut StdRng, word: &str) -> String {
     let mut letters: Vec<char> = word.chars().collect();
     if letters.len() > 3 {

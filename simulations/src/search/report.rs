@@ -1,29 +1,29 @@
-//! The figures of both, beside each other, as Markdown.
+//! Formats the results of the index and of Postgres side by side as Markdown.
 
 use std::fmt::Write as _;
 
 use super::measure::{Asked, Built, Times};
 use super::postgres;
 
-/// What a run found.
+/// Results of a benchmark run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Report {
-    /// How the index was built.
+    /// Measurements of the index build.
     pub built: Built,
-    /// How it answered.
+    /// The index's latencies for each kind of query.
     pub asked: Vec<(Asked, Times)>,
-    /// How the database did, if it was asked.
+    /// Measurements of Postgres, if it was run.
     pub postgres: Option<postgres::Measured>,
 }
 
 impl Report {
-    /// As Markdown.
+    /// Formats the report as Markdown.
     #[must_use]
     pub fn markdown(&self) -> String {
         let mut text = String::new();
         let Built { documents, time, generating, bytes, memory_bytes, following, opening } = &self.built;
         let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
-        // A string grows, so writing to it cannot fail.
+        // Writing to a string cannot fail.
         let _written = write!(
             text,
             "index: {documents} documents in {:.1} s ({:.0}/s; making them up takes {:.1} s of it), {:.0} MiB on disk, \

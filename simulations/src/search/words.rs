@@ -1,8 +1,8 @@
-//! The words that names are made of.
+//! Word lists for generating names and descriptions.
 
 use std::sync::LazyLock;
 
-/// Words that commas part.
+/// A word list, parsed lazily from comma-separated text.
 pub(super) type Words = LazyLock<Vec<&'static str>>;
 
 fn parted(words: &'static str) -> Vec<&'static str> {

@@ -1,4 +1,4 @@
-//! Crowds, and the audit of what they were told.
+//! Tests of the load generator and its audit against a mock node.
 
 use marquee_simulations::load::audit::{Findings, read_back};
 use marquee_simulations::load::crowd::{Crowd, Outcome, Pace};
@@ -13,7 +13,7 @@ struct Ran {
     findings: Findings,
 }
 
-/// Twenty buyers on four connections want one of so many seats each.
+/// Runs twenty buyers on four connections against a mock with `seats` seats. Each wants one seat.
 async fn run(seats: u32, manners: Manners, errand: Errand, pace: Pace) -> Ran {
     let house = Playhouse::open(seats, manners).await;
     let wish = Wish {

@@ -1,4 +1,4 @@
-//! The load generator against a small server that plays a node, well and badly; and the simulator of clusters.
+//! Tests of the load generator against a mock node with injected faults, and of the cluster simulator.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
 

@@ -1,4 +1,4 @@
-//! A server that answers like a node, from memory.
+//! An in-memory mock of a node's API, with injectable faults.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -14,20 +14,20 @@ use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-/// How the house misbehaves.
+/// The fault that the mock injects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Manners {
-    /// Not at all.
+    /// No fault.
     Good,
-    /// It gives every second buyer the seat of the one before.
+    /// Gives every second buyer the previous buyer's seat.
     SellsTwice,
-    /// It forgets the order of seat 3.
+    /// Loses the order for seat 3.
     Forgets,
-    /// It shows seat 3 as free although it is sold.
+    /// Does not show seat 3 as booked although it is sold.
     ShowsFree,
-    /// It closes the connection instead of answering the hold of seat 3.
+    /// Closes the connection instead of responding to the hold of seat 3.
     HangsUp,
-    /// It needs to be asked three times until an order is booked.
+    /// Reports an order as booked only on the third poll.
     PaysLate,
 }
 
@@ -40,12 +40,12 @@ struct Books {
     manners: Manners,
     seats: u32,
     holds: u32,
-    /// Seat and how often it was looked at, by order.
+    /// For each order, its seat and how often it has been returned.
     orders: BTreeMap<u32, (u32, u32)>,
 }
 
 impl Playhouse {
-    /// A house with so many seats.
+    /// Starts a mock with `seats` seats.
     pub(crate) async fn open(seats: u32, manners: Manners) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -55,7 +55,7 @@ impl Playhouse {
                 let (stream, _from) = listener.accept().await.unwrap();
                 let books = books.clone();
                 let service = service_fn(move |request| answer(books.clone(), request));
-                // A test that ends closes its connections whenever it likes.
+                // Connection errors are ignored, because a finished test may disconnect at any time.
                 tokio::spawn(
                     hyper::server::conn::http1::Builder::new()
                         .serve_connection(TokioIo::new(stream), service),

@@ -1,4 +1,4 @@
-//! The connection, byte by byte.
+//! Byte-level tests of the load generator's HTTP connection.
 
 use std::net::SocketAddr;
 
@@ -7,8 +7,8 @@ use marquee_simulations::load::request::Request;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
-/// A server that answers each request on its one connection with the next of these texts, a few bytes at a time, and
-/// then closes it.
+/// Starts a server that accepts one connection, answers each request with the next of `answers` a few bytes
+/// at a time, and then closes it.
 async fn server(answers: &'static [&'static str]) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();

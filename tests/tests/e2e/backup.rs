@@ -1,4 +1,4 @@
-//! What is left when disks are lost: backups, the last of several nodes, and copies that know too little.
+//! Disaster recovery: backups, loss of quorum, outdated copies and disk corruption.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -76,7 +76,7 @@ async fn a_backup_of_a_house_that_sells_becomes_a_house_again() {
     assert!(verified.status.success(), "{}", text(&verified.stdout));
 }
 
-/// A backup of a node that is stopped.
+/// Backs up a stopped node and returns the backup's path.
 async fn back_up_stopped(folder: &Path) -> PathBuf {
     let (data, copy) = (folder.join("data"), folder.join("copy"));
     Demo::start(&data).await.stop().await;
@@ -108,7 +108,7 @@ async fn a_restoration_that_was_cut_off_is_repeated_and_a_damaged_folder_is_left
     let folder = folder();
     let copy = back_up_stopped(folder.path()).await;
     let new = folder.path().join("new");
-    // Cut off between its first part and its last.
+    // Simulate a restore that was interrupted partway.
     fs::create_dir_all(new.join("restoring")).unwrap();
     fs::write(new.join("log.redb"), "of the first try").unwrap();
     fs::write(new.join("restoring/state.redb"), "of the first try").unwrap();
@@ -116,7 +116,7 @@ async fn a_restoration_that_was_cut_off_is_repeated_and_a_damaged_folder_is_left
     assert!(restored, "{words}");
     Demo::start(&new).await.stop().await;
 
-    // Somebody's, who has lost a part of it.
+    // A real data directory that has lost a file must not be overwritten.
     fs::remove_file(new.join("state.redb")).unwrap();
     let log = fs::read(new.join("log.redb")).unwrap();
     let (restored, words) = restore(&copy, &new, &[]).await;
@@ -124,7 +124,7 @@ async fn a_restoration_that_was_cut_off_is_repeated_and_a_damaged_folder_is_left
     assert_eq!(fs::read(new.join("log.redb")).unwrap(), log);
 }
 
-/// A cluster of three nodes with a performance on sale.
+/// Starts a three-node cluster with a performance on sale.
 async fn cluster(folder: &Path) -> (Fleet, String) {
     let program = Program { file: binary(), before: Vec::new() };
     let fleet = Fleet::start(program, 3, folder).await.unwrap();
@@ -140,12 +140,12 @@ async fn hold(guest: &mut Session, performance: &str) -> Option<Value> {
     guest.call("POST", &format!("/v1/performances/{performance}/holds"), Some(&body)).await.ok()
 }
 
-/// Buys a seat; the order's id.
+/// Buys a seat and returns the order id.
 async fn purchase(guest: &mut Session, performance: &str) -> String {
     let held = fleet_until("a hold", async || hold(guest, performance).await).await.unwrap();
     let booked: Value = guest.call("POST", "/v1/bookings", Some(&order(&held, "card_ok"))).await.unwrap();
     let id = booked["id"].as_str().unwrap().to_owned();
-    // On a busy machine the answer may come before the payment.
+    // On a busy machine, the response may arrive before the payment completes.
     let is_booked = async || {
         let order: Value = guest.call("GET", &format!("/v1/bookings/{id}"), None).await.ok()?;
         (order["status"] == "booked").then_some(())
@@ -199,7 +199,7 @@ async fn a_node_that_comes_back_from_an_older_copy_is_turned_away() {
     copy(&data, &backup);
     fleet.restart(2).await.unwrap();
     fleet.until_whole(3).await.unwrap();
-    // So is a copy that runs beside it, on another machine.
+    // A copy that runs alongside the original, as if on another machine, is rejected too.
     fleet.pause(2).unwrap();
     copy(&data, &fleet.data(4));
     fleet.go_on(2).unwrap();
@@ -225,7 +225,7 @@ async fn a_node_that_comes_back_from_an_older_copy_is_turned_away() {
 async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
     let folder = folder();
     let (mut fleet, performance) = cluster(folder.path()).await;
-    // More than the logs keep.
+    // Write more entries than the logs retain.
     let mut guest = fleet.organizer(1).await.unwrap();
     for _purchase in 0..90 {
         purchase(&mut guest, &performance).await;
@@ -233,7 +233,7 @@ async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
     fleet.stop(2).await.unwrap();
     let state = fleet.data(2).join("state.redb");
     let mut bytes = fs::read(&state).unwrap();
-    // What leads to the rest stands at the beginning.
+    // Spare the first pages, which are needed to open the file.
     for page in bytes.chunks_exact_mut(4096).skip(6).filter(|page| page.iter().any(|byte| *byte != 0)) {
         page[100..200].fill(0x55);
     }
@@ -241,7 +241,8 @@ async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
     fleet.start_member(2).unwrap();
     let words = fleet.ended(2).await.unwrap();
     assert!(words.contains("state.redb.damaged"), "{words}");
-    // With an empty state, as a start leaves it at which no peer answered, it must not shut the others out.
+    // If no peer responds at startup, the node is left with an empty state. It must not be able to force a
+    // recovery that excludes the others.
     let empty = folder.path().join("empty");
     Store::open(StoreOptions::new(&empty)).unwrap().close().await.unwrap();
     copy(&empty.join("state.redb"), &state);
@@ -252,16 +253,16 @@ async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
     fleet.until_whole(3).await.unwrap();
     let log = fs::read_to_string(folder.path().join("2.log")).unwrap();
     assert!(log.contains("it is taken from the group's home"), "{log}");
-    // Its vote is needed for this one.
+    // With node 3 stopped, this purchase needs the repaired node's vote.
     fleet.stop(3).await.unwrap();
     purchase(&mut fleet.organizer(2).await.unwrap(), &performance).await;
     fleet.stop_all().await.unwrap();
 }
 
-/// Spoils these pages of each group of 512 in a `state.redb`.
+/// Corrupts the given pages in each group of 512 pages of a `state.redb`.
 fn spoil(state: &Path, pages: std::ops::Range<usize>) {
     let mut bytes = fs::read(state).unwrap();
-    // Before the groups stand five pages, and before each group its checksums.
+    // The file starts with five header pages, and each group starts with a checksum page.
     for group in bytes.chunks_exact_mut(4096).skip(5).collect::<Vec<_>>().chunks_mut(513) {
         for page in group.iter_mut().skip(1 + pages.start).take(pages.len()) {
             page[100..200].fill(0x55);
@@ -335,7 +336,7 @@ async fn a_cluster_that_is_lost_says_so_and_begins_anew_from_backups_made_while_
     fleet.kill(3).unwrap();
     fleet_until("a node that is not ready", async || is_ready(503).await).await.unwrap();
     let asked = Instant::now();
-    // Their accounts would be in all groups, also in those whose homes are gone.
+    // These accounts spread over all groups, including those whose leaders are down.
     let newcomers = (0..12).map(|nth| {
         let form =
             json!({"email": format!("new-{nth}@example.org"), "password": "correct horse", "name": "New"});

@@ -1,4 +1,4 @@
-//! Bad input gets the exact problem code, and nothing changes.
+//! Invalid input gets the exact problem code and changes nothing.
 
 use hyper::Method;
 use serde_json::{Value, json};
@@ -9,14 +9,14 @@ use crate::client::Client;
 use crate::marquee::{Demo, folder};
 use crate::stage::{SEATS, Stage, order};
 
-/// Posts bytes that may be anything.
+/// Posts arbitrary bytes and returns the status and problem code.
 async fn post_bytes(client: &Client, path: &str, bytes: Vec<u8>) -> (u16, Value) {
     let answer = client.try_send_bytes(Method::POST, path, &[], bytes.into()).await.unwrap();
     (answer.status, answer.body["code"].clone())
 }
 
-/// Announces a body of so many bytes and waits for the answer before sending any: one who sends at once may find the
-/// connection closed before they have read why.
+/// Declares a body of `bytes` bytes and reads the response without sending it. A client that sent the body
+/// might find the connection closed before it could read the error.
 async fn announce(url: &str, path: &str, bytes: usize) -> (u16, Value) {
     let host = url.strip_prefix("http://").unwrap();
     let mut stream = TcpStream::connect(host).await.unwrap();
@@ -90,7 +90,7 @@ async fn what_belongs_to_others_cannot_be_seen_or_changed() {
     let (guest, customer) = (demo.guest(), demo.signed_in("customer").await);
     let hold = stage.hold(&guest, 2).await;
     let hold_path = format!("/v1/holds/{}", hold["id"].as_str().unwrap());
-    // Whoever shows another proof is told no more than whoever shows a wrong one.
+    // Another user's credentials get the same response as a wrong token.
     let nobody = demo.guest().send(Method::DELETE, &hold_path, &[], None).await;
     nobody.expect_problem(401, "hold-token-needed");
     let another = customer.send(Method::DELETE, &hold_path, &[], None).await;

@@ -1,4 +1,4 @@
-//! An HTTP client with the words of the API.
+//! An HTTP client for the API.
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 type Http = legacy::Client<HttpConnector, Full<Bytes>>;
 
-/// Somebody who talks to a node.
+/// A client for one node, optionally signed in.
 #[derive(Clone)]
 pub(crate) struct Client {
     http: Http,
@@ -19,25 +19,25 @@ pub(crate) struct Client {
     bearer: Option<String>,
 }
 
-/// What came back.
+/// An HTTP response with its complete body.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
     pub(crate) bytes: Bytes,
-    /// The body as JSON; null if it is none.
+    /// The body parsed as JSON, or null if it is not JSON.
     pub(crate) body: Value,
 }
 
 impl Answer {
-    /// The body of an answer with this status.
+    /// Asserts the status and returns the body.
     #[track_caller]
     pub(crate) fn expect(self, status: u16) -> Value {
         assert_eq!(self.status, status, "{}", String::from_utf8_lossy(&self.bytes));
         self.body
     }
 
-    /// Checks that it is a problem document with this status and code.
+    /// Asserts that this is a problem document with the given status and code.
     #[track_caller]
     pub(crate) fn expect_problem(&self, status: u16, code: &str) {
         let got = (self.status, self.body["code"].as_str());
@@ -56,7 +56,7 @@ impl Client {
         Self { http, url: url.to_owned(), bearer: None }
     }
 
-    /// The same, signed in.
+    /// Returns a signed-in copy of this client.
     pub(crate) async fn sign_in(&self, email: &str, password: &str) -> Self {
         let body = json!({"email": email, "password": password});
         let session = self.post("/v1/sessions", &body).await.expect(201);
@@ -72,7 +72,7 @@ impl Client {
         self.send(Method::POST, path, &[], Some(body)).await
     }
 
-    /// Sends a request that must be answered.
+    /// Sends a request and panics if there is no response.
     pub(crate) async fn send(
         &self,
         method: Method,
@@ -83,7 +83,7 @@ impl Client {
         self.try_send(method, path, headers, body).await.unwrap_or_else(|error| panic!("{path}: {error:#}"))
     }
 
-    /// Sends a request that may stay without an answer.
+    /// Sends a request and returns an error if there is no response.
     pub(crate) async fn try_send(
         &self,
         method: Method,
@@ -95,7 +95,7 @@ impl Client {
         self.try_send_bytes(method, path, headers, body.into()).await
     }
 
-    /// Sends a form as a browser without scripts would.
+    /// Posts a form as a browser without JavaScript would.
     pub(crate) async fn try_send_form(
         &self,
         path: &str,
@@ -105,7 +105,7 @@ impl Client {
         self.try_send_bytes(Method::POST, path, headers, form.into()).await
     }
 
-    /// Sends bytes as they are; JSON, unless the headers say otherwise.
+    /// Sends raw bytes. The content type is JSON unless `headers` sets one.
     pub(crate) async fn try_send_bytes(
         &self,
         method: Method,

@@ -1,4 +1,4 @@
-//! The command line.
+//! The command-line interface.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The power goes while customers buy: what was acknowledged is there afterwards.
+//! Kills the node while customers are buying and checks that every acknowledged sale survives.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -15,7 +15,7 @@ use crate::stage::Stage;
 const ROUNDS: usize = 4;
 const BUYERS: usize = 8;
 
-/// What a buyer was answered.
+/// A sale that was acknowledged to the buyer.
 #[derive(Debug, Clone)]
 struct Acknowledged {
     order: String,
@@ -23,7 +23,7 @@ struct Acknowledged {
     seat: String,
 }
 
-/// What a buyer had asked for when the power went.
+/// A request, stored so that it can be retried if the crash leaves it unanswered.
 #[derive(Debug, Clone)]
 struct Asked {
     path: String,
@@ -41,7 +41,7 @@ async fn nothing_acknowledged_is_lost_when_the_process_is_killed_again_and_again
     let (mut acknowledged, mut asked) = (Vec::<Acknowledged>::new(), Vec::<Asked>::new());
     for round in 0..ROUNDS {
         let crowd = Crowd::start(&demo, &stage, round);
-        // At a moment that depends on how far the buyers are, and on nothing else.
+        // Kill the node after a random number of sales, not after a fixed time.
         crowd.until_bought(5 + fastrand::usize(..15)).await;
         demo.kill().await;
         let (bought, unanswered) = crowd.ended().await;
@@ -51,7 +51,7 @@ async fn nothing_acknowledged_is_lost_when_the_process_is_killed_again_and_again
         demo = Demo::start(&data).await;
         check(&demo.guest(), &stage, &acknowledged).await;
     }
-    // Who had no answer asks again with the same key, and gets one.
+    // Retry every unanswered request with its original idempotency key.
     let guest = demo.guest();
     for Asked { path, key, token, body } in asked {
         let mut headers = vec![("idempotency-key", key.as_str())];
@@ -76,7 +76,7 @@ async fn nothing_acknowledged_is_lost_when_the_process_is_killed_again_and_again
     assert!(report["tickets_valid"].as_u64().unwrap() >= acknowledged.len() as u64, "{report}");
 }
 
-/// Every acknowledged order is booked, with its own seat.
+/// Asserts that every acknowledged order is booked and has a seat of its own.
 async fn check(guest: &Client, stage: &Stage, acknowledged: &[Acknowledged]) {
     let map = guest.get(&format!("/v1/performances/{}/seats", stage.performance)).await.expect(200);
     let seats = map["seats"].as_array().unwrap();
@@ -96,7 +96,7 @@ async fn check(guest: &Client, stage: &Stage, acknowledged: &[Acknowledged]) {
     }
 }
 
-/// Buyers that buy one seat after another until nobody answers.
+/// Buyers that each buy one seat after another until the node stops responding.
 struct Crowd {
     buyers: JoinSet<(Vec<Acknowledged>, Option<Asked>)>,
     bought: Arc<AtomicUsize>,
@@ -161,7 +161,7 @@ async fn buy(
             }),
         };
         let Some(ordered) = ask(&guest, &order).await else { return (acknowledged, Some(order)) };
-        // An order that is placed and not yet paid when the power goes is not a sale that was acknowledged.
+        // An order that is still unpaid at the crash does not count as an acknowledged sale.
         if ordered["status"] == "booked" {
             acknowledged.push(Acknowledged {
                 order: ordered["id"].as_str().unwrap().to_owned(),
@@ -174,7 +174,7 @@ async fn buy(
     (acknowledged, None)
 }
 
-/// Asks once; none if there is no answer.
+/// Sends the request once and returns `None` if there is no response.
 async fn ask(guest: &Client, asked: &Asked) -> Option<Value> {
     let mut headers = vec![("idempotency-key", asked.key.as_str())];
     headers.extend(asked.token.as_deref().map(|token| ("x-hold-token", token)));

@@ -1,4 +1,4 @@
-//! People are written to, whatever happens to the node and to mail servers.
+//! E-mail delivery survives node crashes and mail server failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::stage::{Stage, order};
 
 const BUYERS: usize = 15;
 
-/// The names of the letters that servers took, by the buyer whom they are for.
+/// Returns the `Message-ID`s of the e-mails that the servers accepted, by buyer.
 fn letters(servers: &[Scripted]) -> BTreeMap<String, BTreeSet<String>> {
     let mut letters: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (_sender, letter) in servers.iter().flat_map(|server| server.taken.lock().clone()) {
@@ -29,7 +29,8 @@ async fn every_buyer_gets_one_letter_though_a_server_fails_and_the_node_is_kille
     let demo = Demo::start(&data).await;
     let stage = Stage::priced(&demo.signed_in("organizer").await, 0).await;
     demo.stop().await;
-    // Together they take too few, so that letters are left whenever the node is killed.
+    // Together the servers accept fewer e-mails than there are buyers, so some are still queued when the node
+    // is killed.
     let servers = [Scripted::start(5).await, Scripted::start(5).await];
     let address = std::net::TcpListener::bind("127.0.0.2:0").unwrap().local_addr().unwrap();
     let (url, [first, second]) = (format!("http://{address}"), [&servers[0].url, &servers[1].url]);
@@ -50,6 +51,6 @@ async fn every_buyer_gets_one_letter_though_a_server_fails_and_the_node_is_kille
     servers[1].mend(usize::MAX);
     let _node = serve(&file, &url).await;
     until("a letter for everybody", async || (letters(&servers).len() == BUYERS).then_some(())).await;
-    // One that was sent again has the same name, by which mail programs show it once.
+    // A resent e-mail has the same `Message-ID`, so e-mail clients show it once.
     assert!(letters(&servers).values().all(|names| names.len() == 1), "{:?}", letters(&servers));
 }

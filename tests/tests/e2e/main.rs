@@ -1,4 +1,4 @@
-//! The product as it is delivered: the binary `marquee` in processes of its own, over real sockets, on a real disk.
+//! End-to-end tests that run the `marquee` binary in separate processes, with real sockets and a real disk.
 //!
 //! `tests/run` builds the binary first. Set `MARQUEE_BIN` to test another one, such as a release build.
 

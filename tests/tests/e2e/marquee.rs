@@ -1,4 +1,4 @@
-//! The binary, run.
+//! Helpers for running the `marquee` binary.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -12,27 +12,27 @@ use tokio::process::{Child, ChildStdout, Command};
 
 use crate::client::Client;
 
-/// Enough for a debug build on a busy machine; only a failure takes so long.
+/// Timeout that is long enough for a debug build on a busy machine. Only a failing test reaches it.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The binary under test.
+/// Returns the path of the binary under test.
 pub(crate) fn binary() -> PathBuf {
     if let Some(given) = std::env::var_os("MARQUEE_BIN") {
         return given.into();
     }
-    // This test is target/<profile>/deps/e2e-….
+    // The test executable is in `target/<profile>/deps/`.
     let test = std::env::current_exe().unwrap();
     let binary = test.parent().and_then(Path::parent).unwrap().join("marquee");
     assert!(binary.is_file(), "{} is missing: run `cargo build -p marquee-node`", binary.display());
     binary
 }
 
-/// Runs a command of `marquee` to its end.
+/// Runs a `marquee` command to completion.
 pub(crate) async fn run(arguments: &[&str]) -> Output {
     run_with(arguments, "").await
 }
 
-/// The same, with something on its standard input.
+/// Like `run`, with `input` on standard input.
 pub(crate) async fn run_with(arguments: &[&str], input: &str) -> Output {
     use tokio::io::AsyncWriteExt;
     let mut child = Command::new(binary())
@@ -44,38 +44,38 @@ pub(crate) async fn run_with(arguments: &[&str], input: &str) -> Output {
         .spawn()
         .unwrap();
     let mut stdin = child.stdin.take().unwrap();
-    // A command that does not read its input may have ended already.
+    // A command that does not read its input may already have exited.
     _ = stdin.write_all(input.as_bytes()).await;
     drop(stdin);
     tokio::time::timeout(PATIENCE, child.wait_with_output()).await.expect("the command ends").unwrap()
 }
 
-/// The text of an output.
+/// Decodes process output as UTF-8.
 pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }
 
-/// A folder for a test's data, on disk.
+/// Creates a temporary directory for a test's data.
 pub(crate) fn folder() -> TempDir {
     tempfile::Builder::new().prefix("marquee-e2e-").tempdir().unwrap()
 }
 
-/// A node with the sandbox gateway beside it and no catalog, in a process of its own.
+/// A `marquee demo` process with the sandbox gateway and an empty catalog.
 pub(crate) struct Demo {
     child: Child,
-    /// Kept open: a process that cannot print may end.
+    /// Held open, because the process may exit if its standard output is closed.
     _output: BufReader<ChildStdout>,
     told: Value,
     log: PathBuf,
 }
 
 impl Demo {
-    /// Starts one over a data folder; returns when it is ready.
+    /// Starts the demo on a data directory and waits until it is ready.
     pub(crate) async fn start(data: &Path) -> Self {
         let arguments = ["demo", "--single", "--empty", "--json", "--listen", "127.0.0.1:0", "--data"];
         let arguments = arguments.iter().map(OsStr::new).chain([data.as_os_str()]);
         let log = data.with_extension("log");
-        // A second start adds to the log of the first.
+        // A restart appends to the same log file.
         let errors = std::fs::OpenOptions::new().create(true).append(true).open(&log).unwrap();
         let mut child = Command::new(binary())
             .args(arguments)
@@ -93,22 +93,22 @@ impl Demo {
         Self { child, _output: output, told, log }
     }
 
-    /// What it printed when it was ready.
+    /// Returns the JSON that the process printed when it became ready.
     pub(crate) fn told(&self) -> &Value {
         &self.told
     }
 
-    /// Its address.
+    /// Returns the node's base URL.
     pub(crate) fn url(&self) -> &str {
         self.told["nodes"][0]["http"].as_str().unwrap()
     }
 
-    /// Somebody who is not signed in.
+    /// Returns an anonymous client.
     pub(crate) fn guest(&self) -> Client {
         Client::new(self.url())
     }
 
-    /// Somebody who is signed in with the demo's login for a role.
+    /// Returns a client signed in with the demo account for `role`.
     pub(crate) async fn signed_in(&self, role: &str) -> Client {
         let accounts = self.told["accounts"].as_array().unwrap();
         let login = accounts.iter().find(|account| account["role"] == role).unwrap();
@@ -116,32 +116,32 @@ impl Demo {
         self.guest().sign_in(email, password).await
     }
 
-    /// Takes the power away: SIGKILL.
+    /// Sends SIGKILL to simulate a crash.
     pub(crate) async fn kill(mut self) {
         self.child.kill().await.unwrap();
     }
 
-    /// Asks it to stop: SIGTERM.
+    /// Sends SIGTERM to request a graceful shutdown.
     pub(crate) fn terminate(&self) {
         let pid = i32::try_from(self.child.id().expect("it is running")).unwrap();
         let pid = rustix::process::Pid::from_raw(pid).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
     }
 
-    /// Waits until it has ended; it must do so well.
+    /// Waits for the process to exit and asserts that it succeeded.
     pub(crate) async fn ended(mut self) {
         let status = tokio::time::timeout(PATIENCE, self.child.wait()).await.expect("it ends").unwrap();
         assert!(status.success(), "{status}: {}", log_of(&self.log));
     }
 
-    /// Stops it and waits for that.
+    /// Shuts the process down gracefully and waits for it to exit.
     pub(crate) async fn stop(self) {
         self.terminate();
         self.ended().await;
     }
 }
 
-/// `marquee serve` with settings of a test's own. It is killed when this is dropped.
+/// Starts `marquee serve` with a settings file and waits until it responds. Dropping the child kills it.
 pub(crate) async fn serve(settings: &Path, url: &str) -> Child {
     let log = settings.with_extension("log");
     let mut command = Command::new(binary());
@@ -159,7 +159,7 @@ fn log_of(log: &Path) -> String {
     std::fs::read_to_string(log).unwrap_or_default()
 }
 
-/// Looks again and again until `look` finds something.
+/// Polls `look` until it returns a value.
 pub(crate) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + PATIENCE;
     loop {

@@ -1,4 +1,4 @@
-//! A purchase with every test card.
+//! Purchases with each test card.
 
 use hyper::Method;
 use serde_json::{Value, json};
@@ -30,14 +30,14 @@ impl Shop {
         self.guest.post("/v1/bookings", &order(&hold, card)).await.expect(201)
     }
 
-    /// The order as its buyer sees it.
+    /// Reads the order as its buyer.
     async fn look(&self, order: &Value) -> Value {
         let (id, token) = (order["id"].as_str().unwrap(), order["token"].as_str().unwrap());
         let headers = [("x-order-token", token)];
         self.guest.send(Method::GET, &format!("/v1/bookings/{id}"), &headers, None).await.expect(200)
     }
 
-    /// The order once it is booked.
+    /// Waits until the order is booked and returns it.
     async fn booked(&self, order: &Value) -> Value {
         until("the order's booking", async || {
             let seen = self.look(order).await;
@@ -47,7 +47,7 @@ impl Shop {
     }
 }
 
-/// Both tickets admit somebody, and the seats are theirs.
+/// Asserts that the order is paid and that both of its tickets are valid.
 #[track_caller]
 fn assert_paid(order: &Value) {
     assert_eq!(order["status"], "booked", "{order}");
@@ -75,7 +75,7 @@ async fn card_ok_books_in_the_answer_and_the_tickets_can_be_shown_and_cancelled(
     assert_eq!((qr.status, qr.headers["content-type"].to_str().unwrap()), (200, "image/svg+xml"));
     assert!(qr.bytes.starts_with(b"<") && qr.bytes.windows(4).any(|bytes| bytes == b"<svg"));
 
-    // Whoever has no token is not told that there is such an order.
+    // Without the token, the order appears not to exist.
     shop.guest.get(&format!("/v1/bookings/{id}")).await.expect_problem(404, "unknown-order");
 
     let cancel = format!("/v1/bookings/{id}/cancellation");

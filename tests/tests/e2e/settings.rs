@@ -1,5 +1,5 @@
-//! Somebody edits what a customer may have in the settings of some nodes, of all, or after a crash: whatever was sold is still
-//! there, no seat is sold twice, and what the cluster allows stays as it is.
+//! Edits the purchase limits in the settings of some nodes, of all nodes, or after a crash. No sale may be
+//! lost, no seat sold twice, and the cluster's limits must not change.
 
 use std::collections::BTreeSet;
 
@@ -11,12 +11,12 @@ use crate::client::Client;
 use crate::marquee::{binary, folder, until};
 use crate::stage::{Stage, order};
 
-/// More than the edited settings allow, and no more than the cluster does.
+/// A quantity that the cluster's limit allows but the lowered settings would not.
 const MANY: u32 = 6;
-/// More than a cluster allows whose first settings say nothing.
+/// A quantity above the cluster's default limit.
 const TOO_MANY: u32 = 51;
 
-/// A sale, and what every buyer was told.
+/// A cluster with a performance on sale, and the orders acknowledged so far.
 struct Sale {
     fleet: Fleet,
     stage: Stage,
@@ -33,13 +33,13 @@ impl Sale {
         Self { fleet, stage, orders: Vec::new(), attempts: 0 }
     }
 
-    /// Who is home of what is sold.
+    /// Returns the node that leads the venue's group.
     async fn home(&self) -> u8 {
         let group = self.fleet.group_of(1, &self.stage.venue).await.unwrap();
         self.fleet.groups(1).await.unwrap()[&group].home.unwrap()
     }
 
-    /// Somebody buys so many seats through a node. While a group has no home they ask again, as the pages do.
+    /// Buys `quantity` seats through a node. Retries while the group has no leader, as the pages do.
     async fn buy(&mut self, at: u8, quantity: u32) {
         let path = format!("/v1/performances/{}/holds", self.stage.performance);
         let hold = self.post(at, &path, &json!({"best_available": {"quantity": quantity}})).await.expect(201);
@@ -61,7 +61,7 @@ impl Sale {
         .await
     }
 
-    /// Everybody has what they were told, as a node sees it, and nobody else has it.
+    /// Asserts that the node returns every acknowledged order unchanged and that no seat is sold twice.
     async fn check(&self, at: u8) {
         let guest = guest(&self.fleet, at);
         let mut seats = BTreeSet::new();
@@ -86,7 +86,7 @@ impl Sale {
         assert_eq!(self.stage.count(&guest, "booked").await, seats.len());
     }
 
-    /// What a customer may have is what the cluster's first settings said.
+    /// Asserts that the limit from the cluster's initial settings still applies.
     async fn check_limit(&mut self, at: u8) {
         let path = format!("/v1/performances/{}/holds", self.stage.performance);
         let refused = self.post(at, &path, &json!({"best_available": {"quantity": TOO_MANY}})).await;

@@ -1,4 +1,4 @@
-//! A small house on sale, made through the API.
+//! A small venue put on sale through the API.
 
 use serde_json::{Value, json};
 
@@ -10,16 +10,16 @@ pub(crate) struct Stage {
     pub(crate) performance: String,
 }
 
-/// Seats of the performance.
+/// Number of seats in the hall.
 pub(crate) const SEATS: usize = 400;
 
 impl Stage {
-    /// Puts a performance in a hall with twenty rows of twenty seats on sale.
+    /// Puts a performance on sale in a hall with twenty rows of twenty seats.
     pub(crate) async fn open(organizer: &Client) -> Self {
         Self::priced(organizer, 4_500).await
     }
 
-    /// The same at a price in cents.
+    /// Like `open`, with a price in cents.
     pub(crate) async fn priced(organizer: &Client, amount: u32) -> Self {
         let venue = json!({
             "name": "Small House", "kind": "theater", "address": "1 Side Street", "city": "Chicago",
@@ -43,7 +43,7 @@ impl Stage {
         Self { venue, performance }
     }
 
-    /// How many seats have this status.
+    /// Counts the seats that have the given status.
     pub(crate) async fn count(&self, client: &Client, status: &str) -> usize {
         let map = client.get(&format!("/v1/performances/{}/seats", self.performance)).await.expect(200);
         let seats = map["seats"].as_array().unwrap();
@@ -51,7 +51,7 @@ impl Stage {
         seats.iter().filter(|seat| seat["status"] == status).count()
     }
 
-    /// Ids of the first free seats.
+    /// Returns the ids of the first `count` free seats.
     pub(crate) async fn free(&self, client: &Client, count: usize) -> Vec<String> {
         let map = client.get(&format!("/v1/performances/{}/seats", self.performance)).await.expect(200);
         let seats = map["seats"].as_array().unwrap();
@@ -61,14 +61,14 @@ impl Stage {
         ids
     }
 
-    /// Holds the best seats; returns the hold.
+    /// Holds the best available seats and returns the hold.
     pub(crate) async fn hold(&self, client: &Client, quantity: u32) -> Value {
         let body = json!({"best_available": {"quantity": quantity}});
         client.post(&format!("/v1/performances/{}/holds", self.performance), &body).await.expect(201)
     }
 }
 
-/// The order for a hold, paid with a card.
+/// Builds the request body that orders a hold with the given test card.
 pub(crate) fn order(hold: &Value, card: &str) -> Value {
     json!({
         "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": card},
@@ -76,7 +76,7 @@ pub(crate) fn order(hold: &Value, card: &str) -> Value {
     })
 }
 
-/// The id of what was made.
+/// Returns the id of a created resource.
 pub(crate) fn id(made: &Value) -> String {
     made["id"].as_str().unwrap_or_else(|| panic!("it has no id: {made}")).to_owned()
 }

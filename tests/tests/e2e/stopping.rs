@@ -1,4 +1,4 @@
-//! A node that is asked to stop finishes what it has begun.
+//! Graceful shutdown finishes in-flight requests.
 
 use hyper::Method;
 use serde_json::json;

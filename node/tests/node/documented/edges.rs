@@ -1,4 +1,4 @@
-//! Values at both sides of what a schema says.
+//! Generates boundary values just inside and just outside a JSON schema's limits.
 
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::string::string_regex;
@@ -8,20 +8,20 @@ use serde_json::{Value, json};
 
 use super::world::World;
 
-/// How many texts are drawn for a pattern.
+/// Number of random strings generated for each pattern.
 const DRAWN: usize = 3;
 
-/// A value with something at an edge.
+/// A value in which one field is at a boundary.
 #[derive(Debug, Clone)]
 pub(super) struct Edge {
-    /// The schema and field, or the parameter, that is at its edge.
+    /// The schema and field, or the parameter, that is at a boundary.
     pub(super) of: String,
     pub(super) value: Value,
-    /// Whether the document allows it.
+    /// Whether the OpenAPI document allows the value.
     pub(super) is_allowed: bool,
 }
 
-/// Makes values by the schemas of a document.
+/// Generates values from the schemas of an OpenAPI document.
 pub(super) struct Maker<'d> {
     document: &'d Value,
     world: &'d World,
@@ -44,11 +44,11 @@ impl<'d> Maker<'d> {
         }
     }
 
-    /// A value that is taken: the world's, the document's example, or the least that is allowed.
+    /// Returns a valid value: the fixture's, else the document's example, else the smallest allowed one.
     pub(super) fn usual(&self, schema: &'d Value, of: &str) -> Value {
         let (schema, name) = self.resolve(schema);
         let of = name.unwrap_or(of);
-        // What can be written in two ways has a value for one of them.
+        // A schema with two forms has a fixture value for only one of them.
         let is_object = schema["properties"].is_object();
         if let Some(value) = self.world.value(of).filter(|value| value.is_object() || !is_object) {
             return value;
@@ -75,20 +75,20 @@ impl<'d> Maker<'d> {
             "array" => (0..schema["minItems"].as_u64().unwrap_or(1).max(1))
                 .map(|nth| self.nth(&schema["items"], of, nth as usize))
                 .collect(),
-            // A document of others, of which no more is said.
+            // A third-party document whose schema is not described.
             "object" => json!({}),
             other => panic!("no value for {of} of type {other:?}: {schema}"),
         }
     }
 
-    /// One of many that may stand in one list.
+    /// Returns the `nth` of a series of distinct list elements.
     fn nth(&self, schema: &'d Value, of: &str, nth: usize) -> Value {
         let element = format!("{of}[]");
         let name = self.resolve(schema).1.unwrap_or(&element);
         self.world.nth(name, nth).unwrap_or_else(|| self.usual(schema, &element))
     }
 
-    /// The usual value, with one thing after the other at each of its edges.
+    /// Returns variants of the valid value, each with one field at one of its boundaries.
     pub(super) fn edges(&mut self, schema: &'d Value, of: &str) -> Vec<Edge> {
         let (schema, name) = self.resolve(schema);
         let of = name.unwrap_or(of);
@@ -96,7 +96,7 @@ impl<'d> Maker<'d> {
             return self.edges(meant, of);
         }
         if let Some(choices) = schema["oneOf"].as_array().or_else(|| schema["anyOf"].as_array()) {
-            // What one choice refuses, another may take.
+            // A value that one alternative rejects may be valid for another, so keep only the allowed values.
             let edges = choices.iter().flat_map(|choice| self.edges(choice, of)).collect::<Vec<_>>();
             let nonsense = Edge { of: of.to_owned(), value: json!("no such thing"), is_allowed: false };
             return edges.into_iter().filter(|edge| edge.is_allowed).chain([nonsense]).collect();
@@ -120,7 +120,7 @@ impl<'d> Maker<'d> {
         if kind(schema) == "array" {
             let usual = self.usual(schema, of);
             for element in self.edges(&schema["items"], of) {
-                // What else there is may refer to the first.
+                // Replace the last element, because other fields may refer to the first.
                 let mut value = usual.clone();
                 *value.as_array_mut().unwrap().last_mut().unwrap() = element.value;
                 edges.push(Edge { value, ..element });
@@ -129,7 +129,7 @@ impl<'d> Maker<'d> {
         edges
     }
 
-    /// What is just allowed, and what is just not.
+    /// Returns the values just inside the schema's limits and those just outside.
     fn around(&mut self, schema: &'d Value, of: &str) -> (Vec<Value>, Vec<Value>) {
         if let Some(words) = schema["enum"].as_array() {
             return (words.clone(), vec![json!("no such thing")]);
@@ -195,7 +195,8 @@ impl<'d> Maker<'d> {
                 && pattern.as_ref().is_none_or(|(_, pattern)| pattern.is_match(text))
         };
         let of = |letter: &str, chars: u64| letter.repeat(chars as usize);
-        // What nobody sees is cleared away, though nobody should send it.
+        // Include whitespace and a line break: the server strips invisible characters, although clients
+        // should not send them.
         let mut texts = vec![of("x", least), of("7", least), " ".to_owned(), "a\nb".to_owned()];
         if let Some(most) = most {
             texts.extend([of("x", most), of("é", most), of("7", most), of("x", most + 1)]);
@@ -205,7 +206,8 @@ impl<'d> Maker<'d> {
             let drawn = string_regex(pattern.trim_start_matches('^').trim_end_matches('$')).unwrap();
             texts.extend((0..DRAWN).map(|_| drawn.new_tree(&mut self.runner).unwrap().current()));
             texts.push("no such thing!".to_owned());
-            // Whether a day is drawn that its month lacks depends on all patterns before this one.
+            // Always include an impossible date. Whether one is generated at random depends on all earlier
+            // patterns.
             if schema["examples"][0] == "2099-12-05T19:30" {
                 texts.push("2099-02-30T19:30".to_owned());
             }
@@ -215,7 +217,7 @@ impl<'d> Maker<'d> {
     }
 }
 
-/// What is meant where a value may also be null.
+/// Returns the non-null alternative of a nullable schema.
 fn meant(schema: &Value) -> Option<&Value> {
     let choices = schema["oneOf"].as_array()?;
     let mut meant = choices.iter().filter(|choice| choice["type"] != "null");

@@ -1,5 +1,5 @@
-//! What the OpenAPI document says, held against the node: every parameter and every field of a body is tried at the edges
-//! that the document allows, which must not be refused as wrong, and just outside of them, which must be.
+//! Checks the node against its OpenAPI document. Every parameter and body field is tried at the documented
+//! limits, where it must be accepted, and just beyond them, where it must be rejected.
 
 mod edges;
 mod world;
@@ -16,7 +16,7 @@ use world::World;
 
 use crate::house::{Answer, ask};
 
-/// The kinds of problems that say that a request is wrong as it is written.
+/// Problem codes that mean the request itself is invalid.
 const WRONG_INPUT: [&str; 8] = [
     "malformed-json",
     "invalid-query",
@@ -28,8 +28,9 @@ const WRONG_INPUT: [&str; 8] = [
     "password-unfit",
 ];
 
-/// What is refused although its schema allows it, or taken although it does not, and why no schema says so. Each is a field, all
-/// fields of a schema, or a parameter; behind a method if it is so for that one only.
+/// Known differences between schema and validation, each with the reason why no schema can express it. An
+/// entry names a field, a whole schema or a parameter, prefixed with an HTTP method if it applies to that
+/// method only.
 const RULES: &[(&str, &str)] = &[
     ("cursor", "a cursor is what the page before named"),
     ("sort", "distances are from somewhere"),
@@ -78,17 +79,17 @@ const RULES: &[(&str, &str)] = &[
     ("WebhookEndpointPatch/url", "a program is at a public address"),
 ];
 
-/// The rule that an edge is under.
+/// Returns the entry of `RULES` that covers a field or parameter, if any.
 fn rule(method: &str, of: &str) -> Option<&'static str> {
     let of_method = format!("{method} {of}");
     let fits = |rule: &&str| [of, of.split('/').next().unwrap_or_default(), &of_method].contains(rule);
     RULES.iter().map(|(rule, _why)| *rule).find(fits)
 }
 
-/// What a request is made of.
+/// The parameters and body of a request.
 #[derive(Debug, Clone, Default)]
 struct Asked {
-    /// By where they stand and their names.
+    /// Keyed by location (path, query or header) and name.
     parameters: BTreeMap<(String, String), Value>,
     body: Value,
 }
@@ -100,7 +101,7 @@ impl Asked {
         for ((place, name), value) in &self.parameters {
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             match place.as_str() {
-                // Nothing between two slashes is another address.
+                // An empty path segment would select a different route.
                 "path" if text.is_empty() => return None,
                 "path" => address = address.replace(&format!("{{{name}}}"), &encoded(&text)),
                 "query" => write!(query, "&{name}={}", encoded(&text)).unwrap(),
@@ -130,11 +131,11 @@ fn encoded(text: &str) -> String {
         .collect()
 }
 
-/// What is wrong with an answer to a request at an edge.
+/// Describes how the response to a boundary request contradicts the document, if it does.
 fn mistake(edge: &Edge, answer: &Answer) -> Option<&'static str> {
     let code = (answer.status.as_u16() >= 400)
         .then(|| answer.json()["code"].as_str().unwrap_or_default().to_owned());
-    // What is said to a cluster is for clusters.
+    // Cluster operations are unavailable on this standalone node.
     if code.as_deref() == Some("no-cluster") {
         return None;
     }
@@ -142,7 +143,8 @@ fn mistake(edge: &Edge, answer: &Answer) -> Option<&'static str> {
     match edge.is_allowed {
         true if answer.status.is_server_error() => Some("fails"),
         true => is_wrong_input.then_some("is refused"),
-        // Something else may be wrong before that: what is named is not there, or is past it.
+        // Any error counts, because another check may fail first, for example if the resource is missing or
+        // in the wrong state.
         false => code.is_none().then_some("is not refused"),
     }
 }
@@ -159,7 +161,7 @@ async fn what_the_document_allows_is_taken_and_what_it_excludes_is_refused() {
             .map(move |(method, operation)| (method.as_str(), path.as_str(), operation))
     });
     let mut operations: Vec<_> = operations.collect();
-    // What ends something comes last: the others are about it.
+    // Run destructive operations last, because the others need the resources.
     operations.sort_by_key(|(method, path, _)| {
         (
             path.contains("/sessions") || path.ends_with("/roles"),
@@ -168,10 +170,10 @@ async fn what_the_document_allows_is_taken_and_what_it_excludes_is_refused() {
         )
     });
     let (mut mistakes, mut excused, mut asked) = (BTreeSet::new(), BTreeSet::new(), 0);
-    // What several bodies have is tried in the first of them.
+    // A schema shared by several bodies is tested only in the first.
     let mut tried = BTreeSet::new();
     for (method, path, operation) in operations {
-        // The one is not answered to its end; the others take documents whose schema is somebody else's.
+        // Skip the stream, which never ends, and the plan routes, whose schema is a third party's.
         if path.ends_with("/stream") || path.ends_with("/plans") || path.ends_with("/plan.json") {
             continue;
         }
@@ -203,7 +205,7 @@ async fn what_the_document_allows_is_taken_and_what_it_excludes_is_refused() {
         for parameter in &parameters {
             let (place, name) = named(parameter);
             for edge in maker.edges(&parameter["schema"], &name) {
-                // What stands empty in a form is not asked.
+                // A blank query parameter is treated as absent.
                 if place == "query"
                     && !edge.is_allowed
                     && edge.value.as_str().is_some_and(|text| text.trim().is_empty())
@@ -225,7 +227,7 @@ async fn what_the_document_allows_is_taken_and_what_it_excludes_is_refused() {
         let is_own = |edge: &Edge| !edge.of.contains('/') || edge.of.starts_with(&format!("{own}/"));
         edges.retain(|(_, edge, place)| *place != "body" || is_own(edge) || !tried.contains(&edge.of));
         tried.extend(edges.iter().map(|(_, edge, _)| edge.of.clone()));
-        // What is refused changes nothing, so it goes first.
+        // Send the invalid requests first, because they change nothing.
         edges.sort_by_key(|(_, edge, _)| edge.is_allowed);
         for (at, edge, place) in edges {
             let Some(request) = at.request(&method.to_uppercase(), path, &world.bearer()) else { continue };

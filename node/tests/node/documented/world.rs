@@ -1,4 +1,4 @@
-//! What there must be so that a request comes to the bounds of its values, and the values that name it.
+//! Fixtures that let each request get as far as validation, and the ids that refer to them.
 
 use marquee_ledger::AccountId;
 use marquee_node::accounts::Role;
@@ -6,19 +6,19 @@ use serde_json::{Value, json};
 
 use crate::show::{PASSWORD, Show};
 
-/// How many concessions there are of each price category, so that as many prices fit as are allowed.
+/// Concessions per price category, chosen so that the maximum number of prices can be reached.
 const CONCESSIONS: usize = 20;
 
-/// A node, somebody who may do everything there, and what they do it with.
+/// A node, an account with all roles, and the resources that requests refer to.
 pub(super) struct World {
     pub(super) show: Show,
     account: AccountId,
     venue: Value,
     hall: Value,
     movie: Value,
-    /// In that hall; nobody buys there.
+    /// A performance in `hall` for which nothing is sold.
     performance: Value,
-    /// Of the show's performance, whose seats are sold.
+    /// Seat map of the `show` performance, where holds and orders are placed.
     seats: Value,
     hold: Value,
     order: Value,
@@ -55,12 +55,12 @@ impl World {
         Self { account, venue, hall, movie, performance, seats, hold, order, show }
     }
 
-    /// The header that proves who asks: anew each time, since sessions end on the way.
+    /// Returns an `Authorization` value for a new session, because some tested operations end sessions.
     pub(super) fn bearer(&self) -> String {
         self.show.bearer(self.account, &Role::ALL)
     }
 
-    /// What a parameter names.
+    /// Returns the fixture value for a required parameter.
     pub(super) fn parameter(&self, path: &str, name: &str) -> Option<Value> {
         let resource = path.trim_start_matches("/v1/").split('/').next().unwrap_or_default();
         Some(match (name, resource) {
@@ -92,7 +92,7 @@ impl World {
         })
     }
 
-    /// What stands in a body under a schema's name, or in one of its fields.
+    /// Returns the fixture value for a schema or for one of its fields.
     pub(super) fn value(&self, of: &str) -> Option<Value> {
         let seats = &self.seats["seats"];
         Some(match of {
@@ -145,7 +145,7 @@ impl World {
         })
     }
 
-    /// One of many of a schema that stand beside each other.
+    /// Returns the `nth` of a series of distinct values of a schema.
     pub(super) fn nth(&self, of: &str, nth: usize) -> Option<Value> {
         Some(match of {
             "PriceForm" => price(nth),
@@ -160,7 +160,7 @@ impl World {
         })
     }
 
-    /// The usual value without what a field excludes.
+    /// Returns `usual` without the fields that are mutually exclusive with `field`.
     pub(super) fn without_others(&self, of: &str, field: &str, usual: &Value) -> Value {
         let alternatives: &[&str] = match of {
             "Selection" | "Purchase" => &["seats", "best_available", "areas"],
@@ -181,7 +181,8 @@ fn concessions() -> Vec<String> {
     (0..CONCESSIONS).map(|nth| format!("k{nth}")).collect()
 }
 
-/// Each of another category or concession; the first is for the first concession without a word.
+/// Returns a price with a distinct category and concession for each `nth`. The first omits the concession,
+/// which defaults to the first one.
 fn price(nth: usize) -> Value {
     let category = format!("c{}", nth / CONCESSIONS);
     match nth {

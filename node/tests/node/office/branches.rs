@@ -1,4 +1,4 @@
-//! Resellers, and counters that lose their line.
+//! Branches: resellers, and counters that go offline.
 
 use marquee_config::Settings;
 use marquee_ledger::OfficeId;
@@ -43,7 +43,7 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
     assert_eq!(clerk.scans(json!({"code": sold["tickets"][1]["code"]})).await, "admitted");
     assert_eq!(clerk.scans(json!({"code": voided["tickets"][0]["code"]})).await, "cancelled");
 
-    // The show is in two days: these are due at once.
+    // The performance is in two days, so this allotment is due back immediately.
     let due = json!({"branch_id": branch, "seats": [show.seat(0).await], "back_minutes_before": 3 * 24 * 60});
     organizer.posts(&allotments, due).await;
     organizer.awaits(&allotments, "/items/1/status", json!("reclaimed")).await;

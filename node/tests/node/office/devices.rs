@@ -1,4 +1,4 @@
-//! A printer, a drawer, a terminal and a signing device that fail and come back.
+//! Failure and recovery of till devices: printer, cash drawer, card terminal and fiscal signer.
 
 use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
@@ -13,11 +13,12 @@ use tokio::net::TcpListener;
 
 use super::{best, counter, text, till};
 
-/// What a printer has printed; none while it hangs up on every call. Its drawer never moves.
+/// Output of the mock printer. While it is `None`, the printer closes every connection. Its drawer never
+/// opens.
 type Roll = Arc<Mutex<Option<Vec<u8>>>>;
 
 async fn printer(listener: TcpListener, roll: Roll) {
-    /// A status with none but the bits that are always set.
+    /// A healthy status byte: only the fixed bits are set.
     const WELL: u8 = 0x12;
     loop {
         let (mut line, mut job) = (listener.accept().await.unwrap().0, Vec::new());
@@ -92,7 +93,7 @@ async fn a_ticket_waits_for_its_card_when_a_return_has_moved_the_debt() {
     let back =
         json!({"booking_id": sold["id"], "ticket_ids": [sold["tickets"][0]["id"]], "reason": "One less"});
     clerk.posts(&trades, json!({"return": back, "tender": "card"})).await;
-    // Jobs are done in order: when this one is, the others have been looked at.
+    // Print jobs run in order, so once this one is done, the earlier ones have been checked.
     clerk.sells(office, show.performance, 1).await;
     clerk.awaits(&state, "/unprinted", json!([2, 3])).await;
     let is_printed =

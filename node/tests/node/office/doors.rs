@@ -70,7 +70,7 @@ async fn a_device_is_set_up_once_reports_what_it_did_alone_and_is_revoked() {
     );
     assert_eq!(manifest["used"][0]["first_gate"], "North");
 
-    // The last one by a clock that was moved back.
+    // The last scan comes from a device whose clock was set back.
     let scans =
         [(0, false, "2099"), (1, false, "2099"), (1, true, "2099"), (1, false, "2099"), (2, false, "1960")];
     let scans = scans.into_iter().enumerate().map(|(key, (ticket, is_exit, year))| {

@@ -1,4 +1,4 @@
-//! Box offices through their API.
+//! The box office API.
 
 mod branches;
 mod devices;
@@ -17,7 +17,7 @@ use crate::house::{self, Answer, ask};
 use crate::show::{ORGANIZER, PASSWORD, Show, Terms};
 use crate::town::guarded;
 
-/// Somebody at a node.
+/// An API client with a bearer token for one node.
 #[derive(Clone)]
 struct Person {
     at: SocketAddr,
@@ -55,7 +55,7 @@ impl Person {
         self.does("GET", path, Value::Null).await
     }
 
-    /// Reads until a part of the answer is so.
+    /// Polls `path` until the value at the JSON pointer equals `wanted`.
     async fn awaits(&self, path: &str, pointer: &str, wanted: Value) {
         guarded(&format!("{pointer} of {path} is {wanted}"), async {
             while self.tries("GET", path, Value::Null).await.json().pointer(pointer) != Some(&wanted) {
@@ -73,7 +73,7 @@ impl Person {
         Self { at: self.at, bearer: format!("Bearer {}", text(&given["key"])) }
     }
 
-    /// Adds a device to an office, and sets it up.
+    /// Adds a device to an office and redeems its setup code.
     async fn sets_up(&self, office: OfficeId, member: Value) -> Self {
         let member = self.posts(&format!("offices/{office}/members"), member).await;
         self.with_key(
@@ -92,7 +92,7 @@ impl Person {
         .await;
     }
 
-    /// Signs in as the clerk, and opens the first till.
+    /// Signs in as the clerk and opens the first till.
     async fn begins_shift(&self, office: OfficeId) -> Self {
         let shift = json!({"name": " kim", "password": PASSWORD});
         let clerk = self.with_key(&self.stranger().posts(&format!("offices/{office}/shifts"), shift).await);
@@ -106,14 +106,14 @@ impl Person {
             .take()
     }
 
-    /// What the door says: its result, or why it refuses.
+    /// Submits a scan and returns the reason for refusal if there is one, otherwise the result.
     async fn scans(&self, scan: Value) -> String {
         let verdict = self.posts("checkins", scan).await;
         text(verdict.get("reason").unwrap_or(&verdict["result"])).to_owned()
     }
 }
 
-/// A show with its office, its organizer, and a clerk at an open till.
+/// Sets up a show with its office, its organizer and a clerk at an open till.
 async fn counter(mut settings: Settings) -> (Show, OfficeId, Person, Person) {
     settings.cluster.accounts.password =
         PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };

@@ -1,4 +1,4 @@
-//! An evening at the counter, and who may work there.
+//! A till session from opening to export, and till permissions.
 
 use marquee_config::Settings;
 use marquee_ledger::{OfficeId, VenueId};
@@ -70,7 +70,7 @@ async fn an_evening_is_sold_counted_and_exported() {
 async fn a_till_is_for_those_who_work_at_its_office() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let rival = Person { bearer: show.bearer(STRANGER, &[Role::Organizer, Role::BoxOffice]), ..clerk };
-    // The show took the first number without asking the directory.
+    // The fixture used the first venue number without registering it in the directory, so use that number up.
     show.house.app.replica.directory(None, Command::PlaceVenue { group: DIRECTORY }).await.unwrap().unwrap();
     let venue = json!({"name": "Rex", "kind": "theater", "city": "Chicago", "country": "US", "time_zone": "America/Chicago"});
     let venue: VenueId = text(&rival.posts("venues", venue).await["id"]).parse().unwrap();

@@ -1,4 +1,4 @@
-//! How sales went: by the API, on the page, as a table, at every node, and after a venue has moved.
+//! Sales analytics through the API, the page and CSV, at every node and after a venue move.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ use crate::pages::{Browser, check_page, text};
 use crate::show::{BUYER, ORGANIZER, STRANGER, Show};
 use crate::trio::Trio;
 
-/// Asks until the performances are counted, which they are from when they are made.
+/// Polls until all performances are counted and the report shows `tickets` tickets.
 async fn counted<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) -> Value {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
@@ -39,7 +39,7 @@ async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
         (&json!("USD"), &json!(9_000), &json!(9_000))
     );
 
-    // From then on, what was answered is counted: nobody waits for it.
+    // From here on, every acknowledged sale appears in the report without delay.
     let order = show.book(&show.hold(&[7]).await, "card_ok").await.json();
     show.hold(&[9]).await;
     let reason = json!({"reason": "Ill"});
@@ -60,7 +60,7 @@ async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
     let (holds, bought) = (&told["conversion"]["holds"], &told["conversion"]["bought"]);
     assert!(holds.as_u64() > bought.as_u64(), "{told}");
 
-    // People who look are counted; crawlers and programs are not.
+    // Views by browsers are counted; those by crawlers and scripts are not.
     let person = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
     for agent in [person, person, "Mozilla/5.0 (compatible; Examplebot/2.1)", "curl/8.5"] {
         show.get(&format!("/performances/{}", show.performance), &[("user-agent", agent)]).await;
@@ -71,7 +71,7 @@ async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
         text(&organizer(&show.house).get("/organizer/analytics").await).contains("data-testid=\"views\">2<")
     );
 
-    // The day is the venue's; what lies outside of the period is not told.
+    // Days are in the venue's time zone, and sales outside the period are excluded.
     let day = dollars["days"][0]["date"].as_str().unwrap().to_owned();
     let same = read(&format!("?from={day}&to={day}")).await.json();
     assert_eq!((&same["from"], &same["currencies"][0]["sold"]), (&json!(day), &json!(13_500)));
@@ -190,7 +190,7 @@ async fn every_node_tells_the_same_also_after_the_venue_has_moved() {
     buy(1).await;
     let second = told_by(1, 2).await;
     assert_eq!(second["currencies"][0]["sold"], 9_000);
-    // They compare what is counted with the orders.
+    // The audits compare the totals with the orders.
     trio.audits().await;
     trio.close().await;
 }

@@ -1,4 +1,4 @@
-//! Lists of dates, however many there are.
+//! Very long lists of performances.
 
 use std::io::Read;
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ use crate::show::{ORGANIZER, Show, Terms, offer};
 
 const DATES: u64 = 13_000;
 
-/// Gives the show's event so many dates, two hours apart; tells how long that took.
+/// Adds `DATES` performances to the show's event, two hours apart. Returns the time taken.
 async fn make_dates(show: &Show) -> Duration {
     let now_ms = show.house.app.now_ms();
     let house = &show.house;
@@ -54,7 +54,7 @@ async fn thirteen_thousand_dates_are_listed_at_once() {
     let mut pages = 0;
     let mut path = format!("/organizer/events/{event}?show=all");
     let mut seen = 0;
-    // Walks a dozen pages, and jumps to the end.
+    // Follow twelve pages, then try the filters and jump to the end.
     for _ in 0..12 {
         let (page, took) = timed(&mut browser, &path).await;
         slowest = slowest.max(took);
@@ -72,13 +72,13 @@ async fn thirteen_thousand_dates_are_listed_at_once() {
     assert!(!text(&last).contains("data-testid=\"date\""), "there is nothing so late");
     println!("the slowest page took {slowest:?}");
     lists_without_end(&show).await.iter().for_each(|words| println!("{words}"));
-    // Optimised it takes a few milliseconds; the bound has room for a debug build on a machine that does other things too.
+    // A release build takes a few milliseconds. The debug limit allows for a busy machine.
     let bound = if cfg!(debug_assertions) { Duration::from_millis(600) } else { Duration::from_millis(50) };
     assert!(slowest < bound, "the slowest page took {slowest:?}");
     show.close().await;
 }
 
-/// The fastest of three looks at a page.
+/// Fetches a page three times and returns the fastest attempt.
 async fn timed(browser: &mut Browser<'_>, path: &str) -> (Answer, Duration) {
     let mut best: Option<(Answer, Duration)> = None;
     for _ in 0..3 {
@@ -93,17 +93,17 @@ async fn timed(browser: &mut Browser<'_>, path: &str) -> (Answer, Duration) {
     best.unwrap()
 }
 
-/// An answer as it arrived.
+/// A streamed response and its timing.
 struct Arrived {
-    /// When its first letters were there, and when all were.
+    /// Time until the first readable bytes arrived. `all` is the time until the last.
     first: Duration,
     all: Duration,
     text: String,
-    /// All of that, to be printed.
+    /// A summary for printing.
     words: String,
 }
 
-/// Reads a long answer, compressed as browsers ask for it, letter by letter as it comes.
+/// Reads a long gzip-compressed response incrementally, as a browser would.
 async fn arrive(house: &House, browser: &Browser<'_>, path: &str) -> Arrived {
     let stream = TcpStream::connect(house.address).await.unwrap();
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
@@ -119,7 +119,7 @@ async fn arrive(house: &House, browser: &Browser<'_>, path: &str) -> Arrived {
     let (mut first, mut packed, mut body) = (None, BytesMut::new(), answer.into_body());
     while let Some(frame) = body.frame().await {
         packed.extend_from_slice(frame.unwrap().data_ref().unwrap());
-        // What was sent of a compressed answer can be read as far as it came.
+        // The compressed bytes received so far must already be decodable.
         if first.is_none() && GzDecoder::new(&packed[..]).read(&mut [0; 64]).is_ok_and(|read| read > 0) {
             first = Some(began.elapsed());
         }
@@ -137,12 +137,12 @@ async fn arrive(house: &House, browser: &Browser<'_>, path: &str) -> Arrived {
     Arrived { first: first.unwrap(), all, text, words }
 }
 
-/// Lists that show all dates begin to arrive long before they are whole.
+/// Asserts that unpaginated lists are streamed: they start arriving long before they are complete.
 async fn lists_without_end(show: &Show) -> Vec<String> {
     let mut words = Vec::new();
     let browser = organizer(&show.house);
     let event = show.event;
-    // Two dates were there before.
+    // The fixture already had two performances.
     let all = DATES as usize + 2;
     for (path, row, begin, end) in [
         (

@@ -1,4 +1,4 @@
-//! The organizer's pages. What all their tests begin with stands here: who looks, what a page says, how a form is filled in.
+//! Tests of the organizer pages, and shared helpers for signing in, reading pages and filling in forms.
 
 mod analytics;
 mod dates;
@@ -18,7 +18,7 @@ use crate::house::{Answer, House};
 use crate::pages::{Browser, text};
 use crate::show::ORGANIZER;
 
-/// A browser that somebody is signed in with.
+/// Returns a browser signed in to `account` with the given roles.
 pub(crate) fn signed<'h>(house: &'h House, account: AccountId, roles: &[Role]) -> Browser<'h> {
     let now_ms = house.app.now_ms();
     let roles: Roles = roles.iter().copied().collect();
@@ -32,13 +32,13 @@ pub(crate) fn organizer(house: &House) -> Browser<'_> {
     signed(house, ORGANIZER, &[Role::Organizer])
 }
 
-/// The fields that are told to be wrong, in the order of the page.
+/// Returns the names of the fields that have errors, in page order.
 fn faulty(page: &Answer) -> Vec<String> {
     let mut fields = Vec::new();
     for part in text(page).split("data-testid=\"fault\" data-field=\"").skip(1) {
         fields.push(part.split('"').next().unwrap().to_owned());
     }
-    // Each stands in the list above as well, with a link to the field, which says what is wrong with it.
+    // Each error must also appear in the summary above the form, with a link to its field.
     for name in &fields {
         assert!(text(page).contains(&format!("href=\"#field-{name}\"")), "{name}: {}", text(page));
         assert!(text(page).contains(&format!("id=\"fault-{name}\"")), "{name}: {}", text(page));
@@ -48,7 +48,7 @@ fn faulty(page: &Answer) -> Vec<String> {
     fields
 }
 
-/// What stands in the element with this test id.
+/// Returns the text of the element with this test id.
 fn told(page: &Answer, test_id: &str) -> String {
     let mark = format!("data-testid=\"{test_id}\"");
     let rest = text(page).split_once(mark.as_str()).unwrap_or_else(|| panic!("{test_id}: {}", text(page))).1;
@@ -56,7 +56,7 @@ fn told(page: &Answer, test_id: &str) -> String {
     inside.split('<').next().unwrap().replace('\u{a0}', " ")
 }
 
-/// Every field of the page's form, as it would be sent; then these instead.
+/// Returns the form fields `base`, with those in `instead` replaced or added.
 pub(crate) fn filled<'a>(
     base: &[(&'a str, &'a str)],
     instead: &[(&'a str, &'a str)],
@@ -67,14 +67,14 @@ pub(crate) fn filled<'a>(
     fields
 }
 
-/// Checks that a form was taken, and where it led.
+/// Asserts that a form submission succeeded and returns the redirect target.
 #[track_caller]
 pub(crate) fn led_on(answer: &Answer) -> String {
     assert_eq!(answer.status, 303, "{}", text(answer));
     answer.header("location").to_owned()
 }
 
-/// Asks for a page until it is so: takings are counted on the side, and refunds are carried out there too.
+/// Polls a page until it satisfies `is_so`. Revenue is counted and refunds are executed in the background.
 async fn until(browser: &mut Browser<'_>, path: &str, is_so: impl Fn(&Answer) -> bool) -> Answer {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {

@@ -1,4 +1,4 @@
-//! Performances, one by one and in series.
+//! Creating single performances and series.
 
 use serde_json::json;
 
@@ -6,7 +6,7 @@ use super::{faulty, filled, led_on, organizer, told};
 use crate::pages::{check_page, field, text};
 use crate::show::Show;
 
-/// A performance's form, with the hall of the show and a start of this text.
+/// Returns the fields of a performance form for the show's hall, with the given start time.
 fn terms(starts_at: &str) -> Vec<(&str, &str)> {
     vec![
         ("starts_at", starts_at),
@@ -83,13 +83,13 @@ async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fie
         assert_eq!(refused.status, 422, "{instead:?}: {}", text(&refused));
         assert!(faulty(&refused).contains(&field.to_owned()), "{instead:?}: {:?}", faulty(&refused));
     }
-    // One mistake is told once: no price is missing where one could not be read.
+    // An unparsable price is one error. It is not also reported as missing.
     let cheap = filled(&base, &[("price-0-0", "€45"), ("price-0-1", ""), ("price-1-0", "")]);
     assert_eq!(faulty(&browser.submit(&form, &path, &cheap).await), ["price-0-0"]);
     let dates = show.get(&format!("/v1/events/{}/performances", show.event), &[]).await.json();
     assert_eq!(dates["items"].as_array().unwrap().len(), 2, "nothing is half saved");
 
-    // Another concession: the table gets another column, and keeps what was typed.
+    // Adding a concession adds a column to the price table and keeps the input.
     let three = filled(&base, &[("concessions", "adult, senior, child"), ("table", "yes")]);
     let table = browser.submit(&form, &path, &three).await;
     check_page(&table, 200, "New performance");
@@ -97,7 +97,7 @@ async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fie
     assert!(text(&table).contains("name=\"price-0-2\" value=\"20\""), "the child's price moved along");
     assert!(text(&table).contains("name=\"price-0-1\" value=\"\""));
 
-    // As an American types it, of a place in America.
+    // US date and amount formats are accepted for a US venue.
     let typed = filled(&base, &[("starts_at", "5/1/2099 7:30 PM"), ("price-0-0", "$45.50")]);
     let seen = browser
         .submit(&form, &path, &filled(&typed, &[("table", "yes"), ("doors_at", "5/1/2099 7:00")]))
@@ -122,7 +122,7 @@ async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fie
         ])
     );
 
-    // Later prices are another matter: what is written is shown, changed and saved.
+    // The edit form shows the stored prices and saves changes to them.
     let at = format!("/organizer/performances/{id}/edit");
     let edit = browser.get(&at).await;
     check_page(&edit, 200, "Times, prices and terms");
@@ -166,7 +166,7 @@ async fn a_series_is_seen_before_it_is_made_and_made_once() {
         ("doors_before", "45"),
         ("sale_ends_before", "30"),
     ]);
-    // The clocks of Los Angeles go forward on Sunday, March 8, 2099.
+    // In Los Angeles, daylight saving time starts on Sunday, March 8, 2099.
     let gap = browser.submit(&form, &path, &base).await;
     check_page(&gap, 422, "New series");
     assert_eq!(faulty(&gap), ["times"]);
@@ -198,7 +198,7 @@ async fn a_series_is_seen_before_it_is_made_and_made_once() {
         let rest = text(&seen).split_once("name=\"create\" value=\"").unwrap().1;
         rest.split('"').next().unwrap().to_owned()
     };
-    // What was not seen is not made: it is shown first.
+    // If the form changed since the preview, a new preview is shown instead of creating the series.
     let other = filled(&good, &[("times", "20:00"), ("create", &create)]);
     let shown = browser.submit(&seen, &path, &other).await;
     assert_eq!(told(&shown, "preview-count"), "8 performances will be created");

@@ -61,7 +61,7 @@ async fn orders_come_a_page_at_a_time_and_all_of_them_are_looked_through() {
     show.close().await;
 }
 
-/// The orders of a table of tickets, each of which has one; checks that its lines say what they should.
+/// Checks the rows of a ticket CSV and returns their order ids. Each order has one ticket.
 fn tickets(table: &Answer) -> Vec<String> {
     let mut lines = csv::Reader::from_reader(&table.body[..]);
     let names = lines.headers().unwrap().clone();
@@ -88,10 +88,10 @@ async fn an_order_is_found_by_the_number_that_its_buyer_reads_out() {
         let order = booked["id"].as_str().unwrap();
         assert_eq!(found.header("location"), format!("/organizer/orders/{order}"), "{written}");
     }
-    // With a slip it names nothing, and nobody's booking is shown instead.
+    // A mistyped number matches nothing and does not lead to another booking.
     let slip = format!("{number}0");
     assert_eq!(browser.get(&format!("/organizer/orders?q={slip}")).await.status, 200);
-    // It opens nothing for who only knows it.
+    // The number alone does not grant access to the booking.
     assert_eq!(show.get(&format!("/v1/bookings/{number}"), &[]).await.status, 404);
     show.close().await;
 }

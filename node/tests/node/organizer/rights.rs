@@ -1,4 +1,4 @@
-//! Who comes in, and to what.
+//! Access control for the organizer pages.
 
 use marquee_node::accounts::Role;
 use serde_json::json;
@@ -53,7 +53,7 @@ async fn only_organizers_come_in_and_only_to_what_is_theirs() {
     for path in own {
         let mut stranger = signed(&show.house, STRANGER, &[Role::Organizer]);
         check_page(&stranger.get(&path).await, 403, "You do not have permission to do this");
-        // A form of one's own does not help.
+        // A valid CSRF token from the stranger's own form does not grant access.
         let form = stranger.get("/organizer/venues/new").await;
         let sent = stranger.submit(&form, &path, &[("reason", "mine"), ("hall", "hal_1")]).await;
         assert!([403, 404, 405].contains(&sent.status.as_u16()), "{path}: {}", text(&sent));

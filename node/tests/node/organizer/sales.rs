@@ -1,4 +1,4 @@
-//! What is sold, to whom, and how money goes back; at every node.
+//! Sales figures, order search and refunds on the organizer pages, at every node.
 
 use std::time::{Duration, Instant};
 
@@ -20,7 +20,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     check_page(&before, 200, "Harbour Lights");
     assert_eq!((told(&before, "revenue"), told(&before, "free")), ("$0.00".to_owned(), "110".to_owned()));
 
-    // Two seats for Ada, one for Ben, and one that somebody holds.
+    // Two seats for Ada, one for Ben, and one on hold.
     let ada = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let ben = show.hold(&[7]).await;
     let ben = json!({
@@ -32,7 +32,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     let page = until(&mut browser, &live, |page| told(page, "tickets-sold") == "3").await;
     assert_eq!(told(&page, "revenue"), "$135.00");
     assert_eq!((told(&page, "held"), told(&page, "free")), ("1".to_owned(), "106".to_owned()));
-    // A minute may have ended since they were placed.
+    // The current minute may have changed since the orders were placed.
     let minutes = told(&page, "minutes");
     let counts: Vec<u32> =
         minutes.split(|letter: char| !letter.is_ascii_digit()).filter_map(|word| word.parse().ok()).collect();
@@ -49,7 +49,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     let desk = until(&mut browser, "/organizer", |page| text(page).contains("3 tickets")).await;
     assert_eq!(told(&desk, "revenue"), "$135.00");
 
-    // Found by seat, name, address and number; in the list of the event as well.
+    // Search by seat, name, e-mail address and id, in both the performance's list and the event's.
     let orders = format!("{live}/orders");
     let (ada, ben) = (ada["id"].as_str().unwrap().to_owned(), ben["id"].as_str().unwrap().to_owned());
     let found = async |browser: &mut Browser<'_>, path: &str, q: &str| {
@@ -74,7 +74,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     let listed = browser.get(&orders).await;
     assert!(text(&listed).contains("Ben &#60;b&#62;Brown&#60;/b&#62; 🎟"), "{}", text(&listed));
 
-    // The order, with the link that its guest may have lost.
+    // The order page shows the booking link, in case the guest has lost it.
     let at = format!("/organizer/orders/{ada}");
     let order = browser.get(&at).await;
     check_page(
@@ -88,7 +88,8 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     assert_eq!(led_on(&guest), format!("/bookings/{ada}"));
     assert!(text(&order).contains("$90.00 was paid."));
 
-    // An amount: too much is told at its field; the sum is shown; sent twice, it goes back once.
+    // Refund an amount. An excessive amount is a field error, the total is shown for review, and a double
+    // submission refunds once.
     let refund = format!("{at}/refund");
     let much = browser.get(&format!("{refund}?review=yes&what=amount&amount=90.01&reason=Late")).await;
     assert_eq!(much.status, 422);
@@ -121,7 +122,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     assert_eq!(text(&order).matches("data-testid=\"refund\"").count(), 1);
     assert!(text(&order).contains("A refund of $10.00 was granted.") && text(&order).contains("Late start"));
 
-    // One ticket: its price is shown first. What was shown is what is done.
+    // Refund one ticket. The refund goes ahead only if its amount matches the reviewed one.
     let choose = browser.get(&refund).await;
     let ticket =
         text(&choose).split_once("name=\"ticket\" value=\"").unwrap().1.split('"').next().unwrap().to_owned();
@@ -138,7 +139,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
     assert_eq!((shown_again.status.as_u16(), told(&shown_again, "refund-total")), (409, "$45.00".to_owned()));
     let right = filled(&one, &[("expected", "4500")]);
     led_on(&browser.submit(&review, &refund, &right).await);
-    // What was given back before as goodwill does not go back twice.
+    // The earlier goodwill refund is deducted from the remainder.
     let review = browser.get(&format!("{refund}?review=yes&what=all&reason=Called+off")).await;
     assert_eq!(told(&review, "refund-total"), "$35.00");
     let page = until(&mut browser, &live, |page| told(page, "refunded") == "$55.00").await;

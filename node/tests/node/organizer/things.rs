@@ -1,4 +1,4 @@
-//! Venues and events: made, changed and removed, and what is wrong with their forms.
+//! Creating, editing and deleting venues and events, including form validation.
 
 use serde_json::{Value, json};
 
@@ -74,7 +74,7 @@ async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
     assert_eq!(venues["items"][0]["name"], "The Paramount");
     assert_eq!(venues["items"][0]["point"], json!({"lat": 37.8096, "lon": -122.2686}));
 
-    // The page says what is there by now; sent again, the form is written.
+    // The conflict page shows the current value. Submitting it again overwrites that value.
     assert!(text(&stale).contains("Current value: The Paramount"));
     let version = field(&stale, "version");
     let again = filled(&renamed, &[("name", "Old"), ("version", &version)]);
@@ -131,7 +131,8 @@ async fn an_event_is_made_changed_and_removed_with_its_dates_while_nothing_is_so
     let event = show.get(&here.replace("/organizer", "/v1"), &[]).await.json();
     assert_eq!(event["duration_min"], Value::Null);
 
-    // The show's own event has two performances; one of them is sold, then neither event nor dates go.
+    // The show's event has two performances. Once one has an order, neither the event nor any performance is
+    // deleted.
     show.book(&show.hold(&[0]).await, "card_ok").await;
     let sold = format!("/organizer/events/{}", show.event);
     let edit = browser.get(&format!("{sold}/edit")).await;

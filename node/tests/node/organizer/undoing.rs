@@ -1,4 +1,4 @@
-//! Performances that are moved or called off, after a look at who is affected.
+//! Rescheduling and cancelling performances, with a preview of the affected orders.
 
 use super::{faulty, led_on, organizer, told, until};
 use crate::pages::{Browser, check_page, field, text};
@@ -14,7 +14,7 @@ async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() 
     let here = format!("/organizer/performances/{}", show.performance);
     let before = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
 
-    // Once tickets were ordered, the form of the terms does not change the start.
+    // Once tickets are sold, the edit form no longer offers the start time.
     let edit = browser.get(&format!("{here}/edit")).await;
     assert!(
         !text(&edit).contains("name=\"starts_at\"")

@@ -1,4 +1,4 @@
-//! Pictures by their addresses, from a site on this machine.
+//! Downloading images by URL from a local test server.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -22,7 +22,7 @@ use super::{gif, open};
 use crate::house::House;
 use crate::pages::text;
 
-/// Starts a site; tells its address, and counts its connections.
+/// Starts the test server. Returns its URL and a counter of its connections.
 async fn site() -> (String, Arc<AtomicUsize>) {
     let router = Router::new()
         .route("/poster.jpg", get(async || gif(20, 30)))

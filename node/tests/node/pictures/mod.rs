@@ -1,4 +1,4 @@
-//! Pictures: uploaded, described, served, swept and restored.
+//! Images: upload, metadata, serving, garbage collection and restore.
 
 mod fetching;
 mod spreading;
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use crate::cluster::{LIFETIME, signed_in};
 use crate::house::{self, Answer, House, ask, send};
 
-/// An organizer at a node.
+/// An API client signed in as an organizer.
 struct Organizer {
     address: SocketAddr,
     token: String,
@@ -40,27 +40,27 @@ impl Organizer {
         send(self.address, ask("GET", path).body(Full::default()).unwrap()).await
     }
 
-    /// Makes an event, and tells its path.
+    /// Creates an event and returns its path.
     async fn event(&self) -> String {
         let event = json!({"kind": "movie", "title": "Nosferatu", "performers": ["Max Schreck"]});
         self.ask("POST", "/v1/events", event).await.header("location").to_owned()
     }
 
-    /// Uploads a file as a JPEG, whatever it is.
+    /// Uploads a file with the JPEG content type, regardless of its real format.
     async fn upload(&self, to: &str, file: Vec<u8>) -> Answer {
         let request = ask("POST", &format!("{to}/pictures")).header("content-type", "image/jpeg");
         let request = request.header("authorization", format!("Bearer {}", self.token));
         send(self.address, request.body(Full::from(file)).unwrap()).await
     }
 
-    /// Uploads a picture, and tells its hash.
+    /// Uploads a generated image and returns its hash.
     async fn add(&self, to: &str, width: u32, height: u32) -> String {
         let added = self.upload(to, gif(width, height)).await;
         assert_eq!(added.status, 201, "{added:?}");
         added.json()["hash"].as_str().unwrap().to_owned()
     }
 
-    /// One field of each picture that the public sees.
+    /// Returns one field of each publicly visible image.
     async fn shown(&self, of: &str, field: &str) -> Value {
         let pictures = &self.get(of).await.json()["pictures"];
         pictures.as_array().into_iter().flatten().map(|picture| picture[field].clone()).collect()
@@ -145,7 +145,7 @@ async fn pictures_are_described_ordered_and_removed_by_their_owner_and_swept_lat
     assert_eq!(olga.shown(&event, "hash").await, json!([three, one, two]));
     assert_eq!(olga.shown(&event, "role").await, json!(["poster", "gallery", "portrait"]));
 
-    // Another event has the second one too.
+    // Another event also uses the second image.
     olga.add(&olga.event().await, 30, 20).await;
     for (hash, status) in [(&one, 404), (&two, 200)] {
         assert_eq!(house.get(&small(hash)).await.status, 200);

@@ -1,4 +1,4 @@
-//! The files of pictures among three nodes.
+//! Replication of image files across three nodes.
 
 use std::fs;
 
@@ -17,7 +17,7 @@ fn at(town: &Town, node: u64) -> Organizer {
     Organizer { address: town.address(node), token: town.operator().to_owned() }
 }
 
-/// Waits until each node is home of its own group, which has so many voters and takes pictures.
+/// Waits until each node leads its own group, with `voters` voters and a feature level that supports images.
 async fn until_settled(town: &Town, voters: usize) {
     let is_settled = |app: &App| {
         let status = app.replica.status();
@@ -45,7 +45,7 @@ async fn a_picture_needs_a_majority_and_reaches_replicas_that_missed_or_lost_it(
     let (olga, event) = (at(&town, 2), at(&town, 1).event().await);
     let [first, second, third] = [1, 2, 3].map(|node| masters(town.app(node)));
 
-    // A file in the place of the folder is as good as a full disk.
+    // A file in place of the directory makes writes fail, like a full disk.
     fs::write(&first, "").unwrap();
     fs::write(&third, "").unwrap();
     olga.upload(&event, gif(20, 30)).await.problem(503, "picture-unavailable");

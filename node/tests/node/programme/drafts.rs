@@ -1,4 +1,4 @@
-//! Who sees a draft.
+//! Visibility of draft events.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::pages::text;
 use crate::searching::{found, titles, until};
 use crate::show::{STRANGER, Show};
 
-/// The routes, of all that there are, at which another organizer learns of the film.
+/// Tries every GET route as another organizer and returns those that reveal the event.
 async fn telling(show: &Show, event: &str, date: &str) -> BTreeSet<&'static str> {
     let venue = show.house.app.selling.performance(show.performance).unwrap().venue.to_string();
     let mut stranger = signed(&show.house, STRANGER, &[Role::Organizer]);
@@ -27,7 +27,7 @@ async fn telling(show: &Show, event: &str, date: &str) -> BTreeSet<&'static str>
         let path = route.path.replace("{id}", id).replace("{part}", "0.xml").replace(['{', '}', '*'], "");
         let query = if path.ends_with("/search") || path.ends_with("/suggest") { "?q=zanzibar" } else { "" };
         let answer = stranger.get(&format!("{path}{query}")).await;
-        // Lists of one's own messages are empty for any id, whether it exists or not.
+        // The caller's own message lists are empty for any id, so they reveal nothing.
         if answer.body.starts_with(br#"{"items":[]"#) {
             continue;
         }
@@ -48,7 +48,7 @@ async fn no_route_tells_of_a_draft_and_nothing_of_it_is_sold_until_it_is_publish
     let path = format!("/v1/performances/{date}");
     let later = json!({"starts_at": "2099-05-02T19:30"});
     assert_eq!(own(&show, "POST", &format!("{path}/reschedule"), later).await.status, 200);
-    // The index has passed the draft when it has what came after it.
+    // Once the index contains a later event, it has processed the draft.
     make(&show, "/v1/events", json!({"kind": "talk", "title": "Afterword"})).await;
     until(&show, async || !titles(&found(&show, "q=afterword").await).is_empty()).await;
 

@@ -1,4 +1,4 @@
-//! An organizer's programme: drafts and their publication, promotion, trailers and versions, and the frame on their own website.
+//! An organizer's program: drafts, publication, promotion, trailers, screening formats and embedding.
 
 mod drafts;
 mod showcase;
@@ -15,13 +15,13 @@ use serde_json::{Value, json};
 use crate::house::Answer;
 use crate::show::{ORGANIZER, Show};
 
-/// Asks as the organizer.
+/// Sends a request as the organizer.
 async fn own(show: &Show, method: &str, path: &str, body: Value) -> Answer {
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     show.send(method, path, &[("authorization", &bearer), ("if-match", "*")], &body).await
 }
 
-/// Makes something as the organizer; tells its id.
+/// Creates a resource as the organizer and returns its id.
 async fn make(show: &Show, path: &str, body: Value) -> String {
     let made = own(show, "POST", path, body).await;
     assert_eq!(made.status, 201, "{made:?}");

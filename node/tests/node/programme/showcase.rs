@@ -1,4 +1,4 @@
-//! Promotion, trailers, versions, and the programme on another website.
+//! Promoted events, trailers, screening formats, and embedding the program in another website.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Drafts that are published at a set time.
+//! Scheduled publication of drafts.
 
 use marquee_config::{ByteSize, PasswordCost};
 use marquee_node::accounts::service::NewAccount;
@@ -37,7 +37,7 @@ async fn followers_hear_of_a_draft_when_its_time_has_come_however_old_its_dates_
     stage.performance("2026-09-01T19:30:00-07:00").await;
 
     let (writer, due) = (Writer::new(replica.clone(), ORGANIZER, true), "2026-07-01T10:00:00-07:00");
-    // The second is what a home writes that has not heard of a postponement.
+    // The second command simulates a leader that missed the postponement and tries to publish early.
     for act in [Act::Schedule([event].into(), Some(at(due))), Act::PublishDue([event].into())] {
         writer.write(None, Action::Programme(act)).await.unwrap();
     }

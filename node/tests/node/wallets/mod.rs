@@ -1,4 +1,4 @@
-//! Tickets in wallets: who gets a pass, and what becomes of it when its date moves or its ticket is somebody else's.
+//! Wallet passes: who can get one, and how it changes after a reschedule, cancellation or transfer.
 
 mod providers;
 
@@ -32,7 +32,8 @@ fn status(pass: &Value) -> &str {
     word(&pass["eventTicket"]["headerFields"][0]["value"])
 }
 
-/// Knows of a node only its address and what a pass says. Its name is its push token, too.
+/// A mock phone that knows only the node's socket address and the contents of a pass. Its name is also its
+/// push token.
 struct Phone<'p>(&'p str, SocketAddr);
 
 impl Phone<'_> {
@@ -63,7 +64,7 @@ impl Phone<'_> {
     }
 }
 
-/// The registrations of a performance, once they are as wanted.
+/// Waits until all registrations for a performance satisfy `is_so`, and returns them.
 async fn registered(
     app: &App,
     of: PerformanceId,
@@ -79,7 +80,7 @@ async fn registered(
     }
 }
 
-/// Two tickets that Ada, a guest, bought.
+/// Two tickets bought by Ada, a guest.
 struct Sale {
     show: Show,
     order: Value,
@@ -100,13 +101,13 @@ impl Sale {
         format!("/v1/tickets/{}{below}", word(&self.order["tickets"][0]["id"]))
     }
 
-    /// Asks for the first ticket for Apple and for Google.
+    /// Requests the Apple and the Google pass for the first ticket.
     async fn ask(&self, by: &[(&str, &str)]) -> [Answer; 2] {
         let google = self.show.post(&self.path("/google-wallet"), by, &Value::Null).await;
         [self.show.get(&self.path("/ticket.pkpass"), by).await, google]
     }
 
-    /// Apple's pass, and the id of Google's.
+    /// Returns the Apple pass and the id of the Google pass.
     async fn passes(&self, providers: &Providers, by: &[(&str, &str)]) -> (Value, String) {
         let [apple, google] = self.ask(by).await;
         (providers.open(&apple), providers.saved_by(word(&google.json()["url"])))
@@ -126,7 +127,7 @@ impl Sale {
         format!("/bookings/{}?key={}", word(&self.order["id"]), self.ada()[0].1)
     }
 
-    /// What the wallets' buttons on the page behind a link lead to.
+    /// Opens the page behind `link` and returns the response to each wallet button.
     async fn buttons(&self, link: &str) -> Vec<Answer> {
         let mut browser = Browser::new(&self.show.house);
         let through = browser.get(link).await;
@@ -142,7 +143,7 @@ impl Sale {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn passes_follow_their_date_through_an_outage_until_it_is_called_off() {
-    // No recheck comes: the catalog alone sets updates off.
+    // The periodic recheck never runs in this test, so only catalog changes trigger updates.
     let providers = Providers::start("1h").await;
     let sale = Sale::with(providers.settings()).await;
     let (show, phone) = (&sale.show, Phone("a1", sale.show.house.address));
@@ -156,7 +157,7 @@ async fn passes_follow_their_date_through_an_outage_until_it_is_called_off() {
     );
     assert_eq!(Phone(DEAD, phone.1).registration("POST", &pass).await, 201);
 
-    // The fourth move is beyond what Google announces.
+    // The fourth reschedule exceeds Google's limit of three notifications.
     for moves in 1..=4 {
         let seen = phone.changes(&pass, "").await.json();
         providers.told.send_modify(|told| (told.is_out, told.pushes) = (moves == 2, Vec::new()));

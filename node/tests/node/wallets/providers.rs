@@ -1,4 +1,5 @@
-//! Apple and Google on this machine: an authority made by openssl, a push service that demands its certificate, and Google's API.
+//! Local mocks of the wallet providers: a certificate authority created with openssl, an Apple push service
+//! that requires a client certificate, and the Google Wallet API.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -26,7 +27,7 @@ use crate::house::Answer;
 use crate::town::guarded;
 
 pub(super) const PASS_TYPE: &str = "pass.example.tickets";
-/// A push token whose phone is no more.
+/// A push token that the mock reports as unregistered.
 pub(super) const DEAD: &str = "dead";
 
 const CERTIFICATES: &str = r#"
@@ -40,7 +41,7 @@ const CERTIFICATES: &str = r#"
     openssl genrsa -out google.key 2048
 "#;
 
-/// What the providers were told, and how they answer.
+/// State of the mocks: the requests they received and whether they simulate an outage.
 #[derive(Default)]
 pub(super) struct Told {
     pub(super) pushes: Vec<String>,
@@ -49,13 +50,13 @@ pub(super) struct Told {
     pub(super) announcements: usize,
     pub(super) tokens: usize,
     pub(super) is_out: bool,
-    /// The paths that were asked during the outage.
+    /// Paths requested during the outage.
     pub(super) missed: Vec<String>,
 }
 
 pub(super) struct Providers {
     pub(super) told: watch::Sender<Told>,
-    /// The settings that lead here.
+    /// Node settings that point at these mocks.
     pub(super) toml: String,
     pub(super) folder: TempDir,
     _serving: JoinSet<()>,
@@ -99,7 +100,7 @@ impl Providers {
         drop(guarded(what, self.told.subscribe().wait_for(is_so)).await.unwrap());
     }
 
-    /// The `pass.json` of an archive whose signature leads to the root and whose manifest has every other file.
+    /// Verifies a pass archive's signature chain and manifest, and returns its `pass.json`.
     pub(super) fn open(&self, answer: &Answer) -> Value {
         assert_eq!(answer.header("content-type"), "application/vnd.apple.pkpass", "{answer:?}");
         let unpacked = tempfile::tempdir_in(&self.folder).unwrap();
@@ -116,7 +117,7 @@ impl Providers {
         serde_json::from_str(&run("cat pass.json")).unwrap()
     }
 
-    /// The id of the object that a link saves.
+    /// Returns the id of the object that a Google save link adds.
     pub(super) fn saved_by(&self, link: &str) -> String {
         let claims =
             verified(self.folder.path(), link.strip_prefix("https://pay.google.com/gp/v/save/").unwrap());
@@ -181,7 +182,7 @@ impl Told {
     }
 }
 
-/// The claims of a JWT that the service account signed.
+/// Verifies that the service account signed a JWT, and returns its claims.
 fn verified(keys: &Path, jwt: &str) -> Value {
     let decoded = |part: &str| BASE64URL_NOPAD.decode(part.as_bytes()).unwrap();
     let ((signed, signature), folder) = (jwt.rsplit_once('.').unwrap(), tempfile::tempdir_in(keys).unwrap());

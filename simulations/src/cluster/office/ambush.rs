@@ -1,7 +1,9 @@
-//! Crashes aimed at the steps of allotments: the step is committed, and a node dies before anybody has heard of that.
+//! Crashes targeted at the steps of the allotment protocol: a node dies after a step commits but before the
+//! response is sent.
 //!
-//! It is the home that took the step, or the branch's home, which waits for the answer. A step that dies before its commit was never
-//! taken: that is what a crash in the step before it leaves, and what the plan's crashes in the log's pipeline do.
+//! The victim is either the leader that committed the step or the branch's leader, which is waiting for the
+//! response. Crashes before the commit need no targeting. They leave the same state as a crash in the
+//! previous step, and the plan's commit pipeline crashes already cover them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +21,8 @@ use super::House;
 use crate::cluster::trace::{Trace, note};
 use crate::cluster::world::World;
 
-/// How many of a thousand steps crash until one of their kind has, and afterwards.
+/// Crash probability per thousand steps, until a step of that kind has crashed. `AGAIN_PER_MILLE` applies
+/// afterward.
 const FIRST_PER_MILLE: u64 = 300;
 const AGAIN_PER_MILLE: u64 = 10;
 
@@ -34,13 +37,13 @@ pub(super) enum AllotmentStep {
     Settle,
 }
 
-/// A step that was taken; of a report, with the number of entries after it.
+/// A committed step. For a report, the number is the count of entries reported so far.
 type Taken = (AllotmentStep, AllotmentId, u32);
 
-/// Lies in wait at every node.
+/// Installs crash hooks on every node.
 pub(super) struct Ambush {
     lookout: Arc<Mutex<Lookout>>,
-    /// The start of each node whose pipeline asks the lookout.
+    /// For each node, the start in which its hook was installed.
     armed: BTreeMap<NodeId, u64>,
 }
 
@@ -49,10 +52,10 @@ struct Lookout {
     dice: Dice,
     trace: Trace,
     seen: BTreeSet<Taken>,
-    /// The last entry of each group's ledger that was looked at.
+    /// The last ledger entry inspected in each group.
     read_upto: BTreeMap<GroupId, u64>,
     crashed_in: BTreeSet<AllotmentStep>,
-    /// A branch's group whose home is to crash.
+    /// A branch group whose leader is due to crash.
     doomed: Option<GroupId>,
 }
 
@@ -63,7 +66,7 @@ impl Ambush {
         Self { lookout: Arc::new(Mutex::new(lookout)), armed: BTreeMap::new() }
     }
 
-    /// Arms the nodes that have started, and crashes a branch's home if that is due.
+    /// Installs hooks on newly started nodes, and crashes a branch's leader if one is due.
     pub(super) fn tend(&mut self, world: &mut World) {
         for (node, site) in &world.sites {
             if let Some(life) = &site.life
@@ -87,14 +90,14 @@ impl Ambush {
         }
     }
 
-    /// Disarms all nodes; tells in which steps one crashed.
+    /// Disables all hooks and returns the steps in which a crash occurred.
     pub(super) fn end(self) -> BTreeSet<AllotmentStep> {
         std::mem::take(&mut self.lookout.lock().crashed_in)
     }
 }
 
 impl Lookout {
-    /// Whether a home is to crash with what it has just committed.
+    /// Returns whether a leader should crash after its latest commit.
     fn strikes(&mut self, home: &Replica) -> bool {
         let mut fresh = read(home, |ledger| self.taken(home.id(), ledger)).unwrap_or_default();
         fresh.retain(|(taken, _house)| self.seen.insert(*taken));
@@ -113,7 +116,7 @@ impl Lookout {
         !hits_caller
     }
 
-    /// The steps that a ledger shows; none if it has not changed.
+    /// Returns the steps visible in a ledger, or none if it has not changed.
     fn taken(&mut self, group: GroupId, ledger: &Reader<'_>) -> Result<Vec<(Taken, House)>, Broken> {
         use AllotmentStep::{Accept, Allot, Reclaim, Relinquish, Report, Settle};
         let (mut taken, index) = (Vec::new(), ledger.last_index()?);

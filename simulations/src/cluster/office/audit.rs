@@ -1,12 +1,15 @@
-//! The books against the ledgers, when every allotment is back and every conflict settled.
+//! Checks the recorded responses against the ledgers once all allotments are returned and all conflicts are
+//! settled.
 //!
-//! * Each acknowledged sale is an order of its venue, with its seats; it is booked unless it was paid back, and there are no others.
-//! * Of two sales of one seat, one is listed as a conflict or a clash; so is a sale that was paid back twice.
-//! * Each drawer, and each order, has the cash that clerks took and did not give back.
-//! * The ledger admitted no ticket twice, and knows of everybody who came in.
+//! * Each acknowledged sale is an order of its venue with the same seats. It is booked unless it was
+//!   refunded, and there are no other orders.
+//! * If a seat was sold twice, one of the sales is listed as a conflict or a clash. So is a sale that was
+//!   refunded twice.
+//! * Each cash drawer and each order accounts for the cash that clerks took and did not refund.
+//! * The ledger admitted no ticket twice and has a record of every entry.
 //!
-//! Of what a box office decided after the copy that was promoted, only orders reach the venue's next owner. Its receipts and its
-//! scans are therefore left out; tickets that were admitted again for that reason are counted.
+//! After a promotion, only the box office's later orders reach the venue's new owner. Its later receipts and
+//! scans are therefore excluded, and tickets admitted again as a result are counted separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +25,7 @@ use super::books::{Books, Sold};
 use super::staff::FLOAT;
 use crate::cluster::world::{CALM_MS_MAX, World};
 
-/// Tells the world's auditor what is wrong.
+/// Runs the checks and reports violations to the world's auditor.
 pub(super) fn examine(world: &mut World, houses: [House; 2], books: &mut Books) {
     world.run_while(CALM_MS_MAX, |world| world.why_unsettled().is_some());
     let mut audit = Audit { books, wrong: Vec::new() };
@@ -61,7 +64,8 @@ impl Audit<'_> {
         let orders = ledger.orders_of(house.performance, None, usize::MAX)?;
         let mut owners = BTreeMap::new();
         for order in &orders {
-            // A sale whose answer was lost before a promotion is asked again of a group that does not know its key.
+            // If a sale's response was lost before a promotion, the retry goes to a group that does not know
+            // its key.
             if !books.sales.contains_key(&order.id) && !books.conflicts.contains_key(&order.id) {
                 self.wrong.push(format!("{} was sold to nobody", order.id));
             }
@@ -134,12 +138,12 @@ impl Audit<'_> {
     }
 }
 
-/// What is wrong with the order of a sale.
+/// Describes the first way in which an order contradicts its recorded sale, if any.
 fn flaw(books: &Books, sold: &Sold, order: &Order) -> Option<&'static str> {
     let (conflict, is_clash) = (books.conflicts.get(&order.id), books.clashes.contains(&order.id));
     let verdict = conflict.and_then(|conflict| conflict.verdict);
     let (is_booked, is_returned) = (order.status == OrderStatus::Booked, !sold.returns.is_empty());
-    // The box office may have taken it back without the owner, or the clerk, hearing of it.
+    // The box office may have refunded the sale without the new owner or the clerk learning of it.
     let is_in_doubt = conflict.is_some() && sold.returns_asked > 0;
     let may_be_cancelled = is_returned || is_clash || is_in_doubt || verdict == Some(Verdict::Refund);
     let postings = order.postings.iter().flat_map(|posting| &posting.lines);

@@ -1,4 +1,4 @@
-//! What staff was answered, and what is wrong with an answer as soon as it comes.
+//! Records the responses that staff receive and checks each one as it arrives.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -16,7 +16,7 @@ use super::counter::{Answered, Decision};
 use super::{PRICE, SOLO};
 use crate::cluster::auditor::Auditor;
 
-/// How much happened at the offices of a run.
+/// Counts of what happened at the offices during a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tally {
     counts: [(usize, &'static str); 9],
@@ -26,38 +26,38 @@ pub struct Tally {
 pub(super) struct Books {
     auditor: Auditor,
     pub(super) sales: BTreeMap<OrderId, Sold>,
-    /// Who came in, by ticket and key of the scan.
+    /// Entries through the gates, by ticket and scan key.
     pub(super) entries: BTreeMap<TicketId, BTreeMap<u128, Entered>>,
-    /// The allotments whose loss a manager accepted, each with how many seats were asked for.
+    /// Allotments that a manager seized, each with the number of seats requested.
     pub(super) seized: Vec<(AllotmentId, u32)>,
-    /// The venue whose loss an operator accepted.
+    /// The venue that an operator took over, accepting possible loss.
     pub(super) promoted: Option<u32>,
-    /// The box office's last entry in the copy that was promoted.
+    /// Index of the box office's last entry in the promoted replica.
     pub(super) copied_upto: u64,
-    /// What the box office listed after that, each as it was last seen.
+    /// Conflicts that the box office listed after the promotion, as last observed.
     pub(super) conflicts: BTreeMap<OrderId, Conflict>,
-    /// What the venues list at the end.
+    /// Clashes that the venues list at the end.
     pub(super) clashes: BTreeSet<OrderId>,
 }
 
-/// A sale that was acknowledged.
+/// An acknowledged sale.
 #[derive(Debug)]
 pub(super) struct Sold {
     pub(super) till: TillId,
     pub(super) by: Decision,
     pub(super) places: Vec<Place>,
-    /// Where it was paid back.
+    /// The tills and log entries that refunded the sale.
     pub(super) returns: Vec<(TillId, Decision)>,
-    /// How often a till was asked to take it back, and how often that was refused.
+    /// Number of returns requested. `returns_refused` counts those that were rejected.
     pub(super) returns_asked: u32,
     returns_refused: u32,
 }
 
-/// Somebody came in.
+/// An entry through a gate.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Entered {
     pub(super) by: Decision,
-    /// Whether the ledger had no objection.
+    /// Whether the ledger accepted the scan.
     pub(super) is_admitted: bool,
 }
 
@@ -66,7 +66,7 @@ impl Sold {
         PRICE * self.places.len() as i64
     }
 
-    /// Whether its buyer counts on the seats.
+    /// Returns whether the buyer still expects to have the seats.
     const fn stands(&self) -> bool {
         self.returns_asked == self.returns_refused
     }
@@ -89,7 +89,7 @@ impl Books {
         }
     }
 
-    /// Chooses a sale for a till to take back. It may have been paid back at the other office.
+    /// Picks a sale for a till to refund. The other office may already have refunded it.
     pub(super) fn begin_return(&mut self, till: TillId, dice: &mut Dice) -> Option<OrderId> {
         let office = till.office();
         let fits = |sold: &Sold| {
@@ -98,7 +98,7 @@ impl Books {
         };
         let ids: Vec<_> =
             self.sales_of(office.venue()).filter(|(_id, sold)| fits(sold)).map(|(id, _sold)| id).collect();
-        // A branch can void only what is recent.
+        // A branch can void only recent sales.
         let id = *dice.pick(if office.is_own() { &ids } else { &ids[ids.len().saturating_sub(3)..] })?;
         self.sales.get_mut(&id)?.returns_asked += 1;
         Some(id)
@@ -132,7 +132,7 @@ impl Books {
         if verdict.denial.is_none() || scan.passed_at_ms.is_some() {
             let entered = Entered { by: answered.by, is_admitted: verdict.denial.is_none() };
             let known = self.entries.entry(ticket).or_default().entry(scan.key).or_insert(entered);
-            // A scan that is told again keeps its first decision, unless the venue has changed hands in between.
+            // A repeated scan keeps its first decision, unless the venue has changed groups in between.
             if known.by.group != entered.by.group {
                 *known = entered;
             }
@@ -143,7 +143,7 @@ impl Books {
         self.sales.iter().filter(move |(id, _sold)| id.partition() == venue).map(|(id, sold)| (*id, sold))
     }
 
-    /// The other sales whose buyers count on a seat that this one's does.
+    /// Returns the other active sales that share a seat with this one.
     pub(super) fn rivals(&self, id: OrderId) -> impl Iterator<Item = OrderId> {
         let sold = &self.sales[&id];
         self.sales_of(id.partition()).filter_map(move |(other, theirs)| {
@@ -152,13 +152,13 @@ impl Books {
         })
     }
 
-    /// Whether a person has accepted that the seats of an order may be sold again.
+    /// Returns whether an operator or manager has accepted that the order's seats may be sold again.
     pub(super) fn is_at_risk(&self, order: OrderId) -> bool {
         self.promoted == Some(order.partition())
             || self.seized.iter().any(|(id, seats)| id.has_order(order, *seats))
     }
 
-    /// Whether the box office decided something for a venue after the copy from which that was taken over.
+    /// Returns whether the box office made this decision after the last entry of the promoted replica.
     pub(super) fn is_past_copy(&self, venue: u32, by: Decision) -> bool {
         self.promoted == Some(venue) && by.group == SOLO && by.index > self.copied_upto
     }

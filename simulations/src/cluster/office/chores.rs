@@ -1,4 +1,4 @@
-//! What an operator does after the storm: asks for every allotment back, and says what becomes of each conflict.
+//! The operator's cleanup after the fault phase: recalling every allotment and resolving each conflict.
 
 use marquee_ledger::migration::{Act, Conflict, Origin, Stage, Step, Verdict};
 use marquee_ledger::office::OfficeAct;
@@ -16,7 +16,8 @@ use crate::cluster::director::organizer;
 use crate::cluster::front::Asked;
 use crate::cluster::world::World;
 
-/// Begins what is to be done; tells what is left, if anything is. What gets no answer is found again by the next call.
+/// Starts the pending cleanup tasks and describes what remains, if anything. The next call retries tasks that
+/// got no response.
 pub(super) fn begin(world: &mut World, houses: [House; 2]) -> Option<String> {
     if !is_answered(world) {
         return Some(format!("these wait for an answer: {:?}", world.public.stage.waiting()));
@@ -42,7 +43,7 @@ pub(super) fn begin(world: &mut World, houses: [House; 2]) -> Option<String> {
     (!left.is_empty()).then(|| left.join("; "))
 }
 
-/// Adds the chores of a house; tells what of it is still open.
+/// Adds a venue's cleanup tasks to `chores` and returns its unresolved items.
 fn look(world: &mut World, house: House, chores: &mut Vec<Asked>) -> Option<Vec<String>> {
     let (homes, venue) = (world.homesteads(), house.venue());
     let placement = *world.view()?.placements().get(&venue)?;
@@ -68,7 +69,8 @@ fn look(world: &mut World, house: House, chores: &mut Vec<Asked>) -> Option<Vec<
     Some(open)
 }
 
-/// A verdict on each conflict that waits for one; when none is open, the word that the box office may forget the venue.
+/// Returns a verdict for each undecided conflict. Once none is open, returns the command that makes the box
+/// office delete the venue.
 fn verdicts(ledger: &Reader<'_>, venue: u32, dice: &mut Dice) -> Result<Vec<Command>, Broken> {
     let standing = ledger.standing(venue)?;
     if !matches!(standing.stage, Stage::Yielded(_)) {

@@ -1,4 +1,5 @@
-//! How a request reaches an office: as in the field it is passed on to the office's home, which answers with the receipt.
+//! Routes a request to an office. As in production, it is forwarded to the office's leader, which responds
+//! with the receipt.
 
 use std::time::Duration;
 
@@ -19,10 +20,10 @@ use crate::cluster::customers::Visitor;
 use crate::cluster::front::{Asked, Got, Miss};
 use crate::cluster::trace::note;
 
-/// How long a request may be on its way.
+/// Timeout for a forwarded request.
 const WAY_MAX: Duration = Duration::from_secs(2);
 
-/// What an office answered.
+/// An office's response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answered {
     pub(super) by: Decision,
@@ -30,7 +31,7 @@ pub struct Answered {
     pub(super) receipt: Option<Receipt>,
 }
 
-/// The entry of a log that gave an answer.
+/// The log entry that produced a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Decision {
     pub(super) group: GroupId,
@@ -38,7 +39,8 @@ pub(super) struct Decision {
 }
 
 impl Visitor {
-    /// Asks an office under one key until there is an answer; none when the run is over before.
+    /// Sends an office action and retries with the same key until it gets a response. Returns `None` if the
+    /// run ends first.
     pub(super) async fn ask_office(&mut self, office: OfficeId, act: OfficeAct) -> Option<Answered> {
         let asked = Asked::Office(self.dice.number(), office, Box::new(act.clone()));
         let Got::Office(answered) = self.ask(asked).await? else { return None };
@@ -49,7 +51,7 @@ impl Visitor {
     }
 }
 
-/// Passes a request on to the home of its office.
+/// Forwards a request to the leader of its office.
 pub(in crate::cluster) async fn ask(
     replica: &Replica,
     key: u128,
@@ -70,7 +72,7 @@ pub(in crate::cluster) async fn ask(
     record::decode(&reply.body).map_err(|broken| Miss::Broken(broken.to_string()))
 }
 
-/// Answers what [`ask`] has sent.
+/// Handles a request sent by [`ask`].
 pub(in crate::cluster) async fn serve(replica: Option<&Replica>, body: &[u8]) -> Reply {
     let Some(home) = replica.filter(|replica| replica.is_home()) else { return answering::not_home(replica) };
     match decide(home, body).await {
@@ -99,7 +101,7 @@ async fn decide(home: &Replica, body: &[u8]) -> Result<Answered, Failure> {
         answer.result.map(|outcome| if let Outcome::Office(told) = outcome { Some(*told) } else { None });
     let mut receipt = None;
     if let (Some(till), Ok(Some(OfficeOutcome::Receipt(number)))) = (till, &result) {
-        // Another node may have become home meanwhile.
+        // Another node may have become leader in the meantime.
         receipt =
             Some(read(home, |ledger| ledger.till_receipt(till, *number))?.ok_or(Failure::OutcomeUnknown)?.0);
     }

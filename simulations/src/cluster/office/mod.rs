@@ -1,17 +1,19 @@
-//! A cluster with a box office: tills and gates work on both sides of its line, while allotments go out and come back.
+//! The box office scenario: tills and gates work on both sides of a network partition while allotments are
+//! issued and returned.
 //!
-//! Three nodes stand in regions; the fourth has a solo group. One venue is in that group and has a branch in a region, the other
-//! the other way round. Branches are tended, and venues taken over, by the workers of production.
+//! Three nodes are in regions, and the fourth is a box office with a solo group. One venue is in the solo
+//! group and has a branch in a region. The other venue is in a region and has a branch at the box office.
+//! Branches and takeovers are handled by the production workers.
 //!
-//! | module | what it has |
+//! | Module | Contents |
 //! |---|---|
-//! | `plan` | the faults, the cuts of the line, and the seed's twist: moves, a promotion, or seizures |
-//! | [`counter`] | how a request reaches an office's home |
-//! | `staff` | clerks, gates and managers |
-//! | `ambush` | crashes aimed at each step of an allotment |
-//! | `books` | what staff was answered |
-//! | `chores` | what an operator does after the storm: recalls, and verdicts on conflicts |
-//! | `audit` | the books against the ledgers |
+//! | `plan` | Faults, partitions and the seed's variant: moves, a promotion or seizures |
+//! | [`counter`] | Routing of requests to an office's leader |
+//! | `staff` | Clerks, gates and managers |
+//! | `ambush` | Crashes targeted at each step of an allotment |
+//! | `books` | The record of responses to staff |
+//! | `chores` | The operator's cleanup: recalls and conflict verdicts |
+//! | `audit` | Checks of the recorded responses against the ledgers |
 
 mod ambush;
 mod audit;
@@ -46,29 +48,30 @@ use super::world::{BUILD_MS_MAX, CALM_MS_MAX, World};
 const REGIONS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const BOX_OFFICE: NodeId = NodeId(4);
 const SOLO: GroupId = GroupId(BOX_OFFICE.0);
-/// The group that has the branch of the box office's venue.
+/// The regional group that hosts the branch of the box office's venue.
 const AGENCY: GroupId = GroupId(2);
 const SEATS: u32 = 240;
-/// Of any seat, in minor units.
+/// Price of every seat, in minor units.
 const PRICE: i64 = 1_250;
-/// How often the operator looks for chores, in milliseconds.
+/// Interval between the operator's cleanup passes, in milliseconds.
 const CHORES_MS: u64 = 250;
 
-/// How the scenario is played.
+/// Options for the scenario.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Scenario {
-    /// The mistake that proves the audit: a venue takes back what a branch has not returned in time.
+    /// Injects a bug to test the audit: a venue takes back an allotment that its branch has not returned in
+    /// time.
     pub seizes_by_timeout: bool,
 }
 
-/// A venue with its one performance and its one branch.
+/// A venue with one performance and one branch.
 #[derive(Clone, Copy, Debug)]
 struct House {
     performance: PerformanceId,
     branch: OfficeId,
 }
 
-/// The side of the box office's line at which somebody works.
+/// The side of the partition on which a staff member works.
 #[derive(Clone, Copy, Debug)]
 enum Side {
     BoxOffice,
@@ -84,7 +87,7 @@ impl House {
         GroupId(self.branch.group().unwrap_or_default().into())
     }
 
-    /// The venue has a till on each side, the branch one on its own.
+    /// Returns the tills: the venue has one on each side, and the branch has one on its own side.
     fn tills(self) -> [(TillId, Side); 3] {
         let own = self.performance.office();
         let side = if self.branch_group() == SOLO { Side::BoxOffice } else { Side::Region };
@@ -92,7 +95,7 @@ impl House {
     }
 }
 
-/// Plays a seed; none if the cluster does not get ready.
+/// Runs the scenario for a seed. Returns `None` if the cluster does not become ready.
 pub(super) fn play(world: &mut World, seed: u64, scenario: Scenario) -> Option<Tally> {
     world.has_offices = true;
     let Some(houses) = build(world) else {
@@ -119,7 +122,7 @@ pub(super) fn play(world: &mut World, seed: u64, scenario: Scenario) -> Option<T
     Some(books.tally(crashed_in))
 }
 
-/// The box office's own venue comes first.
+/// Sets up the cluster and both venues. The box office's own venue is first in the result.
 fn build(world: &mut World) -> Option<[House; 2]> {
     world.found(NodeId(1));
     let mut director = world.director();
@@ -172,7 +175,7 @@ async fn build_house(director: &mut Director, group: GroupId, branch_in: GroupId
     Some(house)
 }
 
-/// A run, from the moment at which its houses are on sale.
+/// The state of a run after its venues have gone on sale.
 struct Evening<'w> {
     world: &'w mut World,
     houses: [House; 2],
@@ -207,7 +210,8 @@ impl Evening<'_> {
 
     fn storm(&mut self, seed: u64) {
         let copies = self.world.view().and_then(|view| Some(view.groups().get(&SOLO)?.replicas.clone()));
-        // Not the branch's home: the box office is to tell its branch what the copy never hears.
+        // Do not promote the branch's leader: the box office must be able to send its branch updates that the
+        // promoted replica never gets.
         let heir = copies.into_iter().flatten().find(|node| *node != BOX_OFFICE && node.0 != AGENCY.0);
         let (begin_ms, heir) = (self.world.now_ms, heir.unwrap_or(REGIONS[0]));
         for (at_ms, incident) in plan::incidents(&self.world.plan, seed, heir) {
@@ -232,7 +236,7 @@ impl Evening<'_> {
         self.run_until(begin_ms + self.world.plan.storm_ms);
     }
 
-    /// Heals the world, and does chores until every allotment is back and no conflict is left.
+    /// Ends all faults and cleans up until every allotment is returned and no conflict remains.
     fn clear_up(&mut self) {
         self.world.heal();
         self.world.public.stage.is_closing.store(true, Ordering::Relaxed);
@@ -245,7 +249,7 @@ impl Evening<'_> {
         }
     }
 
-    /// `false` as soon as something is wrong.
+    /// Runs until `until_ms`. Returns `false` as soon as there is a violation.
     fn run_until(&mut self, until_ms: u64) -> bool {
         while self.world.auditor.violations().is_empty() {
             if self.world.now_ms >= until_ms {
@@ -258,7 +262,7 @@ impl Evening<'_> {
         false
     }
 
-    /// Copies the list of conflicts, which the box office forgets when all are settled.
+    /// Copies the conflict list, because the box office deletes it once all conflicts are settled.
     fn note_conflicts(&self) -> Option<()> {
         let mut books = self.books.lock();
         let venue = books.promoted?;

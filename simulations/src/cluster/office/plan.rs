@@ -1,4 +1,4 @@
-//! What comes over a cluster with a box office, by seed.
+//! The seeded fault plan for a cluster with a box office.
 
 use marquee_replication::NodeId;
 use marquee_replication::testing::Dice;
@@ -6,24 +6,24 @@ use marquee_replication::testing::Dice;
 use super::REGIONS;
 use crate::cluster::plan::{Fault, Plan};
 
-/// How much longer the storm is than without a box office, in milliseconds: an allotment takes seconds to come back.
+/// Extra length of the fault phase in this scenario, in milliseconds. Returning an allotment takes seconds.
 const LONGER_MS: u64 = 10_000;
 
-/// What a seed has beside cuts and crashes.
+/// The variant that a seed runs in addition to partitions and crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Twist {
-    /// Venues move with their offices. Nothing excuses a double sale.
+    /// Venues move with their offices. No double sale is acceptable.
     Moves,
-    /// The box office's venue is taken over from a copy, while the box office sells on.
+    /// The box office's venue is taken over from a replica while the box office keeps selling.
     Promotion,
-    /// Managers take allotments without their branches' word.
+    /// Managers seize allotments without confirmation from their branches.
     Seizures,
 }
 
-/// Something that happens during the storm.
+/// An event in the fault phase.
 pub(super) enum Incident {
     Fault(Fault),
-    /// Nothing passes between the box office and these nodes.
+    /// A partition between the box office and the given nodes.
     LineCut {
         from: Vec<NodeId>,
         for_ms: u64,
@@ -37,7 +37,8 @@ impl Twist {
     }
 }
 
-/// A seed's plan without what changes who the nodes are, and what a group of one voter has no answer to: damaged disks, wrong clocks.
+/// Adapts a seed's plan to this scenario. Removes membership changes, and the faults that a single-voter
+/// group cannot tolerate: damaged disks and wrong clocks.
 pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
     let fits = |fault: &Fault| match fault {
         Fault::Cut { .. }
@@ -75,7 +76,8 @@ pub(in crate::cluster) fn fit(plan: Plan, seed: u64) -> Plan {
     }
 }
 
-/// Everything that happens, in order, with its time from the storm's beginning. `heir` has the copy for a promotion.
+/// Returns all incidents in order, with their times from the start of the fault phase. `heir` has the replica
+/// to promote.
 pub(super) fn incidents(plan: &Plan, seed: u64, heir: NodeId) -> Vec<(u64, Incident)> {
     let mut dice = Dice::new(seed ^ 0x0ff1_ce00);
     let mut all: Vec<_> =

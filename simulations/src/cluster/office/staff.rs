@@ -1,4 +1,5 @@
-//! Clerks, gates and managers. Each stays on one side of the line, asks until there is an answer, and writes it into the books.
+//! Simulated clerks, gates and managers. Each stays on one side of the partition, retries until it gets a
+//! response, and records it.
 
 use std::sync::Arc;
 
@@ -18,20 +19,20 @@ use crate::cluster::customers::Visitor;
 use crate::cluster::director::START_MS;
 use crate::cluster::trace::now_ms;
 
-/// What every drawer holds at first, in minor units.
+/// Opening cash in every drawer, in minor units.
 pub(super) const FLOAT: i64 = 100_000;
 
-/// What a manager does after asking for an allotment back.
+/// A manager's behavior after recalling an allotment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recalling {
     Waits,
-    /// Seizes some, and knows that their seats may be sold twice.
+    /// Seizes some allotments, accepting that their seats may be sold twice.
     AcceptsLoss,
-    /// Seizes all after a while, as if that were safe.
+    /// Seizes every allotment after a timeout, wrongly assuming that this is safe.
     TimesOut,
 }
 
-/// Somebody who works for a house.
+/// A member of a venue's staff.
 pub(super) struct Staff {
     pub(super) visitor: Visitor,
     pub(super) house: House,
@@ -39,17 +40,17 @@ pub(super) struct Staff {
 }
 
 impl Staff {
-    /// Sells, voids and exchanges, for cash.
+    /// Makes cash sales, voids and exchanges.
     pub(super) async fn serve(mut self, till: TillId) {
         while self.goes_on(50, 600).await && self.trade(till).await.is_some() {}
     }
 
-    /// Scans tickets, some of them again; reports some scans only after it has let the bearer in.
+    /// Scans tickets, some of them repeatedly. Some scans are reported only after the holder has been let in.
     pub(super) async fn guard(mut self) {
         while self.goes_on(50, 700).await && self.scan().await.is_some() {}
     }
 
-    /// Allots seats, and asks for them back.
+    /// Allots seats and recalls them.
     pub(super) async fn manage(mut self, recalling: Recalling) {
         while self.goes_on(10, 800).await && self.lend(recalling).await.is_some() {}
     }
@@ -112,7 +113,7 @@ impl Staff {
             is_exit: false,
             passed_at_ms: dice.chance(250).then(|| START_MS + now_ms()),
         };
-        // Under another key of the request: the scan's own must make it count once.
+        // Sometimes resend the scan with a new request key. The scan's own key must deduplicate it.
         let times = if dice.chance(200) { 2 } else { 1 };
         if scan.passed_at_ms.is_some() {
             self.visitor.public.stage.begin(&self.visitor.name, "scanning alone".to_owned());

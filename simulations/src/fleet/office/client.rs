@@ -1,4 +1,5 @@
-//! A till, a scanner or a browser: it stays with one node, and asks again under the same key until it knows.
+//! A client for tills, scanners and browsers. It uses one node and retries with the same idempotency key
+//! until the response is definite.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,17 +11,17 @@ use crate::fleet::until;
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 
-/// How long one answer is waited for.
+/// Timeout for one response.
 const ANSWER_MAX: Duration = Duration::from_secs(15);
 
-/// A request that is dropped half way takes its connection along, so the next one can follow at once.
+/// An HTTP client. Cancelling a request closes its connection, so the next request can start immediately.
 #[derive(Debug)]
 pub(super) struct Client {
     address: SocketAddr,
     connection: Option<Connection>,
-    /// A member's key.
+    /// The key of an office member.
     pub(super) bearer: Option<String>,
-    /// The header that proves a guest's right to a hold or an order.
+    /// The header that carries a guest's hold or order token.
     pub(super) token: Option<(&'static str, String)>,
 }
 
@@ -29,12 +30,12 @@ impl Client {
         Self { address, connection: None, bearer: None, token: None }
     }
 
-    /// The same member on another connection.
+    /// Returns a client with the same key for the node at `address`.
     pub(super) fn at(&self, address: SocketAddr) -> Self {
         Self { bearer: self.bearer.clone(), ..Self::new(address) }
     }
 
-    /// Somebody without a key at the same node.
+    /// Returns an anonymous client for the same node.
     pub(super) const fn guest(&self) -> Self {
         Self::new(self.address)
     }
@@ -47,7 +48,7 @@ impl Client {
         self.insist("POST", path, &form.to_string()).await
     }
 
-    /// Fails when the node refuses, or says for too long that it cannot answer.
+    /// Sends a request with retries. Fails if the node rejects it or stays unavailable for too long.
     async fn insist(&mut self, method: &str, path: &str, body: &str) -> anyhow::Result<Value> {
         let key = format!("{:032x}", u128::from_be_bytes(marquee_node::keys::random()));
         let request = Request {
@@ -76,7 +77,7 @@ impl Client {
     }
 }
 
-/// The text at a JSON pointer of an answer.
+/// Returns the string at a JSON pointer in a response.
 pub(super) fn text(answer: &Value, pointer: &str) -> anyhow::Result<String> {
     let found = answer.pointer(pointer).and_then(Value::as_str);
     Ok(found.with_context(|| format!("{pointer} is missing in {answer}"))?.to_owned())

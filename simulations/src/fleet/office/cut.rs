@@ -1,7 +1,8 @@
-//! A house is sold out from both sides of a cut line, half of it by a branch, while its audience comes in.
+//! Sells out a venue from both sides of a network partition, half of it through a branch, while tickets are
+//! scanned.
 //!
-//! Every seat is sold, so a side that sold one of the other's could not go unnoticed. Two gates ask the venue's home; the third reaches
-//! no node, and reports when the line is back.
+//! Every seat is sold, so any seat sold by the wrong side shows up as a double sale. Two gates query the
+//! venue's leader. The third is offline and uploads its scans after the partition ends.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,52 +20,54 @@ use super::{BOX_OFFICE, MEMBERS, OTHER_REGION, REGION, VenueAt};
 use crate::fleet::{Fleet, until};
 use crate::load::audit::Findings;
 
-/// One scan in so many is of a ticket that has come in already. Not a multiple of three, so that each gate gets some.
+/// Every `COPY_EVERY`th scan repeats an admitted ticket. It is not a multiple of three, so every gate gets
+/// some repeats.
 const COPY_EVERY: u32 = 10;
 const BATCH_SCANS: usize = 100;
-/// After how long a node is asked anew whether it shows everything.
+/// Timeout for one attempt to check that a node shows all results.
 const LOOK_MAX: Duration = Duration::from_secs(2);
 
-/// How large a run is.
+/// The size of a run.
 #[derive(Debug, Clone, Copy)]
 pub struct Sizes {
-    /// Sales of one seat, of both sides together.
+    /// Total number of single-seat sales on both sides.
     pub sales: u32,
-    /// Scans of all gates together; no more than sales.
+    /// Total number of scans at all gates. Must not exceed `sales`.
     pub scans: u32,
-    /// Over how long they are spread. The line stays cut until all are through.
+    /// Period over which sales and scans are spread. The partition lasts until all are done.
     pub cut: Duration,
 }
 
-/// What came of a run.
+/// Results of a run.
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// The arrangement.
+    /// Where the venue was hosted.
     pub venue_at: VenueAt,
-    /// How long the line was cut.
+    /// Duration of the partition.
     pub cut_seconds: f64,
-    /// Sales that the venue acknowledged meanwhile.
+    /// Sales that the venue acknowledged during the partition.
     pub sold_by_venue: usize,
-    /// Those of the branch.
+    /// Sales that the branch acknowledged during the partition.
     pub sold_by_branch: usize,
-    /// Acknowledged sales of a seat that another one has too.
+    /// Acknowledged sales whose seat was also sold to someone else.
     pub double: usize,
-    /// What reading every booking and seat back found.
+    /// Discrepancies found when reading every booking and seat back.
     pub findings: Findings,
-    /// Scans that the gate which was cut off reported afterwards.
+    /// Scans that the offline gate uploaded afterward.
     pub reported_late: usize,
-    /// How many of those were of tickets that had come in elsewhere.
+    /// Number of those scans that repeated a ticket admitted at another gate.
     pub duplicates_planted: usize,
-    /// How many the venue lists, with both passages.
+    /// Number of duplicates that the venue lists with both entries.
     pub duplicates_listed: usize,
-    /// Scans that got another verdict than they should.
+    /// Scans that got the wrong result.
     pub misjudged: usize,
-    /// From the healing until every node showed every seat as booked and counted every visitor; none if that never came.
+    /// Time from the end of the partition until every node showed all seats as booked and counted all
+    /// visitors, or `None` on timeout.
     pub visible_seconds: Option<f64>,
 }
 
 impl Report {
-    /// Whether everything is as it was acknowledged, however long it took.
+    /// Returns whether all results are correct, regardless of timing.
     #[must_use]
     pub fn is_right(&self) -> bool {
         self.double + self.misjudged == 0
@@ -74,7 +77,8 @@ impl Report {
     }
 }
 
-/// Plays one arrangement in a fleet that [`start`](super::start) made. Fails if links cannot be cut, or a sale is refused.
+/// Runs one setup on a fleet created by [`start`](super::start). Fails if links cannot be cut or a sale is
+/// rejected.
 pub async fn sell(fleet: &Fleet, venue_at: VenueAt, sizes: Sizes) -> anyhow::Result<Report> {
     ensure!(sizes.scans <= sizes.sales, "there are more scans than tickets");
     let (home, away) = match venue_at {
@@ -114,7 +118,7 @@ pub async fn sell(fleet: &Fleet, venue_at: VenueAt, sizes: Sizes) -> anyhow::Res
     let looks =
         MEMBERS.map(|member| until_shown(gates.alone.at(fleet.address(member)), performance, gates.visitors));
     let visible_seconds = try_join_all(looks).await.ok().map(|_all| healed.elapsed().as_secs_f64());
-    // As a scanner does that missed the answer.
+    // Upload again, as a scanner would if it missed the response.
     gates.report().await?;
 
     let (sold_by_venue, sold_by_branch) = (tickets.len(), of_branch.len());
@@ -134,7 +138,7 @@ pub async fn sell(fleet: &Fleet, venue_at: VenueAt, sizes: Sizes) -> anyhow::Res
     })
 }
 
-/// The time over which work is spread.
+/// The period over which work is spread.
 #[derive(Clone, Copy)]
 struct Span {
     began: Instant,
@@ -150,9 +154,9 @@ impl Span {
 struct Gates {
     connected: [Client; 2],
     alone: Client,
-    /// What the gate that is alone let in, each with the verdict that is due.
+    /// Scans made by the offline gate, each with its expected result.
     unreported: Vec<(Value, &'static str)>,
-    /// How many different tickets came in.
+    /// Number of distinct tickets admitted.
     visitors: u32,
     misjudged: usize,
 }
@@ -206,14 +210,15 @@ async fn sell_all(
     for nth in 1..=count {
         span.until_turn(nth, count).await;
         let ticket = outlet.sell(performance).await.with_context(|| format!("sale {nth} of {count}"))?;
-        // The gates may have had all their scans.
+        // Ignore errors: the gates may have finished scanning.
         let _queued = audience.send(ticket.code.clone());
         tickets.push(ticket);
     }
     Ok(tickets)
 }
 
-/// Waits until a node's door count, seat map and catalog all show the house sold out, with so many visitors.
+/// Waits until a node's door count, seat map and catalog all show the venue sold out, with `visitors`
+/// admitted.
 async fn until_shown(mut scanner: Client, performance: &str, visitors: u32) -> anyhow::Result<()> {
     let (path, mut guest) = (format!("/v1/performances/{performance}"), scanner.guest());
     let mut look = async || {
@@ -227,7 +232,7 @@ async fn until_shown(mut scanner: Client, performance: &str, visitors: u32) -> a
     until("everything at a node", async || timeout(LOOK_MAX, look()).await.ok()?).await
 }
 
-/// How many tickets the venue lists as having come in at two gates.
+/// Counts the tickets that the venue lists as having entered at two gates.
 async fn duplicates(fleet: &Fleet, performance: &str) -> anyhow::Result<usize> {
     let path = format!("/v1/performances/{performance}/door/objections");
     let listed: Value = fleet.organizer(REGION).await?.call("GET", &path, None).await?;

@@ -1,4 +1,4 @@
-//! A venue with one performance, and those who sell and scan its tickets: all made through the API.
+//! Sets up a venue with one performance, its tills and its scanners through the API.
 
 use std::net::SocketAddr;
 
@@ -16,28 +16,28 @@ use crate::stage::Stage;
 const CLERK: &str = "Ada";
 
 pub(super) struct House {
-    /// The venue's id, which names its own office too.
+    /// The venue's id, which also identifies its own office.
     pub(super) venue: String,
     pub(super) performance: String,
     organizer: Session,
 }
 
-/// A sale of one seat that was acknowledged.
+/// An acknowledged single-seat sale.
 pub(super) struct Ticket {
     booking: String,
     pub(super) seat: String,
     pub(super) code: String,
 }
 
-/// Where tickets are had.
+/// A sales channel.
 pub(super) enum Outlet {
-    /// With the till's id.
+    /// A clerk's client and the till's id.
     Till(Client, String),
     Web(Client),
 }
 
 impl House {
-    /// Puts so many seats on sale in a member's group, and enrols a clerk.
+    /// Puts `seats` seats on sale in the group of member `home`, and adds a clerk.
     pub(super) async fn build(fleet: &Fleet, name: &str, seats: u32, home: u8) -> anyhow::Result<Self> {
         let mut organizer = fleet.organizer(REGION).await?;
         let mut stage = Stage::build(&mut organizer, name).await?;
@@ -66,7 +66,8 @@ impl House {
         Ok(house)
     }
 
-    /// Gives half of the seats to a branch with a clerk in a member's group; tells its id, and how many it has accepted.
+    /// Allots half of the seats to a new branch with a clerk in a member's group. Returns the branch's id and
+    /// the number of seats it accepted.
     pub(super) async fn allot_half(&mut self, fleet: &Fleet, member: u8) -> anyhow::Result<(String, u32)> {
         let form = json!({"name": "Branch", "node": format!("node-{member}")});
         let path = format!("/v1/venues/{}/branches", self.venue);
@@ -82,7 +83,7 @@ impl House {
         Ok((branch, until("the branch's stock", stock).await?.try_into()?))
     }
 
-    /// Sets the scanner of a gate up, which speaks with the node at an address.
+    /// Sets up a gate's scanner, connected to the node at `address`.
     pub(super) async fn scanner(&mut self, gate: &str, address: SocketAddr) -> anyhow::Result<Client> {
         let (office, form) =
             (format!("/v1/offices/{}", self.venue), json!({"name": gate, "duty": "scanner"}));
@@ -94,7 +95,7 @@ impl House {
         Ok(scanner)
     }
 
-    /// Reads every booking and every seat back, through a region node.
+    /// Reads every booking and seat back through a regional node.
     pub(super) async fn audit(&self, fleet: &Fleet, tickets: Vec<Ticket>) -> anyhow::Result<Findings> {
         let possession =
             |ticket: Ticket| Possession { performance: 0, id: ticket.booking, seats: vec![ticket.seat] };
@@ -111,7 +112,7 @@ impl House {
 }
 
 impl Outlet {
-    /// Signs an office's clerk in at a node, and opens the first till.
+    /// Signs an office's clerk in at a node and opens the first till.
     pub(super) async fn till(address: SocketAddr, office: &str) -> anyhow::Result<Self> {
         let (mut clerk, office) = (Client::new(address), format!("/v1/offices/{office}"));
         let shift =
@@ -122,7 +123,7 @@ impl Outlet {
         Ok(Self::Till(clerk, till))
     }
 
-    /// Sells the best seat that is left.
+    /// Sells the best available seat.
     pub(super) async fn sell(&mut self, performance: &str) -> anyhow::Result<Ticket> {
         let best = json!({"best_available": {"quantity": 1}});
         let (seat, booking) = match self {
@@ -142,12 +143,12 @@ impl Outlet {
     }
 }
 
-/// Shows a code at a gate; tells what the door says.
+/// Scans a code and returns the result.
 pub(super) async fn check_in(scanner: &mut Client, code: &str) -> anyhow::Result<String> {
     text(&scanner.post("/v1/checkins", &json!({"code": code})).await?, "/result")
 }
 
-/// The booking of a hold, once it is paid.
+/// Orders a hold and returns the booking once it is paid.
 async fn pay(guest: &mut Client, hold: &Value) -> anyhow::Result<Value> {
     let id = text(hold, "/id")?;
     guest.token = Some(("x-hold-token", text(hold, "/token")?));

@@ -1,4 +1,5 @@
-//! What a box office's node needs: its venue is sold and scanned through, and it is started again under worse and worse conditions.
+//! Measures the resources that a box office node needs. Its venue is sold out and scanned, and the node is
+//! then restarted under increasingly bad conditions.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -15,9 +16,9 @@ use super::{BOX_OFFICE, REGION};
 use crate::fleet::{Fleet, Program};
 use crate::load::audit::Findings;
 
-/// Over how many connections scans come.
+/// Number of connections used for scans.
 const LANES: usize = 16;
-/// The restarts, each with by how many hours the clock is wrong. All but the first are by SIGKILL, and with the line cut.
+/// The restarts, each with its clock error in hours. All but the first follow a SIGKILL and happen offline.
 const RESTARTS: [(&str, i8); 5] = [
     ("stopped in order", 0),
     ("killed, line cut", 0),
@@ -26,37 +27,38 @@ const RESTARTS: [(&str, i8); 5] = [
     ("the same, clock right", 0),
 ];
 
-/// What was measured.
+/// Results of the measurement.
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// How many scans were timed.
+    /// Number of timed scans.
     pub scans: usize,
-    /// From when a scan was due until its verdict: the median, the 99th percentile and the worst.
+    /// Latency from a scan's scheduled time to its result: median, 99th percentile and maximum.
     pub check_in_ms: [f64; 3],
-    /// The most resident memory that any process of the node had, in millions of bytes.
+    /// Peak resident memory of any of the node's processes, in millions of bytes.
     pub resident_mb_max: f64,
-    /// The same until it had joined, and until its clerk had signed in.
+    /// Peak resident memory after joining, and after the clerk signed in.
     pub resident_mb_before: [f64; 2],
-    /// Without libfaketime, those with a wrong clock are left out.
+    /// Results of the restarts. Those with a wrong clock are skipped without libfaketime.
     pub restarts: Vec<Restart>,
-    /// What reading every booking and seat back found.
+    /// Discrepancies found when reading every booking and seat back.
     pub findings: Findings,
 }
 
-/// A start after which the node sold a ticket, admitted it, and knew the ticket before it as used.
+/// A restart after which the node sold a ticket, admitted it, and recognized the previous ticket as used.
 #[derive(Debug, Serialize)]
 pub struct Restart {
-    /// Under which conditions.
+    /// The conditions of the restart.
     pub after: &'static str,
-    /// From the start of the process until it answered `/health`.
+    /// Time from process start to the first `/health` response.
     pub answer_ms: u128,
-    /// Until it had sold.
+    /// Time from process start to the first sale.
     pub sale_ms: u128,
-    /// How far the time that it tells scanners was ahead.
+    /// How far the time that the node reports to scanners was ahead of real time.
     pub ahead_minutes: i64,
 }
 
-/// Measures the box office of a fleet that [`start`](super::start) made. Fails if links cannot be cut, or a sale or a scan goes wrong.
+/// Measures the box office of a fleet created by [`start`](super::start). Fails if links cannot be cut or a
+/// sale or scan goes wrong.
 pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> anyhow::Result<Report> {
     ensure!(seats as usize > RESTARTS.len(), "each restart needs a seat to sell");
     let joined_mb = resident_mb_peak(fleet)?;
@@ -85,12 +87,13 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
         if restarts.is_empty() {
             fleet.stop(BOX_OFFICE).await?;
         } else {
-            // The peers' half of the cut outlasts the node's namespace, and no connection comes about without it.
+            // The node's firewall rules vanish with its namespace, but the peers' rules remain and still
+            // block all connections.
             fleet.cut_off(BOX_OFFICE)?;
             let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
             fleet.kill(BOX_OFFICE)?;
             for name in ["faketime_shm", "sem.faketime_sem"] {
-                // What libfaketime leaves behind, if the process had it.
+                // Remove the files that libfaketime leaves behind, if the process used it.
                 let _none = std::fs::remove_file(format!("/dev/shm/{name}_{pid}"));
             }
         }
@@ -117,7 +120,8 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
     Ok(Report { scans: waits.len(), check_in_ms, resident_mb_max, resident_mb_before, restarts, findings })
 }
 
-/// Scans by a schedule that does not wait for answers; tells how long after its turn each was admitted, in ascending order.
+/// Scans at a fixed rate without waiting for responses. Returns each scan's latency from its scheduled time,
+/// in ascending order.
 async fn scan_all(
     lanes: [Client; LANES],
     tickets: &[Ticket],
@@ -140,20 +144,21 @@ async fn scan_all(
     Ok(waits)
 }
 
-/// `VmHWM` of `proc_pid_status(5)`, of the box office's process.
+/// Returns the box office's peak resident memory: `VmHWM` in `proc_pid_status(5)`.
 fn resident_mb_peak(fleet: &Fleet) -> anyhow::Result<f64> {
     let status = about_process(fleet, "status")?;
     let kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
     Ok(kib.context("the system tells no peak of memory")?.trim().parse::<f64>()? * 1_024.0 / 1e6)
 }
 
-/// A file of `proc(5)` about the box office's process.
+/// Reads a `proc(5)` file of the box office's process.
 fn about_process(fleet: &Fleet, file: &str) -> anyhow::Result<String> {
     let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
     Ok(String::from_utf8_lossy(&std::fs::read(format!("/proc/{pid}/{file}"))?).into_owned())
 }
 
-/// The program with its clock so many hours ahead; none if that takes libfaketime, and it is not installed.
+/// Wraps the program so that its clock is `hours` ahead. Returns `None` if that needs libfaketime and it is
+/// not installed.
 fn with_clock(program: &Program, hours: i8) -> Option<Program> {
     if hours == 0 {
         return Some(program.clone());

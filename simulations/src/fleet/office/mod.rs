@@ -1,6 +1,7 @@
-//! A box office and two region nodes, as real processes: a sale with the line [`cut`], and what the box office's [`machine`] needs.
+//! A box office and two regional nodes as real processes. [`cut`] tests selling during a network partition,
+//! and [`machine`] measures the box office's resource needs.
 //!
-//! Operators and organizers speak with a region node. Only clerks and scanners speak with the box office.
+//! Operators and organizers use a regional node. Only clerks and scanners use the box office.
 
 mod client;
 pub mod cut;
@@ -21,17 +22,17 @@ const OTHER_REGION: u8 = 2;
 const BOX_OFFICE: u8 = 3;
 const MEMBERS: [u8; 3] = [REGION, OTHER_REGION, BOX_OFFICE];
 
-/// Whose group has a venue. Its branch is on the other side of the line.
+/// Where a venue is hosted. Its branch is on the other side of the partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum VenueAt {
-    /// The box office's: a till sells on each side.
+    /// At the box office. A till sells on each side.
     BoxOffice,
-    /// A region's, where buyers on the web get its seats.
+    /// In a region, where the venue sells to web buyers.
     Region,
 }
 
-/// Makes the cluster in a folder that is empty.
+/// Starts the cluster in an empty directory.
 pub async fn start(program: Program, folder: &Path) -> anyhow::Result<Fleet> {
     let mut fleet = Fleet::start(program, 1, folder).await?;
     fleet.join(OTHER_REGION).await?;
@@ -42,7 +43,7 @@ pub async fn start(program: Program, folder: &Path) -> anyhow::Result<Fleet> {
 
 async fn until_settled(fleet: &Fleet) -> anyhow::Result<()> {
     let mut operator = fleet.operator(REGION).await?;
-    // Groups are listed by their numbers, which are those of their founders.
+    // Groups are listed by number, and a group has the number of its founding node.
     let has_settled = async || {
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await.ok()?;
         let group = |member: u8| &cluster["groups"][usize::from(member - 1)];
@@ -54,7 +55,7 @@ async fn until_settled(fleet: &Fleet) -> anyhow::Result<()> {
     until("every group at its home, and two copies of the box office's", has_settled).await
 }
 
-/// Stops all nodes once the copies have caught up, and fails unless `marquee ledger verify` finds the ledgers of each whole.
+/// Stops all nodes once the replicas have caught up, and fails unless `marquee ledger verify` passes on each.
 pub async fn verify(mut fleet: Fleet) -> anyhow::Result<()> {
     until_settled(&fleet).await?;
     fleet.stop_all().await?;
