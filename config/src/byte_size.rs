@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_read_as_they_are_written() {
+    fn sizes_round_trip_through_text() {
         for (text, bytes) in
             [("0B", 0), ("1B", 1), ("1000B", 1_000), ("1KiB", 1_024), ("3MiB", 3 << 20), ("2GiB", 2 << 30)]
         {

@@ -141,7 +141,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn domain_names_are_those_of_rfc_1035() {
+    fn domain_names_follow_rfc_1035() {
         for (text, name) in
             [("tickets.example.com", "tickets.example.com"), ("Tickets.Example.", "tickets.example")]
         {
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_domain_has_the_hosts_below_it() {
+    fn domain_contains_its_subdomains() {
         let domain = DomainName::try_from("example.com".to_owned()).unwrap();
         for (host, expected) in [
             ("example.com", true),
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_found_where_they_stand() {
+    fn errors_report_their_position() {
         let cases = [
             (
                 "[dns]\nzone = \"tickets\"\nttl = \"1500ms\"",

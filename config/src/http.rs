@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_alone_is_one_of_this_machine_only() {
+    fn bare_port_listens_on_loopback() {
         let read = |value: &str| {
             let settings = crate::Settings::parse(&format!("http.listen = {value}"), "x.toml");
             settings.map(|settings| settings.http.listen.to_string()).ok()
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secure_node_has_a_secure_address() {
+    fn tls_requires_an_https_public_url() {
         let text = "[http]\ntls = { cert = \"c\", key = \"k\" }\npublic_url = \"http://a\"";
         let found = crate::Settings::parse(text, "x").unwrap_err();
         assert_eq!((found.line, found.key.as_str()), (3, "http.public_url"));

@@ -59,7 +59,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_location_is_a_point_on_the_earth() {
+    fn coordinates_are_validated() {
         let parse = |location: &str| Settings::parse(&format!("[node]\nlocation = {location}"), "x.toml");
         let new_york = parse("{ lat = 40.7, lon = -74 }").unwrap().node.location.unwrap();
         assert_eq!((new_york.lat_deg(), new_york.lon_deg()), (40.7, -74.0));

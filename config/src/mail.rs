@@ -162,7 +162,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn letters_come_back_to_a_mailbox_that_has_room_for_their_names() {
+    fn bounce_mailbox_dkim_selector_and_rate_are_validated() {
         let parse = |more: &str| {
             Settings::parse(&format!("[cluster.mail]\n{more}"), "x").map(drop).map_err(|mistake| mistake.key)
         };
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_go_to_other_machines_in_sealed_envelopes() {
+    fn remote_smtp_servers_require_tls() {
         let parse = |url: &str, more: &str| {
             let text =
                 format!("[cluster.mail]\nfrom = \"a@b.example\"\nservers = [{{ url = {url:?}{more} }}]");

@@ -64,14 +64,14 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_node_without_the_section_is_alone_and_an_empty_one_listens() {
+    fn empty_network_section_enables_the_cluster_port() {
         assert_eq!(Settings::parse("", "x").unwrap().network, None);
         let network = Settings::parse("[network]", "x").unwrap().network.unwrap();
         assert_eq!(network.listen.to_string(), "0.0.0.0:7400");
     }
 
     #[test]
-    fn mistakes_are_found_where_they_stand() {
+    fn errors_report_their_position() {
         let cases = [
             (
                 "[network]\nadvertise = \"0.0.0.0:7400\"",

@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_those_of_hosts() {
+    fn names_follow_host_name_syntax() {
         for text in ["a", "node-1", "us-east", &"x".repeat(63)] {
             assert!(NodeName::try_from(text.to_owned()).is_ok(), "{text:?} is a name");
         }

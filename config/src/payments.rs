@@ -107,14 +107,14 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_secret_key_is_not_shown_to_buyers() {
+    fn secret_key_is_rejected_as_publishable_key() {
         let parse = |key: &str| Settings::parse(&format!("cluster.payments.publishable_key = {key:?}"), "x");
         assert!(parse("pk_test_1").is_ok());
         assert_eq!(parse("sk_live_1").unwrap_err().key, "cluster.payments.publishable_key");
     }
 
     #[test]
-    fn a_gateway_elsewhere_is_reached_by_https() {
+    fn remote_gateway_requires_https() {
         let parse = |url: &str| Settings::parse(&format!("cluster.payments.url = {url:?}"), "x");
         for url in ["http://127.0.0.1:8081", "http://localhost", "http://[::1]:1", "https://api.stripe.com"] {
             assert!(parse(url).is_ok(), "{url} is fine");

@@ -44,7 +44,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_range_of_addresses_belongs_to_one_region() {
+    fn duplicate_ip_range_is_rejected() {
         let text = "[node]\nregion = \"b\"\n\n[cluster.regions.a]\nlocation = { lat = 1, lon = 1 }\n\
                     addresses = [\"10.0.0.0/8\", \"2001:db8::/32\"]\n\n\
                     [cluster.regions.b]\nlocation = { lat = 1, lon = 1 }\naddresses = [\"10.1.0.0/16\", ";
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_region_has_a_place_and_the_nodes_own_is_among_them() {
+    fn regions_need_a_location_and_must_include_the_nodes_region() {
         let cases = [
             (
                 "[cluster.regions.a]\naddresses = []",

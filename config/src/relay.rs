@@ -81,7 +81,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_relay_is_named_whole_or_not_at_all() {
+    fn incomplete_relay_settings_are_rejected() {
         let whole = "[cluster.mail]\nfrom = 'a@b.example'\nservers = [{ url = 'smtps://b.example' }]\n\
                      [cluster.relay]\nurl = 'https://r.example/in'\nsecret = { env = 'S' }\nsms = ['+49']";
         let relay = Settings::parse(whole, "x").unwrap().cluster.relay;

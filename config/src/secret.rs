@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_read_from_where_the_settings_say() {
+    fn secrets_are_read_from_the_configured_source() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("key");
         std::fs::write(&file, "  s3cret\n").unwrap();

@@ -138,12 +138,12 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_file_is_all_defaults_and_the_defaults_keep_their_own_rules() {
+    fn empty_text_parses_to_valid_defaults() {
         assert_eq!(Settings::parse("", "x.toml").unwrap(), Settings::default());
     }
 
     #[test]
-    fn a_mistake_names_file_line_column_and_key() {
+    fn error_reports_file_line_column_and_key() {
         let text = "[node]\nname = \"a\"\n\n[http]\nlisten = \"localhost\"\n";
         let found = Settings::parse(text, "config/x.toml").unwrap_err();
         assert_eq!(
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_of_every_sort_say_what_is_allowed() {
+    fn errors_describe_the_accepted_values() {
         let cases = [
             ("[http", "x.toml:1:6: this is not TOML (unclosed table, expected `]`); text stands in quotes"),
             (
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_not_there_is_named() {
+    fn missing_or_empty_file_is_reported_by_name() {
         let found = Settings::load(Path::new("/nowhere/x.toml")).unwrap_err().to_string();
         assert_eq!(found, "cannot read /nowhere/x.toml");
         let folder = tempfile::tempdir().unwrap();

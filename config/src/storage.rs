@@ -121,7 +121,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn the_key_is_read_from_where_the_settings_say() {
+    fn key_is_read_from_the_configured_source() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("storage.key");
         std::fs::write(&file, format!("{}\n", "0aF1".repeat(32))).unwrap();

@@ -69,7 +69,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn a_till_is_named_once_and_its_drawer_has_a_printer() {
+    fn till_ids_are_unique_and_a_drawer_requires_a_printer() {
         let till = "[[tills]]\nid = \"til_00000000000000000808000080\"\n";
         for (text, key) in [
             (format!("{till}printer = \"192.0.2.9:9100\"\ndrawer = \"sensed\""), None),

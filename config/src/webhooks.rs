@@ -49,7 +49,7 @@ mod tests {
     use crate::Settings;
 
     #[test]
-    fn private_programs_are_told_only_if_somebody_says_so() {
+    fn private_endpoints_require_opt_in() {
         let parse = |text: &str| {
             let settings = Settings::parse(&format!("[cluster.webhooks]\n{text}"), "x");
             settings.map(|settings| settings.cluster.webhooks.receivers).map_err(|mistake| mistake.key)

@@ -27,7 +27,7 @@ fn every_sample_parses() {
 }
 
 #[test]
-fn the_defaults_that_samples_tell_are_the_defaults() {
+fn defaults_shown_in_samples_are_correct() {
     for name in SAMPLES {
         let text = sample(name);
         let told = with_defaults_set(&text);
@@ -37,7 +37,7 @@ fn the_defaults_that_samples_tell_are_the_defaults() {
 }
 
 #[test]
-fn the_production_sample_names_every_setting() {
+fn production_sample_lists_every_setting() {
     let told = with_defaults_set(&sample("node.toml").replace("\n##", "\n"));
     Settings::parse(&told, "node.toml").expect("the disabled examples are valid");
     let tables = [

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn each_is_read_as_it_was_written() {
+    fn booking_numbers_round_trip() {
         for counter in [0, 1, 41, 0xf_ffff, 0x10_0000, 123_456_789, 0xff_ffff_ffff] {
             for venue in [1, 7, 31, 32, 40_000, u32::MAX] {
                 let number = number(venue, counter);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_do_not_look_like_neighbours() {
+    fn consecutive_counters_give_dissimilar_numbers() {
         let texts: Vec<_> = (0..1_000).map(|counter| number(7, counter).to_string()).collect();
         let distinct: std::collections::BTreeSet<_> = texts.iter().collect();
         assert_eq!(distinct.len(), texts.len());
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn every_slip_is_found_and_every_way_to_write_it_is_taken() {
+    fn typos_are_detected_and_alternative_spellings_are_accepted() {
         let known = number(1_234, 567_890);
         let text = known.to_string();
         for (place, letter) in text.char_indices().filter(|(_place, letter)| *letter != '-') {

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_is_in_a_hall_at_the_same_time_is_found() {
+    fn overlapping_shows_in_a_hall_are_found() {
         let mut halls = HallTimes::default();
         for (show, hall, from, until) in [(1, 'a', 100, 200), (2, 'a', 200, 250), (3, 'b', 100, 900)] {
             halls.put(show, hall, from, until);

@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ticket_names_its_order() {
+    fn ticket_id_encodes_its_order_and_index() {
         let order = OrderId::from_parts(1_764_000_000_000, 7, 41);
         assert_eq!(order.ticket(3).order(), order);
         assert_eq!(order.ticket(3).index(), Some(3));
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_an_id_is_refused() {
+    fn malformed_ids_are_rejected() {
         for text in [
             "",
             "ord_",

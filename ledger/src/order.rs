@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ticket_that_was_given_away_before_there_were_offers_waits_to_be_accepted() {
+    fn legacy_transferred_ticket_decodes_as_a_pending_offer() {
         let place = PricedPlace { place: Place::Area(0), category: 0, concession: 0, price: 100 };
         let bob = Buyer {
             account: None,

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_reads_back_and_no_flipped_bit_goes_unseen() {
+    fn record_round_trips_and_every_bit_flip_is_detected() {
         let value = ("text".to_owned(), 7u64, vec![1u8, 2, 3]);
         let record = encode(&value);
         assert_eq!(decode::<(String, u64, Vec<u8>)>(&record).unwrap(), value);

@@ -520,7 +520,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_block_round_trips_and_keys_sort_like_their_numbers() {
+    fn seat_block_round_trips_and_keys_sort_numerically() {
         let mut block = SeatBlock::FREE;
         block.seats[3] = (SeatStatus::Booked, u128::MAX - 7);
         block.seats[31] = (SeatStatus::Killed, 1);

@@ -317,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_day_begins_at_midnight_where_the_venue_is() {
+    fn days_start_at_local_midnight() {
         const HOUR_MS: u64 = 3_600_000;
         let utc = Clock::default();
         assert_eq!((utc.day(0), utc.day(24 * HOUR_MS - 1), utc.day(24 * HOUR_MS)), (0, 0, 1));

@@ -600,7 +600,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn who_votes_opens_its_replica_when_nobody_can_say_whose_it_is() {
+    async fn voter_opens_its_replica_without_a_directory() {
         let (_home, store) = Replica::in_memory().await;
         let votes = votes(&store, NodeId(1));
         assert_eq!(held(&View::default(), &votes, NodeId(1)), BTreeSet::from([DIRECTORY]));

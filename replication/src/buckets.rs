@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_found_in_its_bucket() {
+    fn difference_is_located_in_its_bucket() {
         let mut here = Buckets::default();
         here.turn(7, 1);
         here.turn(9, 2);

@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn text_becomes_words() {
+    fn analyzers_tokenize_text() {
         let cases = [
             (STEMMED, "The Dancers’ Dances", "the dancer danc"),
             (STEMMED, "Björk: Cornucopia", "bjork cornucopia"),
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lists_are_sorted_as_lookups_need_it() {
+    fn word_lists_are_sorted_for_binary_search() {
         assert!(STOP_WORDS.is_sorted());
         assert!(FILLERS.is_sorted());
         assert!(is_optional("the") && is_optional("tickets") && !is_optional("jazz"));

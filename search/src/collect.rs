@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn the_best_are_kept_whatever_their_order() {
+    fn top_results_are_kept_in_any_input_order() {
         let group = |id: u64| Group { class: Class::Event, id: u128::from(id) };
         for factor in [1, 7, 999] {
             let (mut kept, mut all) = (Kept::best(10), Kept::all());

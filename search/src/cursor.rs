@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cursors_read_back_and_nothing_else_does() {
+    fn cursor_round_trips_and_rejects_other_text() {
         let cursor = Cursor {
             query: 7,
             now: 1_795_000_000,

@@ -392,7 +392,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_kinds_and_currencies_read_back() {
+    fn keys_kinds_and_currencies_round_trip() {
         let key = Key::engagement(u128::MAX - 1, 7);
         assert_eq!(Key::from_bytes(&key.to_bytes()), Some(key));
         assert_eq!(Key::from_bytes(&key.to_bytes()[1..]), None);

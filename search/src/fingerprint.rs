@@ -68,7 +68,7 @@ mod tests {
     use crate::index::Options;
 
     #[test]
-    fn an_index_tells_what_it_holds() {
+    fn fingerprints_reflect_the_last_commit() {
         let index = Index::in_memory(Options::default()).unwrap();
         let mut writer = index.writer().unwrap();
         let document = |id, title: &str| Document::new(Key::single(Class::Venue, id), Kind::Venue, title);

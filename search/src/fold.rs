@@ -52,7 +52,7 @@ mod tests {
     use super::fold;
 
     #[test]
-    fn case_accents_and_punctuation_do_not_count() {
+    fn folding_ignores_case_accents_and_punctuation() {
         let cases = [
             ("", ""),
             (" – ", ""),
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_folded_stays_as_it_is() {
+    fn folding_is_idempotent() {
         for text in ["Montréal – O'Neill", "ŒUVRE ﬃ ½", "ΣΊΣΥΦΟΣ ς", "กรุงเทพ", "Ǆ ẞ"]
         {
             let once = fold(text);

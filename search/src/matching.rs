@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_words_of_a_query_begin_words_of_the_document() {
+    fn every_query_word_must_be_a_word_prefix() {
         let document =
             Document::new(["The Cherry Orchard", "Anya Ferreira", "Théâtre St-Denis", "Montréal", ""]);
         let cases = [
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn documents_match_together_what_neither_matches_alone() {
+    fn documents_can_match_jointly() {
         let (event, venue) = (Document::new(["Cherry Orchard"]), Document::new(["Fox Theatre", "Oakland"]));
         let query = Query::new("cherry oak");
         assert!(!query.matches(&event) && !query.matches(&venue));
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn words_beyond_the_most_are_ignored() {
+    fn words_beyond_the_limit_are_ignored() {
         let text = format!("{}zzz", "a ".repeat(QUERY_WORDS_MAX));
         assert!(Query::new(&text).matches(&Document::new(["a"])));
     }

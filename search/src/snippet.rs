@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_looked_for_is_marked() {
+    fn matching_words_are_highlighted() {
         let cases = [
             ("dancing", "The Dancers’ Dances", "The Dancers’ [Dances]"),
             ("beyonce", "BEYONCÉ & friends", "[BEYONCÉ] & friends"),
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_without_blanks_are_marked_together() {
+    fn phrases_without_spaces_are_highlighted_as_a_whole() {
         let mut wanted = Wanted::default();
         wanted.add_phrase(&words("神隠し"));
         wanted.add_phrase(&words("ドーム"));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snippet_is_the_stretch_with_most_of_it() {
+    fn snippet_is_the_excerpt_with_most_matches() {
         let filler = "Nothing of interest is said in this sentence, which goes on and on. ".repeat(6);
         let text = format!("{filler}A jazz singer meets a sailor in Paris. {filler}Jazz again.");
         let snippet = wanted("paris jazz").snippet(&text).unwrap();

@@ -117,7 +117,7 @@ mod tests {
     use crate::fold::fold;
 
     #[test]
-    fn words_stand_for_each_other() {
+    fn synonyms_and_kinds_are_looked_up() {
         assert!(of("theater").any(|word| word == "theatre"));
         assert!(of("theater").any(|word| word == "cinema"));
         assert!(of("film").any(|word| word == "movie"));

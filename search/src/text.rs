@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn only_length_is_refused() {
+    fn only_overlong_text_is_rejected() {
         assert!(parse(&"x".repeat(TEXT_CHARS_MAX)).is_ok());
         let refused = parse(&"é".repeat(TEXT_CHARS_MAX + 1)).unwrap_err();
         assert_eq!(refused.to_string(), "the query has 257 letters; write at most 256");

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_plain_http_and_have_a_port() {
+    fn urls_must_be_plain_http_and_default_to_port_80() {
         assert_eq!(address("http://127.0.0.1:8080/").unwrap(), "127.0.0.1:8080".parse().unwrap());
         assert_eq!(address("http://127.0.0.1").unwrap(), "127.0.0.1:80".parse().unwrap());
         assert!(address("https://127.0.0.1:8443").is_err());

@@ -26,13 +26,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_programs_name_does_not_confuse_the_fields() {
+    fn executable_name_does_not_break_parsing() {
         let stat = "42 (a) S b (c) R 1 42 42 0 -1 4194304 1 0 0 0 120 30 0 0 20 0 1 0 5 6 7";
         assert_eq!(ticks(stat), Some(150));
     }
 
     #[test]
-    fn this_process_has_used_some_time_and_a_missing_one_has_none() {
+    fn cpu_time_is_available_only_for_existing_processes() {
         assert!(time_used(std::process::id()).is_some());
         assert_eq!(time_used(u32::MAX), None);
     }

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seat_map_has_exactly_the_seats_asked_for() {
+    fn seat_map_has_exactly_the_requested_seats() {
         for seats in [1, 49, 50, 51, 2_000, 2_001, 20_000] {
             let map = seat_map(seats);
             let sections = map["sections"].as_array().unwrap().iter();

@@ -50,7 +50,7 @@ impl Book {
 }
 
 #[test]
-fn a_repetition_gets_the_first_answer_and_another_body_none() {
+fn retry_gets_the_stored_response_and_key_reuse_is_detected() {
     let mut book = Book::new(100);
     book.entry(1..4, 8);
     book.entry(4..5, 8);
@@ -67,7 +67,7 @@ fn a_repetition_gets_the_first_answer_and_another_body_none() {
 }
 
 #[test]
-fn a_key_is_known_within_its_own_entry() {
+fn key_is_found_within_the_entry_that_recorded_it() {
     let mut book = Book::new(100);
     let state = book.state.begin_write().unwrap();
     book.journal.begin(Position { index: 1, now_ms: 1 }).unwrap();
@@ -80,7 +80,7 @@ fn a_key_is_known_within_its_own_entry() {
 }
 
 #[test]
-fn much_is_cut_into_chunks_and_found_again() {
+fn large_entries_are_split_into_chunks_and_read_back() {
     let mut book = Book::new(10_000);
     book.entry(0..200, 300);
     book.entry(200..201, 3 * CHUNK_LEN_MAX);
@@ -92,7 +92,7 @@ fn much_is_cut_into_chunks_and_found_again() {
 }
 
 #[test]
-fn which_keys_are_known_does_not_depend_on_when_the_process_started() {
+fn key_index_is_the_same_after_reopening() {
     let mut book = Book::new(20);
     for entry in 0..60u128 {
         // Use one to four keys per entry, so that generations roll over both within and between entries.
@@ -107,7 +107,7 @@ fn which_keys_are_known_does_not_depend_on_when_the_process_started() {
 }
 
 #[test]
-fn time_does_not_run_backwards_and_entries_come_in_order() {
+fn time_is_monotonic_and_out_of_order_entries_fail() {
     let mut book = Book::new(10);
     book.entry(0..1, 1);
     assert_eq!(book.journal.head().now_ms, 999);
@@ -124,7 +124,7 @@ fn time_does_not_run_backwards_and_entries_come_in_order() {
 }
 
 #[test]
-fn an_entry_without_rows_leaves_no_trace() {
+fn empty_entry_is_not_written() {
     let mut book = Book::new(10);
     book.entry(0..1, 1);
     let head = book.journal.head();

@@ -47,7 +47,7 @@ mod tests {
     use crate::migration::Shelf;
 
     #[test]
-    fn the_order_does_not_matter_and_a_row_can_be_taken_out() {
+    fn digest_ignores_row_order_and_supports_removal() {
         let name = |n: u8| RowName::new(Shelf::Hold, &[n; 16]);
         let (mut one, mut other) = (Digest::default(), Digest::default());
         one.add(&name(1), b"a");

@@ -169,7 +169,7 @@ mod tests {
     use crate::ids::OrderId;
 
     #[test]
-    fn a_key_names_its_venue() {
+    fn venue_number_is_extracted_from_a_key() {
         let order = OrderId::from_parts(1_764_000_000_000, 0x0102_0304, 41);
         assert_eq!(venue_in(&order.0.to_be_bytes()), 0x0102_0304);
         assert_eq!(venue_in(&[0; 4]), 0);

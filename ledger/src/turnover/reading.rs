@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_what_others_read() {
+    fn fast_decoder_matches_the_generic_decoder() {
         for days in [0, 1, 15, 16, 100, 2_000] {
             let known = turnover(days);
             let bytes = record::encode_bare(&known);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_turnover_is_an_error() {
+    fn truncated_or_foreign_records_are_rejected() {
         let bytes = record::encode_bare(&turnover(3));
         for length in 0..bytes.len() {
             assert_eq!(Record(&bytes[..length]).turnover(), None, "{length} bytes of it");

@@ -40,7 +40,7 @@ fn told(
 }
 
 #[test]
-fn each_story_of_news_ends_as_the_gateway_has_it() {
+fn every_event_sequence_ends_in_the_gateways_state() {
     use GatewayAct::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
     for (news, refunded, is_blocked) in [
         (&[Refunded][..], 500, false),
@@ -66,7 +66,7 @@ fn each_story_of_news_ends_as_the_gateway_has_it() {
 }
 
 #[test]
-fn a_refund_there_that_crosses_one_of_ours_leaves_the_books_right() {
+fn gateway_refund_racing_with_a_local_refund_keeps_the_order_balanced() {
     let (mut stage, order) = bought(true);
     let all = Command::RefundOrder { order, amount: None, reason: "sorry".to_owned(), by: None };
     stage.command(all).unwrap();
@@ -79,7 +79,7 @@ fn a_refund_there_that_crosses_one_of_ours_leaves_the_books_right() {
 }
 
 #[test]
-fn a_bank_takes_no_more_from_an_order_than_it_brought() {
+fn chargeback_is_capped_at_the_order_balance() {
     let (mut stage, order) = bought(true);
     told(&mut stage, order, "re_1", 500, GatewayAct::Refunded).unwrap();
     told(&mut stage, order, "dp_1", 2_100, GatewayAct::DisputeLost).unwrap();
@@ -88,7 +88,7 @@ fn a_bank_takes_no_more_from_an_order_than_it_brought() {
 }
 
 #[test]
-fn a_lost_dispute_counts_on_the_day_on_which_it_was_lost() {
+fn lost_dispute_counts_on_the_day_it_was_lost() {
     const DAY_MS: u64 = 24 * 3_600_000;
     let (mut stage, order) = bought(true);
     let first = (stage.now_ms / DAY_MS) as u32;
@@ -105,7 +105,7 @@ fn a_lost_dispute_counts_on_the_day_on_which_it_was_lost() {
 }
 
 #[test]
-fn another_orders_payment_is_not_this_ones() {
+fn event_for_a_different_payment_is_rejected() {
     let (mut stage, order) = bought(true);
     let (intent, name) = ("another".to_owned(), "dp_1".to_owned());
     let told = Command::NoteAtGateway { order, intent, name, amount: 500, act: GatewayAct::Disputed };
@@ -113,7 +113,7 @@ fn another_orders_payment_is_not_this_ones() {
 }
 
 #[test]
-fn what_was_not_paid_cannot_have_gone_back() {
+fn event_for_an_unpaid_order_or_zero_amount_is_rejected() {
     let (mut stage, order) = bought(false);
     assert_eq!(told(&mut stage, order, "x1", 500, GatewayAct::Refunded), Err(Refusal::AmountMismatch));
     let (mut stage, order) = bought(true);

@@ -5,7 +5,7 @@ use marquee_ledger::{BookingNumber, Command, OrderId, Outcome, PerformanceId};
 use crate::stage::{self, HALL, PERFORMANCE, Stage, VENUE};
 
 #[test]
-fn an_order_is_found_among_those_of_all_dates() {
+fn orders_are_found_by_number_across_performances() {
     let mut stage = Stage::new();
     let layout = stage::hall(&".".repeat(40));
     stage.command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();

@@ -37,7 +37,7 @@ fn said(stage: &Stage, order: OrderId) -> Vec<(u32, String)> {
 }
 
 #[test]
-fn a_question_has_one_record_however_often_it_is_told() {
+fn retries_and_duplicate_events_share_one_record() {
     let mut stage = selling();
     let order = order(&mut stage, "ann", 0);
     for (from_ms, tries, words) in
@@ -58,7 +58,7 @@ fn a_question_has_one_record_however_often_it_is_told() {
 }
 
 #[test]
-fn what_is_kept_of_an_order_is_bounded_in_number_length_and_age() {
+fn call_log_is_bounded_in_count_length_and_age() {
     let mut stage = selling();
     let first = order(&mut stage, "ann", 0);
     for from_ms in 1..=CALLS_MAX as u64 + 3 {
@@ -79,7 +79,7 @@ fn what_is_kept_of_an_order_is_bounded_in_number_length_and_age() {
 }
 
 #[test]
-fn what_was_said_goes_with_its_venue() {
+fn call_log_migrates_with_its_venue() {
     let (mut from, mut to) = (selling(), Stage::new());
     let first = order(&mut from, "ann", 0);
     from.command(Command::NoteCall { order: first, call: asked(1, 8, "status 500") }).unwrap();

@@ -55,7 +55,7 @@ fn cancel(stage: &mut Stage, order: OrderId) -> Result<i64, Refusal> {
 }
 
 #[test]
-fn the_sale_ends_with_the_performance() {
+fn sales_end_when_the_performance_ends() {
     let mut stage = open(terms());
     let held = hold(&mut stage, "ann", &[0]).unwrap();
     let late = hold(&mut stage, "bob", &[1]).unwrap();
@@ -78,7 +78,7 @@ fn the_sale_ends_with_the_performance() {
 }
 
 #[test]
-fn a_guessed_end_does_not_end_the_sale() {
+fn estimated_end_time_does_not_end_sales() {
     let mut all_day = terms();
     all_day.occupancy = all_day.occupancy.map(|occupancy| Occupancy { ends_sale: false, ..occupancy });
     let mut stage = open(all_day);
@@ -87,7 +87,7 @@ fn a_guessed_end_does_not_end_the_sale() {
 }
 
 #[test]
-fn whoever_bought_before_a_move_gets_the_price_back_for_a_while() {
+fn rescheduling_gives_earlier_buyers_a_full_refund_window() {
     let strict = RefundPolicy { until_ms_before: 24 * HOUR_MS, share_basis_points: 0, halves_up: false };
     let mut stage = open(Terms { refund: strict, ..terms() });
     let (early, patient) = (buy(&mut stage, "ann", &[0]), buy(&mut stage, "bob", &[1]));
@@ -114,7 +114,7 @@ fn whoever_bought_before_a_move_gets_the_price_back_for_a_while() {
 }
 
 #[test]
-fn half_a_cent_is_the_buyers() {
+fn refunds_round_half_a_cent_up() {
     let half = RefundPolicy { until_ms_before: 0, share_basis_points: 3_335, halves_up: false };
     for (occupancy, back) in [(terms().occupancy, 334), (None, 333)] {
         let mut stage = open(Terms { refund: half, occupancy, ..terms() });
@@ -124,7 +124,7 @@ fn half_a_cent_is_the_buyers() {
 }
 
 #[test]
-fn nobody_uses_up_an_accounts_tickets_by_naming_its_address() {
+fn others_cannot_use_up_an_accounts_limit_with_its_email_address() {
     let account = AccountId::from_parts(1, 3, 4);
     let fan = Buyer { account: Some(account), ..stage::buyer("fan") };
     for (occupancy, fans) in [(terms().occupancy, Ok(())), (None, Err(Refusal::TicketLimit { limit: 2 }))] {

@@ -32,7 +32,7 @@ fn taken(by: u64) -> Result<Outcome, Refusal> {
 }
 
 #[test]
-fn a_hall_has_one_show_at_a_time_unless_they_share_it() {
+fn overlapping_shows_are_rejected_unless_the_hall_is_shared() {
     let mut stage = Stage::new();
     let layout = stage::hall("....");
     stage.command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
@@ -59,7 +59,7 @@ fn a_hall_has_one_show_at_a_time_unless_they_share_it() {
 }
 
 #[test]
-fn shows_of_earlier_versions_have_their_hall_for_two_hours() {
+fn shows_without_an_occupancy_block_the_hall_for_two_hours() {
     let mut stage = Stage::new();
     let layout = stage::hall("....");
     stage.command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();

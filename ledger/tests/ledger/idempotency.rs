@@ -17,7 +17,7 @@ fn on_sale() -> Stage {
 }
 
 #[test]
-fn a_retry_gets_the_first_answer() {
+fn retry_gets_the_original_response() {
     let mut stage = on_sale();
     let first = stage.keyed(1, 10, hold(2));
     assert!(matches!(first.result, Ok(Outcome::Held(_))));
@@ -28,7 +28,7 @@ fn a_retry_gets_the_first_answer() {
 }
 
 #[test]
-fn a_refusal_is_an_answer_too() {
+fn retry_gets_the_original_rejection() {
     let mut stage = on_sale();
     let held = stage.keyed(1, 10, hold(2));
     let refused = stage.keyed(2, 20, hold(2));
@@ -39,7 +39,7 @@ fn a_refusal_is_an_answer_too() {
 }
 
 #[test]
-fn a_key_serves_one_request() {
+fn reusing_a_key_for_another_request_is_rejected() {
     let mut stage = on_sale();
     stage.keyed(1, 10, hold(2));
     assert_eq!(stage.keyed(1, 11, hold(3)).result, Err(Refusal::KeyReused));
@@ -47,7 +47,7 @@ fn a_key_serves_one_request() {
 }
 
 #[test]
-fn repetitions_within_one_entry_are_seen() {
+fn retry_within_one_entry_is_deduplicated() {
     use marquee_ledger::{Key, Request};
     let mut stage = on_sale();
     let request = Request { key: Some(Key { id: 5, body: 5 }), command: hold(0) };

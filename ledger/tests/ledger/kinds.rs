@@ -16,7 +16,7 @@ fn amend(stage: &mut Stage, terms: Terms) -> Result<Outcome, Refusal> {
 }
 
 #[test]
-fn kinds_of_tickets_keep_their_numbers_that_somebody_has() {
+fn categories_and_concessions_cannot_be_renumbered_once_in_use() {
     for (taken, concessions, categories, is_fine) in [
         ("", &["child", "adult"][..], &["B", "A"][..], true),
         ("held", &["child", "adult"], &["A", "B"], false),

@@ -29,7 +29,7 @@ fn sell(options: Options) -> Stage {
 }
 
 #[test]
-fn one_log_gives_one_ledger_whatever_a_replica_was_told() {
+fn local_options_do_not_affect_the_ledger_once_limits_are_set() {
     let usual = sell(Options::default()).ledger.chain_head();
     for (keys_max, places_per_hold_max, holds_per_holder_max) in [(2, 1, 1), (1 << 20, 100, 0), (6, 5, 2)] {
         let options = Options { keys_max, places_per_hold_max, holds_per_holder_max, seats_cached_max: 1 };
@@ -38,7 +38,7 @@ fn one_log_gives_one_ledger_whatever_a_replica_was_told() {
 }
 
 #[test]
-fn limits_hold_from_the_next_entry_on() {
+fn new_limits_apply_from_the_next_entry() {
     let mut stage = sell(Options::default());
     assert_eq!(stage.read(|ledger| ledger.limits().unwrap()), Some(FEW));
     let hold = |stage: &mut Stage, seats: &[u32]| {
@@ -51,7 +51,7 @@ fn limits_hold_from_the_next_entry_on() {
 }
 
 #[test]
-fn limits_that_would_stop_the_sale_are_refused() {
+fn invalid_limits_are_rejected() {
     let mut stage = Stage::new();
     for limits in [Limits { places_per_hold_max: 0, ..FEW }, Limits { keys_max: 1, ..FEW }] {
         assert!(matches!(stage.command(Command::SetLimits(limits)), Err(Refusal::Invalid(_))), "{limits:?}");
@@ -60,7 +60,7 @@ fn limits_that_would_stop_the_sale_are_refused() {
 }
 
 #[test]
-fn a_time_that_a_wrong_clock_set_ahead_is_set_back_and_holds_last_as_long_as_they_would_have() {
+fn clock_correction_undoes_a_forward_jump_and_preserves_hold_lifetimes() {
     const DAY_MS: u64 = 24 * 3_600_000;
     let mut stage = sell(Options::default());
     let before = stage.command(Command::Hold(stage::hold_seats("eve", &[7]))).unwrap();

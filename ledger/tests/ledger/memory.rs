@@ -27,12 +27,12 @@ fn sell(seats_cached_max: usize) -> Stage {
 }
 
 #[test]
-fn a_small_cache_gives_the_same_ledger() {
+fn cache_size_does_not_affect_the_ledger() {
     assert_eq!(sell(1).ledger.chain_head(), sell(1_000_000).ledger.chain_head());
 }
 
 #[test]
-fn a_holder_has_so_many_open_holds_at_a_time() {
+fn open_holds_per_holder_are_limited() {
     let mut stage = Stage::with(Options { holds_per_holder_max: 2, ..Options::default() });
     let layout = stage::hall(".....");
     stage.command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();

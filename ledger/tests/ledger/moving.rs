@@ -23,7 +23,7 @@ fn buy(stage: &mut Stage, who: &str, seats: &[u32]) -> Result<Outcome, Refusal> 
 }
 
 #[test]
-fn only_what_changed_is_sent_while_the_venue_is_frozen() {
+fn only_changed_rows_are_sent_while_the_venue_is_frozen() {
     let (mut from, mut to) = (selling(200), Stage::new());
     for seat in 0..1_000 {
         buy(&mut from, "ann", &[seat]).unwrap();
@@ -41,7 +41,7 @@ fn only_what_changed_is_sent_while_the_venue_is_frozen() {
 }
 
 #[test]
-fn a_frozen_venue_refuses_for_a_while_and_keeps_no_refusal() {
+fn frozen_venue_rejects_requests_without_storing_the_rejection() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let mut mover = Mover::prepare(&mut from, 1, 9);
     mover.round(&from, &mut to).unwrap();
@@ -57,7 +57,7 @@ fn a_frozen_venue_refuses_for_a_while_and_keeps_no_refusal() {
 }
 
 #[test]
-fn a_key_that_was_answered_before_is_answered_so_afterwards() {
+fn idempotency_keys_survive_a_migration() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let wish = Command::Hold(stage::hold_seats("ann", &[3]));
     let first = from.keyed(5, 5, wish.clone());
@@ -75,7 +75,7 @@ fn a_key_that_was_answered_before_is_answered_so_afterwards() {
 }
 
 #[test]
-fn ids_are_never_given_twice() {
+fn ids_stay_unique_after_a_migration() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let hold = |stage: &mut Stage, seat| match stage.command(Command::Hold(stage::hold_seats("ann", &[seat])))
     {
@@ -90,7 +90,7 @@ fn ids_are_never_given_twice() {
 }
 
 #[test]
-fn a_piece_that_is_late_damaged_or_missing_does_no_harm() {
+fn duplicate_corrupt_or_missing_pieces_are_handled() {
     let (mut from, mut to) = (selling(2), Stage::new());
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = Mover::prepare(&mut from, 1, 2);
@@ -118,7 +118,7 @@ fn a_piece_that_is_late_damaged_or_missing_does_no_harm() {
 }
 
 #[test]
-fn a_later_attempt_shuts_an_earlier_one_out() {
+fn later_attempt_fences_off_an_earlier_one() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let mut first = Mover::prepare(&mut from, 1, 2);
     first.round(&from, &mut to).unwrap();
@@ -134,7 +134,7 @@ fn a_later_attempt_shuts_an_earlier_one_out() {
 }
 
 #[test]
-fn a_move_that_was_called_off_never_settles() {
+fn aborted_migration_never_cuts_over() {
     let (mut from, mut to) = (selling(2), Stage::new());
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = Mover::prepare(&mut from, 1, 2);
@@ -162,7 +162,7 @@ fn a_move_that_was_called_off_never_settles() {
 }
 
 #[test]
-fn a_venue_does_not_come_to_where_it_is_left_over() {
+fn destination_with_leftover_rows_rejects_the_migration() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let mut there = Mover::prepare(&mut from, 1, 3);
     there.finish(&mut from, &mut to);
@@ -179,7 +179,7 @@ fn a_venue_does_not_come_to_where_it_is_left_over() {
 }
 
 #[test]
-fn the_other_venues_of_a_ledger_are_left_alone() {
+fn migration_does_not_affect_other_venues() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let other_hall = HallId::from_parts(1, VENUE + 1, 1);
     let other = PerformanceId::from_parts(2, VENUE + 1, 2);
@@ -209,7 +209,7 @@ fn the_other_venues_of_a_ledger_are_left_alone() {
 }
 
 #[test]
-fn an_order_that_moved_is_proved_by_the_entry_that_took_it_in() {
+fn migrated_order_has_a_receipt_in_both_journals() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let Ok(Outcome::Ordered { order, total, .. }) = buy(&mut from, "ann", &[0]) else { panic!() };
     from.command(stage::captured(order, total.amount)).unwrap();
@@ -225,7 +225,7 @@ fn an_order_that_moved_is_proved_by_the_entry_that_took_it_in() {
 }
 
 #[test]
-fn what_changes_hands_is_told() {
+fn cutover_emits_change_events() {
     let (mut from, mut to) = (selling(2), Stage::new());
     buy(&mut from, "ann", &[0]).unwrap();
     let mut mover = Mover::prepare(&mut from, 1, 9);
@@ -245,14 +245,14 @@ fn what_changes_hands_is_told() {
 }
 
 #[test]
-fn two_sellers_are_found_out() {
+fn audit_detects_a_venue_sold_by_two_groups() {
     let (one, other) = (selling(1), selling(1));
     let reports = [("g1".to_owned(), &one.audit()), ("g2".to_owned(), &other.audit())];
     assert_eq!(contested(&reports), ["venue 7 is sold by g1 at epoch 0 and by g2 at epoch 0"]);
 }
 
 #[test]
-fn what_an_entry_does_before_and_after_a_departure_is_told_apart() {
+fn freeze_takes_effect_in_the_middle_of_an_entry() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let mut mover = Mover::prepare(&mut from, 1, 9);
     mover.round(&from, &mut to).unwrap();
@@ -269,7 +269,7 @@ fn what_an_entry_does_before_and_after_a_departure_is_told_apart() {
 }
 
 #[test]
-fn a_row_that_is_left_of_a_venue_that_has_gone_is_found() {
+fn audit_detects_a_leftover_row_of_a_deleted_venue() {
     let (mut from, mut to) = (selling(2), Stage::new());
     buy(&mut from, "ann", &[0]).unwrap();
     let seats = redb::TableDefinition::<&[u8; 20], &[u8]>::new("g1/ledger_seats");
@@ -291,7 +291,7 @@ fn a_row_that_is_left_of_a_venue_that_has_gone_is_found() {
 }
 
 #[test]
-fn the_last_rows_come_with_the_settlement_or_not_at_all() {
+fn last_piece_is_applied_atomically_with_the_cutover() {
     let (mut from, mut to) = (selling(2), Stage::new());
     let mut mover = Mover::prepare(&mut from, 1, 9);
     mover.round(&from, &mut to).unwrap();

@@ -425,12 +425,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_ledger_and_the_auditor_agree(acts in acts()) {
+    fn ledger_matches_the_reference_model(acts in acts()) {
         play(&acts)?;
     }
 
     #[test]
-    fn they_agree_when_a_performance_is_called_off(acts in called_off_acts()) {
+    fn ledger_matches_the_reference_model_after_a_cancellation(acts in called_off_acts()) {
         play(&acts)?;
     }
 }
@@ -439,7 +439,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 32, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_same_entries_give_the_same_ledger(acts in acts(), per_entry in 1usize..9) {
+    fn replay_is_deterministic_across_restarts(acts in acts(), per_entry in 1usize..9) {
         let story = play(&acts)?.story;
         let (one, other) = (retell(&story, per_entry, false), retell(&story, per_entry, true));
         prop_assert_eq!(one.ledger.chain_head(), other.ledger.chain_head());
@@ -449,7 +449,7 @@ proptest! {
     }
 
     #[test]
-    fn how_commands_are_grouped_does_not_matter(acts in acts(), per_entry in 2usize..9) {
+    fn batching_commands_does_not_change_the_result(acts in acts(), per_entry in 2usize..9) {
         let mut story = play(&acts)?.story;
         // Commands in one entry share a timestamp, so give each group the time of its first command in both
         // replays.
@@ -467,7 +467,7 @@ proptest! {
     /// Migrates the venue away and back in the middle of a run. The results must still match the reference
     /// model, which has no notion of migration.
     #[test]
-    fn a_venue_that_moves_goes_on_as_if_it_stayed(
+    fn migration_does_not_change_the_result(
         acts in acts(),
         cuts in prop::collection::vec(0usize..70, 4),
         rows_max in 1usize..20,
@@ -510,7 +510,7 @@ proptest! {
 
 /// Checks that the random sequences reach every order status, including the rare ones.
 #[test]
-fn the_stories_reach_every_status() {
+fn random_sequences_reach_every_order_status() {
     use proptest::strategy::ValueTree;
     let mut runner = proptest::test_runner::TestRunner::deterministic();
     let mut reached = BTreeSet::new();

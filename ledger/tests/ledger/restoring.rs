@@ -39,7 +39,7 @@ fn restore(stage: &mut Stage, order: &Order) -> Result<Order, Refusal> {
 }
 
 #[test]
-fn who_paid_gets_the_same_seats_if_they_are_free() {
+fn paid_order_gets_its_seats_if_they_are_free() {
     let (mut parted, mut right) = (selling(), selling());
     let ann = buy(&mut parted, "ann", &[3, 4], true);
     let restored = restore(&mut right, &ann).unwrap();
@@ -49,7 +49,7 @@ fn who_paid_gets_the_same_seats_if_they_are_free() {
 }
 
 #[test]
-fn an_order_that_got_another_name_since_is_not_restored_beside_itself() {
+fn order_with_a_changed_buyer_is_not_restored_twice() {
     let (mut parted, mut right) = (selling(), selling());
     let ann = buy(&mut parted, "ann", &[3], true);
     buy(&mut right, "ann", &[3], true);
@@ -71,7 +71,7 @@ fn an_order_that_got_another_name_since_is_not_restored_beside_itself() {
 }
 
 #[test]
-fn who_paid_for_seats_that_others_have_gets_the_money_back() {
+fn paid_order_is_refunded_if_its_seats_are_taken() {
     let (mut parted, mut right) = (selling(), selling());
     let ann = buy(&mut parted, "ann", &[3, 4], true);
     // Another buyer has the same order id and one of the same seats.
@@ -85,7 +85,7 @@ fn who_paid_for_seats_that_others_have_gets_the_money_back() {
 }
 
 #[test]
-fn who_has_not_paid_is_charged_by_nobody_and_found_by_a_late_payment() {
+fn unpaid_order_is_not_charged_but_accepts_a_late_payment() {
     let (mut parted, mut right) = (selling(), selling());
     let ann = buy(&mut parted, "ann", &[0], false);
     let restored = restore(&mut right, &ann).unwrap();
@@ -96,7 +96,7 @@ fn who_has_not_paid_is_charged_by_nobody_and_found_by_a_late_payment() {
 }
 
 #[test]
-fn what_is_restored_was_sold_on_the_day_on_which_it_was_paid() {
+fn restored_order_counts_on_the_day_it_was_paid() {
     const DAY_MS: u64 = 24 * 3_600_000;
     for (keeps_day, sold_on) in [(true, 0), (false, 2)] {
         let (mut parted, mut right) = (selling(), selling());

@@ -85,7 +85,7 @@ macro_rules! rot_every_record_by_bytes {
 }
 
 #[test]
-fn a_flipped_bit_in_any_record_is_found() {
+fn audit_detects_a_flipped_bit_in_any_record() {
     rot_every_record_by_bytes!(12: "journal");
     rot_every_record_by_bytes!(16: "performances", "inventories", "kills", "holds", "orders", "turnovers");
     rot_every_record_by_bytes!(20: "layouts", "seats");
@@ -124,7 +124,7 @@ fn booked(order: &Order) -> bool {
 }
 
 #[test]
-fn a_seat_that_was_given_to_another_is_found() {
+fn audit_detects_a_reassigned_seat() {
     rewrite(ORDERS, |order: &mut Order| {
         let is_booked = booked(order);
         order.tickets[1].place.place = Place::Seat(2);
@@ -141,7 +141,7 @@ fn a_seat_that_was_given_to_another_is_found() {
 }
 
 #[test]
-fn a_sale_that_was_not_counted_is_found() {
+fn audit_detects_wrong_sales_totals() {
     rewrite(TURNOVERS, |turnover: &mut Turnover| {
         turnover.booked -= 1;
         true
@@ -149,7 +149,7 @@ fn a_sale_that_was_not_counted_is_found() {
 }
 
 #[test]
-fn a_ticket_that_was_revived_is_found() {
+fn audit_detects_a_cancelled_ticket_made_valid() {
     rewrite(ORDERS, |order: &mut Order| {
         let is_booked = booked(order);
         order.tickets[0].status = TicketStatus::Valid;
@@ -158,7 +158,7 @@ fn a_ticket_that_was_revived_is_found() {
 }
 
 #[test]
-fn money_that_was_changed_is_found() {
+fn audit_detects_altered_amounts() {
     rewrite(ORDERS, |order: &mut Order| {
         order.postings.first_mut().is_some_and(|posting| {
             posting.lines[0].1 += 1;
@@ -175,7 +175,7 @@ fn money_that_was_changed_is_found() {
 }
 
 #[test]
-fn records_that_vanish_are_found() {
+fn audit_detects_deleted_records() {
     for table in [HOLDS, ORDERS] {
         let stage = sold_a_little();
         let state = stage.state.begin_write().unwrap();
@@ -193,7 +193,7 @@ fn records_that_vanish_are_found() {
 }
 
 #[test]
-fn seats_are_not_sold_when_rows_of_their_performance_are_not_found() {
+fn missing_inventory_rows_stop_sales() {
     let lose: [fn(&WriteTransaction); 2] = [
         |state| drop(state.open_table(COUNTS).unwrap().pop_first().unwrap().expect("there are counts")),
         |state| drop(state.open_table(SEATS).unwrap().pop_first().unwrap().expect("there are seats")),
@@ -214,7 +214,7 @@ fn seats_are_not_sold_when_rows_of_their_performance_are_not_found() {
 }
 
 #[test]
-fn a_patrol_finds_orders_seats_and_lists_that_disagree() {
+fn consistency_check_detects_mismatched_orders_seats_and_index() {
     const LIST: TableDefinition<'static, &'static [u8; 32], ()> =
         TableDefinition::new("g1/ledger_performance_orders");
     let found = |tamper: fn(&WriteTransaction)| {

@@ -89,7 +89,7 @@ fn close(stage: &mut Stage, order: OrderId, end: End) -> Result<Outcome, Refusal
 }
 
 #[test]
-fn what_was_sold_after_the_copy_is_listed_and_nothing_else() {
+fn only_orders_changed_after_the_base_become_conflicts() {
     let (mut from, mut to) = (selling(), Stage::new());
     let before = buy(&mut from, "ann", &[0]);
     let cancelled = buy(&mut from, "bob", &[1]);
@@ -127,7 +127,7 @@ fn what_was_sold_after_the_copy_is_listed_and_nothing_else() {
 }
 
 #[test]
-fn an_order_is_refunded_where_it_was_sold_and_its_end_is_shown_at_the_owner() {
+fn conflict_is_refunded_at_the_source_and_adopted_as_cancelled() {
     let (mut from, mut to) = (selling(), Stage::new());
     let base = take_over(&from, &mut to);
     let late = buy(&mut from, "ann", &[3, 4]);
@@ -199,7 +199,7 @@ fn an_order_is_kept_if_its_seats_are_free() {
 }
 
 #[test]
-fn a_payment_that_was_under_way_comes_to_an_end_where_the_order_was_placed() {
+fn pending_payments_are_completed_at_the_source() {
     let (mut from, mut to) = (selling(), Stage::new());
     let base = take_over(&from, &mut to);
     let paid = order(&mut from, "ann", &[0]);
@@ -235,7 +235,7 @@ fn a_payment_that_was_under_way_comes_to_an_end_where_the_order_was_placed() {
 }
 
 #[test]
-fn what_the_owner_knows_is_left_or_the_same() {
+fn changed_order_is_resolved_as_left_or_same() {
     let (mut from, mut to) = (selling(), Stage::new());
     let (paid, cancelled) = (order(&mut from, "ann", &[0]), buy(&mut from, "bob", &[1]));
     let untouched = order(&mut from, "cid", &[2]);
@@ -266,7 +266,7 @@ fn what_the_owner_knows_is_left_or_the_same() {
 }
 
 #[test]
-fn a_venue_on_the_move_can_be_taken_over_at_a_later_epoch() {
+fn migrating_venue_can_be_taken_over_at_a_later_epoch() {
     let (mut from, mut to, mut third) = (selling(), Stage::new(), Stage::new());
     let mut mover = mover::Mover::prepare(&mut from, EPOCH, 9);
     mover.round(&from, &mut third).unwrap();

@@ -472,7 +472,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn earlier_rules_at_another_node_are_told_from_its_failures() {
+    fn remote_feature_level_error_is_recognized_by_its_text() {
         let heard = |words: &str| failed(GroupId(2), Reply::Failed(words.to_owned()));
         let released = "group g2 goes by the rules of level 5 until all nodes of the cluster are updated, and this takes a later one";
         assert!(matches!(heard(released), Failure::TooNew { level: Level(5), .. }));

@@ -570,7 +570,7 @@ mod tests {
     const DAY: Duration = Duration::from_secs(24 * 3600);
 
     #[test]
-    fn a_folder_belongs_to_one_cluster_and_remembers_it() {
+    fn membership_is_persisted_and_cannot_be_overwritten() {
         let dir = tempfile::tempdir().unwrap();
         assert!(Belonging::read(dir.path()).unwrap().is_none());
         let made = Belonging::found(dir.path(), "stage", DAY).unwrap();
@@ -589,7 +589,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_lost_its_files_does_not_come_back() {
+    fn replaced_storage_files_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
         Belonging::found(dir.path(), "stage", DAY).unwrap().check_files(7).unwrap();
         let read = || Belonging::read(dir.path()).unwrap().unwrap();
@@ -602,7 +602,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_gets_a_certificate_of_the_same_authority() {
+    fn joining_node_gets_a_certificate_from_the_same_ca() {
         let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let founder = Belonging::found(first.path(), "stage", DAY).unwrap();
         let pem = founder.authority().unwrap().to_pem();

@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_is_good_for_one_cluster_and_one_token() {
+    fn proof_is_bound_to_one_cluster_and_token() {
         let folder = tempfile::tempdir().unwrap();
         let (cluster, other) = (Fingerprint([1; 32]), Fingerprint([2; 32]));
         let [token, second] = [cluster, cluster].map(|of| JoinToken::generate(of).unwrap());

@@ -257,14 +257,14 @@ mod tests {
     }
 
     #[test]
-    fn a_round_trip_has_the_lowest_step_that_it_fits() {
+    fn round_trip_maps_to_the_lowest_covering_step() {
         for (round_trip, reach) in [(0, 0), (10, 0), (11, 25), (25, 25), (26, 50), (160, 250), (9_000, 700)] {
             assert_eq!(step(milliseconds(round_trip)), milliseconds(reach), "{round_trip} ms");
         }
     }
 
     #[test]
-    fn a_group_opens_with_what_is_known_of_its_members() {
+    fn initial_timeouts_use_known_round_trips() {
         let measured = pace(&[(FAR, &[90, 120])], false);
         for (others, reach) in [(vec![], 50), (vec![FAR], 100), (vec![GONE], 50), (vec![NodeId(9)], 0)] {
             assert_eq!(measured.at_first(&others), timeouts(milliseconds(reach)), "{others:?}");
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn timeouts_change_only_when_half_a_minute_says_so() {
+    fn timeouts_change_only_after_30_consistent_samples() {
         let steady = |round_trip| vec![round_trip; LOOKS];
         let mut spike = steady(2);
         spike[7] = 180;
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_changed_waits_for_the_others_before_the_next_step_down() {
+    async fn replica_waits_for_the_others_before_shortening_again() {
         let (group, mut turns) = (GroupId(1), Turns::default());
         let of = |reach| timeouts(milliseconds(reach));
         let look = |turns: &mut Turns, now, better| turns.look(group, of(now), Some(of(better)), TURN);
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_changed_bears_a_home_that_has_not() {
+    fn follower_one_step_lower_tolerates_the_leaders_heartbeat() {
         for (lower, higher) in steps().zip(steps().skip(1)) {
             let (beat, doubt) = (timeouts(higher).heartbeat, timeouts(lower).election_min);
             assert!(
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_is_not_there_keeps_a_group_from_less_patience_and_not_from_more() {
+    fn absent_member_blocks_shorter_timeouts_but_not_longer_ones() {
         let far = vec![80; LOOKS];
         let pace = pace(&[(FAR, &far), (GONE, &[])], false);
         assert_eq!(pace.better(timeouts(milliseconds(250)), &[FAR, GONE]), None);
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_break_begins_the_looks_anew() {
+    fn disconnection_clears_the_samples() {
         let far = vec![80; LOOKS];
         let pace = pace(&[(FAR, &far)], false);
         // The in-memory network has no such node.

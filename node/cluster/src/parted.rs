@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn buyers_get_what_they_were_told() {
+    fn action_depends_on_both_versions_of_an_order() {
         let paid = Owed::Payment { intent: "p1".to_owned() };
         for (here, now, expected) in [
             ("placed", "placed", Owed::Nothing),
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_was_answered_here_is_restored() {
+    fn only_orders_confirmed_here_are_restored() {
         let lost = Owed::Order { layout_version: 1 };
         // The order was last changed by entry 1.
         for (here, is_free, answered, twin, expected) in [

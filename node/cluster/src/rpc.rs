@@ -232,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_of_earlier_versions_find_the_names_that_they_know() {
+    fn envelope_wire_names_match_earlier_versions() {
         let request = RpcRequest::Query(Query::GroupStatus);
         let frame = write(&Envelope { group: GroupId(3), wait_ms: 70, request });
         let (version, message) = frame.split_first().unwrap();

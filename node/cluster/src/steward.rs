@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn a_home_that_is_to_leave_lets_the_others_vote_before_it_goes() {
+    fn departing_leader_stays_a_voter_until_it_hands_over() {
         let shared = record(GroupKind::Shared, &[9, 3, 10]);
         assert_eq!(members_of(&shared, NodeId(8)), (nodes(&[3, 8, 9, 10]), nodes(&[])));
         assert_eq!(members_of(&shared, NodeId(9)), (nodes(&[3, 9, 10]), nodes(&[])));
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_home_stays_it_while_the_preferred_node_cannot_be_and_it_is_to_hold_the_group() {
+    async fn current_leader_stays_while_the_preferred_node_is_drained() {
         let (replica, _store) = Replica::in_memory().await;
         let peers = Arc::new(Answering(Mutex::new(nodes(&[1, 2, 3]))));
         let steward = Steward { peers, replica: replica.clone(), back_since: None };
@@ -399,7 +399,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_newcomer_that_is_lost_on_its_way_in_holds_up_nobody() {
+    async fn membership_change_is_abandoned_when_a_new_member_goes_down() {
         let (replica, _store) = Replica::in_memory().await;
         let group = GroupRecord { id: DIRECTORY, ..record(GroupKind::Shared, &[1, 2, 3]) };
         replica.context().views.take(&[marquee_state::directory::Change::Group(Arc::new(group.clone()))]);
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn a_solo_group_keeps_its_home_and_gets_copies() {
+    fn solo_group_keeps_its_leader_and_gets_learners() {
         let mut view = View::default();
         for (id, status) in [(1, NodeStatus::Active), (2, NodeStatus::Active), (3, NodeStatus::Removed)] {
             let node = node_record(NodeId(id), status);

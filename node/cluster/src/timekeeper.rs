@@ -245,7 +245,7 @@ mod tests {
     const HOUR: i64 = 3_600_000;
 
     #[test]
-    fn the_clock_in_the_middle_is_right() {
+    fn correction_uses_the_median_clock() {
         for (peers, expected) in [
             (vec![], 0),
             (vec![900, -1_500], 0),
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn who_stands_alone_waits_for_an_operator_when_the_clock_is_far_ahead() {
+    fn standalone_node_needs_confirmation_when_its_clock_is_far_ahead() {
         let day_ms = 24 * 3_600_000;
         let keeper = |now_ms| Timekeeper::new(Arc::new(move || now_ms), false);
         for (days, is_sure) in [(0, true), (29, true), (31, false), (400, false)] {
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_clock_that_is_set_between_two_comparisons_moves_nothing() {
+    async fn clock_jump_between_comparisons_is_ignored() {
         let clock_ms = Arc::new(AtomicU64::new(50 * 3_600_000));
         let set = |to_ms: u64| clock_ms.store(to_ms, Ordering::Relaxed);
         let system = Arc::clone(&clock_ms);

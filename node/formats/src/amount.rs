@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_come_back() {
+    fn amounts_round_trip() {
         for (amount, code, text) in
             [(4_500, "USD", "45.00"), (5, "EUR", "0.05"), (1_500, "JPY", "1500"), (1_005, "KWD", "1.005")]
         {

@@ -448,7 +448,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_time_that_comes_twice_the_first_is_meant() {
+    fn ambiguous_local_time_means_first_occurrence() {
         let berlin = TimeZone::get("Europe/Berlin").unwrap();
         let clocks = Clocks { venue: berlin.clone(), own: BTreeMap::new() };
         let start = |line: &str| {
@@ -467,7 +467,7 @@ mod tests {
     }
 
     #[test]
-    fn folded_lines_and_quoted_parameters_are_put_together() {
+    fn parses_folded_lines_and_quoted_parameters() {
         let lines = lines(
             "BEGIN:VCALENDAR\r\nDTSTART;TZID=\"America/New:York\";X=1:2026\r\n 1205\r\n\r\nend:vcalendar",
         );
@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn a_beginning_is_an_instant_or_a_time_of_some_clock() {
+    fn start_is_utc_zoned_or_venue_local() {
         let angeles = TimeZone::get("America/Los_Angeles").unwrap();
         let clocks = Clocks { venue: angeles, own: BTreeMap::new() };
         let start = |text: &str| {

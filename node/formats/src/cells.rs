@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobodys_name_is_a_formula() {
+    fn formulas_are_escaped() {
         for (text, written) in [
             ("=HYPERLINK(\"http://evil.example\")", "'=HYPERLINK(\"http://evil.example\")"),
             ("+1", "'+1"),

@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_may_have_the_unit_of_its_field_and_no_other() {
+    fn number_accepts_only_the_unit_of_its_field() {
         for (text, field, number) in [
             ("３０\u{a0}", "ticket_limit", Some(30)),
             ("30,00", "ticket_limit", Some(30)),

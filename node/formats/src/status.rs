@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_status_is_read_by_its_first_or_last_words() {
+    fn status_matches_by_prefix_or_suffix() {
         for (status, expected) in [
             ("Show cancelled", Some(NotSold::Cancelled)),
             ("Sold out!", Some(NotSold::SoldOut)),
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_title_is_known_without_its_mark() {
+    fn status_marker_is_stripped_from_title() {
         for (title, bare) in [
             ("CANCELLED: Swan Lake", "Swan Lake"),
             ("Hamlet (fällt aus)", "Hamlet"),

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_zone_of_windows_exists_and_paths_end_in_one() {
+    fn windows_names_and_paths_resolve() {
         for (windows, place) in WINDOWS {
             assert_eq!(named(windows, None), TimeZone::get(place).ok(), "{windows}");
             assert!(named(windows, None).is_some(), "{windows}");

@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_say_what_they_take() {
+    fn accept_encoding_is_parsed() {
         for (said, gzip, br) in [
             ("", false, false),
             ("identity", false, false),

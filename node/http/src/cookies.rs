@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cookie_is_taken_out_wherever_it_stands() {
+    fn cookie_is_removed_from_every_header_line() {
         let mut headers = HeaderMap::new();
         headers.append(header::COOKIE, HeaderValue::from_static("a=1;marquee_refresh=x"));
         headers.append(header::COOKIE, HeaderValue::from_static("marquee_refresh=y; b=2"));
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_cookie_is_no_visitor() {
+    fn empty_guest_cookie_is_ignored() {
         let mut headers = HeaderMap::new();
         headers.append(header::COOKIE, HeaderValue::from_static("marquee_guest="));
         assert_eq!(visitor(&headers), None);

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn many_who_ask_at_once_get_two_answers_and_none_that_is_older_than_their_question() {
+    async fn concurrent_requests_share_a_fetch_that_starts_after_they_arrive() {
         let (maps, asked, id) = (DistantMaps::default(), AtomicU32::new(0), PerformanceId(7));
         let none = HeaderMap::new();
         let first = async { text(maps.get(id, &none, |_| slow(&asked)).await).await };
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_has_the_map_gets_nothing_and_nobody_home_shows_the_last_with_its_age() {
+    async fn matching_etag_gives_304_and_unavailable_leader_gives_stale_map() {
         let (maps, asked, id) = (DistantMaps::default(), AtomicU32::new(0), PerformanceId(7));
         let mut client = HeaderMap::new();
         maps.get(id, &client, |_| slow(&asked)).await;

@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_below_ours_are_bound_to_https_only_if_they_are_ours() {
+    fn hsts_includes_subdomains_only_within_the_own_dns_zone() {
         for (more, bound) in [
             ("", false),
             ("dns.zone = \"tickets.example.com\"", true),

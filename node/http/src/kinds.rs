@@ -315,7 +315,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_unique_kebab_case_and_say_what_to_do() {
+    fn codes_are_unique_kebab_case_and_have_advice() {
         let mut codes: Vec<_> = ALL.iter().map(|kind| kind.code).collect();
         codes.sort_unstable();
         assert!(codes.windows(2).all(|pair| pair[0] != pair[1]), "{codes:?}");

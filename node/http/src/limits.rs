@@ -397,7 +397,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bucket_gives_its_content_at_once_and_refills() {
+    fn bucket_allows_a_burst_and_refills() {
         let buckets = Buckets::new("test", RateLimit { per_minute: 120, burst: 10 });
         let at = Duration::from_millis;
         for left in (0..10).rev() {
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crowd_does_not_make_a_busy_one_forgotten() {
+    fn new_clients_do_not_evict_a_busy_bucket() {
         let buckets = Buckets::new("test", RateLimit { per_minute: 600, burst: 100 });
         let now = Duration::from_secs(1);
         while buckets.take("busy", now).is_ok() {}
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn only_trusted_proxies_name_the_client() {
+    fn forwarded_for_is_used_only_from_trusted_proxies() {
         let address = |text: &str| text.parse::<IpAddr>().unwrap();
         let limits = Limits::new(&marquee_config::Limits::default(), &["10.0.0.0/8".parse().unwrap()]);
         let headers = |lines: &[&'static str]| -> HeaderMap {
@@ -448,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn only_wrong_guesses_count_and_strangers_shut_nobody_out() {
+    fn only_failed_sign_ins_count_and_known_browsers_are_not_locked_out() {
         let sign_in = RateLimit { per_minute: 1, burst: 2 };
         let limits = marquee_config::Limits { sign_in, ..marquee_config::Limits::default() };
         let limits = Limits::new(&limits, &[]);
@@ -472,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn this_machine_can_be_exempt() {
+    fn loopback_can_be_exempt() {
         let per_address = RateLimit { per_minute: 1, burst: 1 };
         let settings = marquee_config::Limits {
             per_address,

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn rows_stand_between_the_ends_in_their_order() {
+    async fn rows_are_sent_in_order_between_header_and_footer() {
         let ends = Ends::around("GAP", "<ul>GAP</ul>");
         let body = body(ends, known((0..5).collect(), 2), numbers);
         let pieces: Vec<Bytes> = body.into_data_stream().try_collect().await.unwrap();
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_written_before_somebody_takes_it() {
+    async fn rows_are_rendered_only_on_demand() {
         static WRITTEN: AtomicUsize = AtomicUsize::new(0);
         let write = |batch: Vec<usize>| {
             WRITTEN.fetch_add(batch.len(), Ordering::Relaxed);
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_fails_ends_the_answer_without_its_foot() {
+    async fn failure_aborts_the_body_before_the_footer() {
         let batches = stream::iter([Ok(vec![1]), Err(Problem::new(kinds::OVERLOADED)), Ok(vec![2])]);
         let body = body(Ends::around("GAP", "aGAPb"), batches, numbers);
         let collected = axum::body::to_bytes(body, usize::MAX).await;

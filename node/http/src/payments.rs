@@ -415,7 +415,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wallets_are_offered_where_pages_are_secure() {
+    fn only_https_urls_give_a_wallet_domain() {
         for (url, expected) in [
             ("https://tickets.example.com", Some("tickets.example.com")),
             ("https://tickets.example.com:8443", Some("tickets.example.com")),

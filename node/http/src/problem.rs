@@ -321,7 +321,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_document_says_what_happened_and_what_to_do() {
+    async fn document_contains_detail_and_advice() {
         let response = Problem::new(kinds::SEATS_TAKEN)
             .detail("2 of the seats are taken")
             .with("seats", vec![12, 13])
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_unknown_has_a_code_of_its_own() {
+    fn not_found_uses_the_code_of_the_resource_type() {
         assert_eq!(Problem::not_found("performance").code(), "unknown-performance");
         assert_eq!(Problem::not_found("page").code(), "not-found");
     }

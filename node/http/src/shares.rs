@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_network_has_its_share_and_others_have_theirs() {
+    fn each_network_has_its_own_limit() {
         let shares = Shares::new(20, 100);
         let take = |address: &str| shares.take(address.parse().unwrap());
         let mut ours: Vec<_> = (0..20).map(|_share| take("192.0.2.1").unwrap()).collect();

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn origins_are_written_as_browsers_write_them() {
+    fn origins_are_normalized_like_browsers_do() {
         for (url, expected) in [
             ("https://Tickets.example.com", "https://tickets.example.com"),
             ("https://a.example.com:443", "https://a.example.com"),

@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_and_details_are_answered_from_the_copy() {
+    fn catalog_reads_are_served_from_the_local_copy() {
         for path in ["/v1/events", "/v1/movies/evt_1/details", "/v1/performances/prf_1"] {
             assert!(is_answered_from_the_copy(&Method::GET, path), "{path}");
         }
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_age_is_looked_at_once_a_second() {
+    async fn age_is_recomputed_once_a_second() {
         let staleness = Staleness::default();
         assert_eq!(staleness.oldest(|| Duration::from_secs(7)), Duration::from_secs(7));
         assert_eq!(staleness.oldest(|| Duration::from_secs(9)), Duration::from_secs(7));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_for_a_look() {
+    fn lock_is_not_held_while_the_age_is_computed() {
         let staleness = Staleness::default();
         staleness.oldest(|| {
             assert!(!staleness.seen.is_locked());

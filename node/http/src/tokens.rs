@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_reads_back_and_nothing_else_is_one() {
+    fn token_round_trips_and_malformed_tokens_are_rejected() {
         let token = text(Secret(u128::MAX - 7));
         assert_eq!(secret(&token), Some(Secret(u128::MAX - 7)));
         for wrong in [

@@ -258,7 +258,7 @@ pub(super) mod tests {
         Hello  Ann, \t\r\n\r\n\tgood day.\r\n\r\n \r\n";
 
     #[test]
-    fn a_letter_is_signed_by_either_kind_of_key_and_any_change_is_seen() {
+    fn both_key_types_sign_and_tampering_is_detected() {
         for kind in [KeyKind::Ed25519, KeyKind::Rsa] {
             let signer = Signer::new("example.com", "marquee", &new_key(kind).unwrap()).unwrap();
             let (record, signed) =
@@ -290,13 +290,13 @@ pub(super) mod tests {
         b=Cl6REqBEzbWpJuM/9Xp4nN28FKYP2yBcf6XPxpqZIjBxRV2ZlNErz4DIwuXFRQMjIv6Av\r\n mPIvxGIbEC12w8QCw==\r\n";
 
     #[test]
-    fn others_sign_the_same_bytes() {
+    fn signature_from_another_implementation_verifies() {
         let record = "v=DKIM1; k=ed25519; p=A6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg=";
         assert!(is_sound(format!("{SIGNED_ELSEWHERE}{LETTER}").as_bytes(), record));
     }
 
     #[test]
-    fn bodies_are_relaxed_as_the_standard_shows() {
+    fn canonicalization_matches_rfc_examples() {
         for (body, relaxed) in [
             (" C \r\nD \t E\r\n\r\n\r\n", " C\r\nD E\r\n"),
             ("", ""),
@@ -313,7 +313,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_told_at_once() {
+    fn invalid_key_is_rejected_on_load() {
         let other = KeyPair::generate().unwrap().serialize_pem();
         assert!(matches!(Signer::new("example.com", "a", &other), Err(InvalidKey::Kind)));
         assert!(matches!(Signer::new("example.com", "a", "secret"), Err(InvalidKey::Pem)));

@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_letter_arrives_as_it_was_written_by_the_first_server_that_is_there() {
+    async fn email_arrives_intact_through_first_reachable_server() {
         let catcher = Catcher::start().await.unwrap();
         // The listener is dropped, so connections to this port are refused.
         let gone = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_no_server_will_take_is_told_apart_from_what_none_took() {
+    async fn permanent_and_temporary_failures_are_distinguished() {
         let catcher = Catcher::start().await.unwrap();
         let post = Post::new(&options(&[catcher.smtp_url()])).unwrap();
         assert!(matches!(post.send(&letter("nobody@invalid")).await, Err(Unsent::NoMailbox { .. })));
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn when_a_server_fails_halfway_nothing_is_lost_or_doubled() {
+    async fn failover_neither_loses_nor_duplicates_emails() {
         let (first, second) = (Scripted::start(17).await, Scripted::start(1_000).await);
         let post = Post::new(&options(&[first.url.clone(), second.url.clone()])).unwrap();
         assert_eq!(send_all(&post, 40).await, []);
@@ -403,7 +403,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_signed_is_what_arrives() {
+    async fn delivered_email_has_valid_dkim_signature() {
         let server = Scripted::start(9).await;
         let key = new_key(KeyKind::Ed25519).unwrap();
         let record = Signer::new("example.com", "s1", &key).unwrap().record();
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_gets_so_many_letters_a_second_and_others_the_rest() {
+    async fn rate_limited_server_overflows_to_next_server() {
         let (slow, quick) = (Scripted::start(1_000).await, Scripted::start(1_000).await);
         let with_rate = |url: &str, per_second| ServerOptions {
             url: url.to_owned(),
@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_away_or_refuses_everything_is_left_alone() {
+    async fn failing_servers_and_domains_are_skipped() {
         let catcher = Catcher::start().await.unwrap();
         let post = Post::new(&options(&[catcher.smtp_url()])).unwrap();
         for _nth in 0..20 {

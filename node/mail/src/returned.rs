@@ -276,7 +276,7 @@ Hello
     }
 
     #[test]
-    fn the_reports_of_common_servers_say_why_a_letter_came_back() {
+    fn bounces_from_common_servers_are_parsed() {
         let words = "550 5.1.1 <ann@example.org>: Recipient address rejected: User unknown";
         assert_eq!(read(POSTFIX), bounced(words, true));
         assert_eq!(read(EXIM), bounced("550 no such user here", true));
@@ -285,7 +285,7 @@ Hello
     }
 
     #[test]
-    fn only_an_address_that_is_none_is_lasting() {
+    fn only_nonexistent_address_is_hard_bounce() {
         for (status, said, is_lasting) in [
             ("5.2.2", "552 5.2.2 Mailbox full", false),
             ("5.7.1", "550 5.7.1 Message rejected due to policy", false),
@@ -301,7 +301,7 @@ Hello
     }
 
     #[test]
-    fn notes_on_the_way_and_answers_are_no_bounces() {
+    fn delay_notices_and_replies_are_not_bounces() {
         for action in ["delayed", "relayed", "delivered", "expanded"] {
             assert_eq!(
                 read(&POSTFIX.replace("Action: failed", &format!("Action: {action}"))),
@@ -320,7 +320,7 @@ Hello
     }
 
     #[test]
-    fn a_complaint_is_told_from_its_contrary() {
+    fn only_abuse_feedback_is_a_complaint() {
         assert_eq!(read(COMPLAINT), Some(Return::Complaint));
         for other in ["not-spam", "auth-failure", "virus"] {
             assert_eq!(read(&COMPLAINT.replace("Type: abuse", &format!("Type: {other}"))), None, "{other}");
@@ -328,7 +328,7 @@ Hello
     }
 
     #[test]
-    fn no_bytes_make_it_panic() {
+    fn mutated_input_never_panics() {
         let mut state = 0x9e37_79b9_7f4a_7c15_u64;
         let mut random = move |below: usize| {
             // xorshift64 with a fixed seed, so that every run is the same.

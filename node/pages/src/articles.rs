@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_people_write_finds_what_helps_them() {
+    fn search_ranks_the_relevant_article_first() {
         for (language, asked, name) in [
             (Language::English, "I paid, but where is my ticket??", "no-ticket"),
             (Language::English, "confirmation mail missing", "no-email"),
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn every_part_that_leads_somewhere_has_a_marked_text() {
+    fn every_linked_paragraph_has_a_marked_span() {
         for language in Language::ALL {
             for article in &ARTICLES {
                 for paragraph in article.paragraphs(Texts::of(language), true) {

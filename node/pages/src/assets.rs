@@ -310,7 +310,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_module_that_is_imported_is_there() {
+    fn every_imported_module_exists() {
         let scripts = ASSETS.by_name.iter().filter(|(name, _asset)| name.ends_with(".js"));
         for (name, asset) in scripts {
             let text = asset.text();
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_fetched_later_is_not_named_at_first() {
+    fn lazily_loaded_modules_are_not_preloaded() {
         let named = modules("editor/page.js");
         assert!(named.contains(&"editor/tools.js"), "{named:?}");
         for name in ["editor/tool-draw.js", "editor/panel.js", "editor/storing.js"] {
@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_names_all_modules_that_it_needs_once() {
+    fn page_preloads_each_module_once() {
         let named = modules("seat-map/page.js");
         for name in ["seat-map/page.js", "seat-map/picture.js", "api.js", "nodes.js"] {
             assert_eq!(named.iter().filter(|named| **named == name).count(), 1, "{name} in {named:?}");
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_and_indentation_are_left_out_and_nothing_else() {
+    fn only_comments_and_indentation_are_stripped() {
         let written = "/** What it\n * does. */\nimport { a } from \"./a.js\";\n\n// Why.\n  const b = a / 2; // half\n  /* one line */\nexport { b };\n";
         let sent = without_comments("a.js", written.as_bytes().to_vec());
         let left = "import { a } from \"./a.js\";\nconst b = a / 2; // half\nexport { b };\n";
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn assets_are_compressed_whole() {
+    fn compressed_assets_round_trip() {
         use std::io::Read;
         let asset = &ASSETS.by_name["api.js"];
         let mut text = Vec::new();

@@ -250,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_wrong_in_a_form_is_told_in_the_visitors_language() {
+    fn field_errors_are_translated() {
         let details = [
             "nobody".parse::<EmailAddress>().unwrap_err().to_string(),
             "".parse::<PersonName>().unwrap_err().to_string(),
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_search_is_told_without_its_parameter() {
+    fn search_errors_omit_the_parameter_name() {
         let problem = Problem::new(kinds::INVALID_QUERY).detail("from: write a day, such as 2026-12-05");
         let told = |language| ProblemView::of_search(&problem).told(Texts::of(language));
         assert_eq!(told(Language::English).words, "Write a day, such as 2026-12-05.");

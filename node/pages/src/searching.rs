@@ -492,7 +492,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_cut_at_its_marks() {
+    fn text_is_split_at_its_highlights() {
         let cut = |text: &str, marks: &[[usize; 2]]| {
             let parts = parts(MarkedBody { text: text.to_owned(), marks: marks.to_vec() });
             let shown = parts.iter().map(|part| match part.is_marked {

@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn markup_stays_text_and_links_lead_to_pages() {
+    fn raw_html_is_escaped_and_unsafe_links_are_disabled() {
         for (markdown, expected) in [
             ("## Refunds\n\nAsk *us*.", "<h2>Refunds</h2>\n<p>Ask <em>us</em>.</p>\n"),
             ("a <b>bold</b> one", "<p>a &lt;b&gt;bold&lt;/b&gt; one</p>\n"),
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_as_it_is_given() {
+    fn missing_settings_and_files_are_listed_by_name() {
         let none = missing(&Seller::default());
         assert_eq!(none[0], "cluster.seller.name");
         assert_eq!(none[3..], ["terms.md", "privacy.md", "imprint.md"]);

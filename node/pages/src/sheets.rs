@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_layers_come_in_order() {
+    fn layers_are_in_order() {
         let style = shared();
         let places =
             ["@layer tokens{", "@layer base{", "@layer layout{", "@layer components{", "@layer pages{"]
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_means_nothing_is_left_out() {
+    fn only_comments_and_insignificant_whitespace_are_stripped() {
         for (written, sent) in [
             ("/* It's so. */\na, b {\n  top: 0; /* Why. */\n}\n", "a,b{top:0;}"),
             ("a :is(b, c) > d { top: calc(1px + 2px) }", "a :is(b,c) > d{top:calc(1px + 2px)}"),
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn no_sheet_ends_its_element() {
+    fn no_sheet_can_close_its_style_element() {
         for (name, sheet) in &*SHEETS {
             assert!(!sheet.is_empty() && !sheet.contains('<'), "{name}");
             assert!(sheet.starts_with("@layer "), "{name} would win over every layer");
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn templates_ask_for_sheets_that_there_are() {
+    fn templates_request_only_existing_sheets() {
         let mut asked = 0;
         for entry in walk("templates") {
             let text = std::fs::read_to_string(&entry).unwrap();

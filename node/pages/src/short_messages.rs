@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_too_long_is_cut_between_signs() {
+    fn long_text_is_truncated_at_a_character_boundary() {
         assert_eq!(cut("7:30\u{202f}PM", 7), "7:30 PM");
         assert_eq!(cut("東京フィルハーモニー", 7), "東京フィ...");
     }

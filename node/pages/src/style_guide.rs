@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contrasts_are_those_of_the_guidelines() {
+    fn contrast_ratios_match_wcag() {
         let ratio = |one, other| contrast(channels(one).unwrap(), channels(other).unwrap());
         assert!((ratio("#000000", "#ffffff") - 21.0).abs() < 0.001);
         assert!((ratio("#767676", "#ffffff") - 4.54).abs() < 0.01);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_that_is_written_reads_well_in_both_schemes() {
+    fn all_text_colors_have_enough_contrast_in_both_schemes() {
         let (light, dark) = schemes(&assets::source(TOKENS));
         for colours in [&light, &dark] {
             for (front, back) in PAIRS {

@@ -108,7 +108,7 @@ fn literals<'t>(text: &'t str, before: &str) -> Vec<&'t str> {
 }
 
 #[test]
-fn every_language_says_everything_with_the_same_variables() {
+fn every_language_has_every_message_with_the_same_variables() {
     let english = messages(Language::English);
     assert!(english.len() > 200, "{}", english.len());
     for language in Language::ALL {
@@ -151,7 +151,7 @@ fn every_key_that_is_used_exists() {
 }
 
 #[test]
-fn every_word_of_the_domain_is_known() {
+fn every_enum_value_has_a_message() {
     let english = messages(Language::English);
     let events = EventKind::ALL.iter().map(|kind| kind.word());
     let venues = VenueKind::ALL.iter().map(|kind| ("venue", kind.word()));
@@ -164,7 +164,7 @@ fn every_word_of_the_domain_is_known() {
 }
 
 #[test]
-fn every_problem_has_words_and_a_kind() {
+fn every_problem_message_has_an_explanation_and_a_known_code() {
     let english = messages(Language::English);
     for key in english.keys().filter_map(|key| key.strip_prefix("problem-")) {
         // `sent-before` is not a problem code: forms use it for a reused idempotency key.
@@ -177,7 +177,7 @@ fn every_problem_has_words_and_a_kind() {
 }
 
 #[test]
-fn no_key_is_left_over() {
+fn no_message_is_unused() {
     let sources = all_sources();
     let words: BTreeSet<_> = sources
         .iter()
@@ -196,7 +196,7 @@ fn no_key_is_left_over() {
 }
 
 #[test]
-fn no_template_says_anything_by_itself() {
+fn templates_contain_no_untranslated_text() {
     for (path, text) in templates() {
         let bare = without_code(&without_width(&text));
         for said in bare.split('<').filter_map(|tag| tag.split_once('>')).map(|(_tag, said)| said) {

@@ -563,7 +563,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ages_are_told_in_the_largest_unit_that_says_enough() {
+    fn ages_use_the_largest_unit_that_is_precise_enough() {
         for (seconds, words) in [
             (6, "6 seconds"),
             (119, "119 seconds"),
@@ -576,7 +576,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_below_a_path_is_not_what_begins_like_it() {
+    fn path_prefixes_match_whole_segments() {
         for path in ["/account", "/account/password", "/bookings/ord_1"] {
             assert!(is_below(path, &routes::PAGES_PERSONAL), "{path}");
         }
@@ -586,7 +586,7 @@ mod tests {
     }
 
     #[test]
-    fn only_addresses_of_ours_are_gone_to() {
+    fn redirects_go_only_to_local_paths() {
         for ours in ["/", "/bookings", "/checkout/hld_1?x=1"] {
             assert_eq!(local(ours), ours);
         }

@@ -13,7 +13,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_and_clocks_read_as_sentences_have_them() {
+    fn formats_keys_and_countdowns() {
         assert_eq!((title("senior_citizen").as_str(), title("").as_str()), ("Senior citizen", ""));
         assert_eq!((clock(245_000).as_str(), clock(1).as_str()), ("4:05", "0:01"));
     }

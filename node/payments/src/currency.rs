@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_read_as_people_write_them() {
+    fn amounts_use_the_decimals_of_their_currency() {
         assert_eq!(display(2_505, "EUR"), "EUR 25.05");
         assert_eq!(display(500, "JPY"), "JPY 500");
         assert_eq!(display(1_005, "KWD"), "KWD 1.005");

@@ -464,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_cannot_leave_its_place_in_the_path() {
+    fn id_cannot_escape_its_path_segment() {
         assert!(path_segment("pi_3Mtw-0").is_ok());
         for id in ["", "../refunds", "a?b", "a b", "a/b", "%2e"] {
             assert_eq!(path_segment(id).unwrap_err().fate(), Fate::Refused, "{id}");

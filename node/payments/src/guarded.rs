@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_dead_gateway_is_left_alone_until_a_probe_succeeds() {
+    async fn open_breaker_rejects_calls_until_probe_succeeds() {
         let (guarded, answers) = guarded();
         for _ in 0..2 {
             answers.send(Err(GatewayError::unknown("503"))).await.unwrap();
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn refusals_and_rate_limits_are_signs_of_life() {
+    async fn rejections_and_rate_limits_do_not_open_breaker() {
         let (guarded, answers) = guarded();
         for _ in 0..8 {
             // These also lower the call rate, which is tested in `pace`.
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_call_runs_one_waits_and_the_third_is_told_so() {
+    async fn call_beyond_queue_limit_is_rejected_as_busy() {
         let (guarded, answers) = guarded();
         let (mut first, mut second) = (ask(&guarded), ask(&guarded));
         assert!((&mut first).now_or_never().is_none());

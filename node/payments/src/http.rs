@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_closed_port_is_unreachable_and_a_silent_one_unknown() {
+    async fn closed_port_is_unreachable_and_timeout_is_unknown() {
         let client = HttpClient::new(Duration::from_millis(200));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn most_of_what_is_allowed_is_used_and_little_refused() {
+    fn rate_approaches_gateway_limit_with_few_rejections() {
         for allowed in [25, 100, 400] {
             let (taken, refused) = minute(allowed);
             assert!(taken > allowed * 60 * 6 / 10, "{allowed}: {taken} taken");
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gateway_that_asks_for_a_rest_gets_it() {
+    fn retry_after_is_honored_and_capped() {
         let now = Instant::now();
         let mut pace = Pace::new(now);
         pace.refused(now, Some(Duration::from_secs(3)));

@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_altered_or_is_old_is_not_believed() {
+    fn altered_or_stale_webhook_is_rejected() {
         let now = Timestamp::from_second(1_000_000).unwrap();
         let headers = key().sign("msg_1", b"{}", now);
         assert!(matches!(key().verify(&headers, b"{ }", now), Err(WebhookError::Forged)));
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_weak_or_foreign_secret_is_refused() {
+    fn short_or_malformed_secret_is_rejected() {
         for secret in ["", "whsec_", "whsec_AAAA", "whsec_not base64!", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"] {
             assert!(StandardWebhook::new(&Secret::new(secret)).is_err(), "{secret}");
         }

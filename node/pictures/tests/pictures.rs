@@ -70,7 +70,7 @@ fn a_photo_is_turned_upright_and_loses_its_metadata() {
 }
 
 #[test]
-fn the_wide_colours_of_phones_stay_vivid() {
+fn display_p3_colors_are_converted_to_srgb() {
     let profile = moxcms::ColorProfile::new_display_p3().encode().unwrap();
     let upload = photo(&flag(64, 64), |encoder| encoder.set_icc_profile(profile).unwrap());
     assert_colour(&shown(&prepare(&upload).unwrap().file), (4, 4), [217, 42, 52]);
@@ -87,7 +87,7 @@ fn transparency_stays_without_a_dark_edge_and_is_white_in_jpeg() {
 }
 
 #[test]
-fn what_is_no_picture_is_refused_by_its_cause() {
+fn invalid_uploads_are_rejected_with_their_cause() {
     let [jpeg, png, mut bomb] =
         [ImageFormat::Jpeg, ImageFormat::Png, ImageFormat::Gif].map(|format| encoded(flag(96, 64), format));
     bomb[6..10].fill(0xf0);
@@ -107,7 +107,7 @@ fn what_is_no_picture_is_refused_by_its_cause() {
 }
 
 #[test]
-fn a_file_is_read_right_or_not_at_all() {
+fn corrupt_or_misplaced_files_are_never_returned() {
     for key in [None, Some(&[7; 32])] {
         let place = tempfile::tempdir().unwrap();
         let folder = Folder::new(place.path().to_owned(), key);
@@ -125,7 +125,7 @@ fn a_file_is_read_right_or_not_at_all() {
 }
 
 #[test]
-fn the_cache_keeps_its_bound_and_what_is_in_use() {
+fn cache_stays_within_its_limit_and_keeps_used_files() {
     let place = tempfile::tempdir().unwrap();
     let cache = DiskCache::new(Folder::new(place.path().to_owned(), None), 100_000);
     for nth in 0..40 {

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_font_is_whole() {
+    fn every_font_loads() {
         for typeface in TYPEFACES.iter() {
             _ = typeface.font();
             assert!(typeface.joined_width(" ", false) > 0.0);

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn every_title_is_painted() {
+    fn any_title_can_be_rendered() {
         let empty = png(&card("")).unwrap();
         for title in ["Hamlet", "<b>&\"'", &"Wagner ".repeat(60), &"W".repeat(300), "東京 🎭", "أم كلثوم"]
         {
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_stands_beyond_the_edge() {
+    fn text_stays_within_the_image() {
         for title in ["Hamlet", &"Wagner ".repeat(60), &"W".repeat(300)] {
             let svg = svg(&card(title));
             for y in svg.split(" y=\"").skip(1) {

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_parted_by_script_and_direction() {
+    fn line_is_split_by_font_and_direction() {
         for (line, expected) in [
             ("Ada Lovelace", vec![("Ada Lovelace", false)]),
             ("王小明", vec![("王小明", false)]),

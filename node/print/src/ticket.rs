@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn every_paper_takes_any_number_of_tickets() {
+    fn every_paper_format_yields_the_expected_page_count() {
         for (paper, count, expected) in [
             (Paper::A4, 1, 1),
             (Paper::A4, 2, 1),
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_longest_still_fits_on_its_part_of_the_page() {
+    fn longest_texts_still_fit_on_the_ticket() {
         let sheet = sheet(1);
         let mut facts = Column::new(A4.0 - 2.0 * MARGIN - STUB - 2.0 * PADDING);
         facts.styled(LOGO, BRAND, 1).push(Block::Gap(10.0));

@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_as_wide_as_they_may_be_and_the_last_one_is_cut() {
+    fn lines_fit_the_width_and_the_last_is_truncated() {
         let text = "A Midsummer Night’s Dream, or whatever the company makes of it this year";
         for width in [40.0, 90.0, 200.0, 2_000.0] {
             for lines_max in [1, 2, 3, 50] {
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_legible_whatever_is_in_it() {
+    fn unsupported_characters_are_replaced_or_dropped() {
         assert_eq!(legible("Žižkov Ελλάδα Москва €₹ “quoted”"), "Žižkov Ελλάδα Москва €₹ “quoted”");
         assert_eq!(legible("🎭 Gala 👩‍👩‍👧 night ❤️"), "Gala night");
         assert_eq!(legible("ﬁne ①\tCafe\u{301}\n"), "fine 1 Café");

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_letter_is_found_by_its_address_and_nobody_else_makes_one() {
+    fn bounce_address_identifies_email_and_cannot_be_forged() {
         let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
         let letter = SentLetter { shard: 63, id: MessageId(u128::MAX / 3) };
         let address = letter.address("bounces@example.com", &ours).unwrap();

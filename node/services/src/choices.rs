@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_reads_back_and_nobody_else_makes_one() {
+    fn link_round_trips_and_cannot_be_forged() {
         let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
         let at = Mailbox::of(&"ann@example.com".parse().unwrap());
         for (account, topic) in [(None, Topic::Reminders), (Some(AccountId(u128::MAX)), Topic::Announcements)]

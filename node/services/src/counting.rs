@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_is_set_when_the_zone_says_so() {
+    fn clock_follows_daylight_saving_transitions() {
         // July 1, 2026 in Berlin. Daylight saving time ends on October 25 at 01:00 UTC.
         let from_ms = 1_782_864_000_000;
         let clock = clock_of(&TimeZone::get("Europe/Berlin").unwrap(), from_ms);

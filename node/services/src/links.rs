@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_is_good_for_its_time_and_nobody_else_makes_one() {
+    fn link_expires_and_cannot_be_forged() {
         let (ours, others) = (SecretKey::new([7; 32]), SecretKey::new([8; 32]));
         let address = "ann@example.com".parse().unwrap();
         let link = AccountLink::new(AccountId(u128::MAX - 9), Right::Password(3), &address, 1_000);
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_good_for_nothing_else() {
+    fn link_is_valid_only_for_its_purpose() {
         let (secret, address) = (SecretKey::new([7; 32]), "ann@example.com".parse().unwrap());
         let rights = [Right::Password(0), Right::ProveAddress, Right::KeepAddress];
         for right in rights {

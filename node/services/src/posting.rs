@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn tickets_are_written_again_a_few_times_a_day() {
+    fn ticket_resends_are_limited_per_day() {
         let (to, order) = ("ann@example.org".parse().unwrap(), OrderId(7));
         let mut written: Vec<Message> = Vec::new();
         let mut ask = |now_ms: u64| {
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_waits_is_sent_and_what_cannot_be_waits_on_or_is_given_up() {
+    async fn queued_email_is_sent_retried_or_given_up() {
         let (replica, _store) = Replica::in_memory().await;
         let (catcher, slot) = (Catcher::start().await.unwrap(), Arc::<Slot>::default());
         replica.raise(replica.first_limits()).await.unwrap();
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn ten_thousand_letters_to_a_domain_that_is_gone_keep_nobody_from_their_tickets() {
+    async fn backlog_for_dead_domain_does_not_delay_ticket_emails() {
         let (replica, _store) = Replica::in_memory().await;
         replica.raise(replica.first_limits()).await.unwrap();
         let about = About::Reminder(Held { order: OrderId(7), given: None });
@@ -490,7 +490,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_an_account_refuses_is_sent_to_none_of_its_addresses() {
+    async fn unsubscribe_applies_to_all_addresses_of_account() {
         let (replica, _store) = Replica::in_memory().await;
         replica.raise(replica.first_limits()).await.unwrap();
         let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };

@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn an_organizer_chooses_how_long_before_and_it_is_by_day_all_the_same() {
+    fn custom_lead_time_is_adjusted_to_daytime() {
         for (starts, hours, reminded) in [
             ("2026-06-12T19:30", 72, "2026-06-09T19:30"),
             ("2026-06-12T23:30", 336, "2026-05-29T20:00"),

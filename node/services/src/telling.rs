@@ -262,7 +262,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_shard_that_gives_no_answer_holds_up_nobody_else() {
+    async fn unresponsive_shard_does_not_block_others() {
         let (mut shards, silence) = (Shards::default(), Silence::default());
         let (mut asked, all) = (Vec::new(), || vec![(1, "a"), (2, "b"), (3, "c"), (2, "d")]);
         let answers = Mutex::new(&mut asked);
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_ends_with_what_failed_first_in_it() {
+    fn pass_returns_its_first_failure() {
         let mut telling = Telling::default();
         telling.fail(Failure::Overloaded);
         telling.fail(Failure::Stopping);

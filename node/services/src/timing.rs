@@ -281,7 +281,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hour_is_that_of_the_venue_on_whatever_day() {
+    fn send_time_is_local_to_the_venue() {
         let at = |text: &str| u64::try_from(text.parse::<Timestamp>().unwrap().as_millisecond()).unwrap();
         for (starts, zone, days, minute, due) in [
             ("2026-06-12T19:30:00-07:00", "America/Los_Angeles", -3, 600, "2026-06-09T10:00:00-07:00"),

@@ -274,7 +274,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn so_many_are_written_to_as_there_are_seats_for() {
+    fn notified_count_follows_available_seats() {
         let calls = |seats| Calls { round: 1, place: 0, seats, at_ms: 0 };
         for (before, free, now_ms, wanted) in [
             (0, 0, 0, Step::Nothing),

@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_is_one_when_all_of_it_came() {
+    fn backup_is_valid_only_when_complete() {
         let dir = tempfile::tempdir().unwrap();
         let folder = dir.path().join("monday");
         let path = KeyFile::path_for(&folder, None);
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_out_of_order_and_of_later_versions_are_refused() {
+    fn misordered_newer_and_failed_backups_are_rejected() {
         for (pieces, words) in [
             (vec![Piece::End], "out of order"),
             (vec![beginning(), beginning(), Piece::End], "out of order"),

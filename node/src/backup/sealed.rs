@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sealed_opens_with_its_key_only() {
+    fn file_decrypts_only_with_its_key() {
         let file = sealed();
         assert!(!file.windows(3).any(|window| window == b"two"));
         assert_eq!(opened(&file, &KEY).unwrap(), "onetwothree");
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn no_bit_can_be_turned_and_no_byte_left_out() {
+    fn bit_flips_and_truncation_are_detected() {
         let file = sealed();
         for place in 0..file.len() {
             let mut other = file.clone();

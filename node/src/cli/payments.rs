@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_told_with_what_to_do() {
+    fn differences_are_reported_with_advice() {
         let told = |differences, unread, plan| {
             words(&Comparison { events: 12, orders: 3, unread, differences }, plan)
         };

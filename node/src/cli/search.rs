@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_index_is_told_in_a_line() {
+    fn index_status_is_one_line() {
         let progress = Progress { what: "rebuild".to_owned(), done: 5, total: 9 };
         let index = Index {
             node: "london-1".to_owned(),

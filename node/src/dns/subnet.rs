@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn an_option_says_no_more_than_its_prefix() {
+    fn bits_beyond_the_prefix_and_nonzero_scope_are_rejected() {
         assert_eq!(Subnet::read(&Edns::new()), Ok(None));
         for (address, source) in
             [("10.1.0.0", 16), ("10.1.2.3", 32), ("0.0.0.0", 0), ("2001:db8::", 32), ("::1", 128)]

@@ -299,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_made_once_and_is_private() {
+    fn key_is_generated_once_with_private_permissions() {
         let dir = tempfile::tempdir().unwrap();
         let made = KeyFolder::open(dir.path()).unwrap().secret("requests").unwrap();
         let read = KeyFolder::open(dir.path()).unwrap().secret("requests").unwrap();
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn numbered_keys_come_in_order() {
+    fn numbered_keys_are_sorted_numerically() {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
         let first = folder.numbered("access").unwrap();
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_key_is_missed_until_there_is_another() {
+    fn missing_key_is_an_error_until_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
         folder.secret("requests").unwrap();
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn no_flipped_bit_makes_another_key_and_an_operator_does() {
+    fn flipped_bit_is_repaired_and_replaced_key_is_accepted() {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
         let made = folder.secret("requests").unwrap();
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_key_is_not_replaced() {
+    fn malformed_key_is_not_overwritten() {
         let dir = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(dir.path()).unwrap();
         fs::write(dir.path().join("keys/requests.key"), "short").unwrap();

@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accents_stay_and_what_nobody_sees_is_shown() {
+    fn only_invisible_characters_are_escaped() {
         let accents = "The\u{301}a\u{302}tre \"Ü\" ❤\u{fe0f} 👩\u{200d}👧";
         assert_eq!(Quoted(accents).to_string(), format!("\"{accents}\""));
         assert_eq!(Quoted("Ham\u{200b}let\n\u{202e}").to_string(), "\"Ham\\u{200b}let\\n\\u{202e}\"");

@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_typed_in_full_width_or_other_digits_is_the_same() {
+    fn full_width_and_non_latin_digits_are_normalized() {
         use crate::accounts::{EmailAddress, ZipCode};
         use crate::messages::phone::PhoneNumber;
 
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_sees_is_left_out() {
+    fn invisible_characters_are_removed() {
         for (text, seen) in [
             ("Lea\u{200b}", "Lea"),
             ("\u{202a}Omar\u{202c}", "Omar"),
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_letters_look_as_they_should_stays() {
+    fn characters_that_affect_rendering_are_kept() {
         for text in [
             "Twelfth Night",
             "Zoë – “Ünter”\u{a0}…",

@@ -20,7 +20,7 @@ fn form(known: &Value, accessibility: &[&str]) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_performance_has_for_who_needs_it_is_told_everywhere() {
+async fn accessibility_features_appear_in_api_pages_search_and_exports() {
     let show = Show::open().await;
     let path = format!("/v1/performances/{}", show.performance);
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
@@ -69,7 +69,7 @@ fn tell_programs(show: &Show) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_organizer_ticks_it_for_one_date_and_not_for_those_that_follow() {
+async fn new_performances_do_not_inherit_accessibility_features() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     // Edit the last performance, because it is the template for new ones.

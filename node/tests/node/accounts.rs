@@ -115,7 +115,7 @@ async fn refresh(house: &House, token: &str) -> Answer {
 }
 
 #[tokio::test]
-async fn people_sign_up_in_and_out() {
+async fn users_sign_up_sign_in_and_sign_out() {
     let house = open().await;
     let made = sign_up(&house, "Ann@Example.com").await;
     assert_eq!((made.status.as_u16(), made.header("etag")), (201, "\"1\""));
@@ -148,7 +148,7 @@ async fn people_sign_up_in_and_out() {
 }
 
 #[tokio::test]
-async fn people_see_where_they_are_signed_in_and_sign_out_there() {
+async fn users_list_and_revoke_their_sessions() {
     let house = open().await;
     let ann = newcomer(&house, "ann@example.com").await;
     let body = value!({"email": "ann@example.com", "password": PASSWORD}).to_string();
@@ -177,7 +177,7 @@ async fn people_see_where_they_are_signed_in_and_sign_out_there() {
 }
 
 #[tokio::test]
-async fn a_wrong_password_and_an_unknown_address_look_the_same() {
+async fn wrong_password_and_unknown_email_get_the_same_response() {
     let house = open().await;
     sign_up(&house, "ann@example.com").await;
     let wrong = try_sign_in(&house, "ann@example.com", "wrong horse").await.problem(401, "credentials-wrong");
@@ -191,7 +191,7 @@ async fn a_wrong_password_and_an_unknown_address_look_the_same() {
 }
 
 #[tokio::test]
-async fn a_refresh_token_rotates_and_its_copy_ends_the_session() {
+async fn refresh_token_rotates_and_reuse_ends_the_session() {
     let house = open().await;
     let first = newcomer(&house, "ann@example.com").await;
     let answer = refresh(&house, &first.refresh).await;
@@ -213,7 +213,7 @@ async fn a_refresh_token_rotates_and_its_copy_ends_the_session() {
 }
 
 #[tokio::test]
-async fn an_expired_access_token_is_told_as_such() {
+async fn expired_access_token_is_reported_as_expired() {
     let mut settings = settings();
     settings.cluster.accounts.access_token_lifetime = Duration::ZERO;
     let house = House::with(settings, None, |_app, router| router).await;
@@ -224,7 +224,7 @@ async fn an_expired_access_token_is_told_as_such() {
 }
 
 #[tokio::test]
-async fn an_address_is_taken_whatever_its_case() {
+async fn email_uniqueness_ignores_case() {
     let house = open().await;
     let ann = newcomer(&house, "ann@example.com").await;
     sign_up(&house, "ANN@Example.COM").await.problem(409, "email-taken");
@@ -236,7 +236,7 @@ async fn an_address_is_taken_whatever_its_case() {
 }
 
 #[tokio::test]
-async fn bad_bodies_are_told_place_by_place() {
+async fn invalid_bodies_are_reported_field_by_field() {
     let house = open().await;
     let body = value!({"email": "ann", "password": PASSWORD, "name": " ", "zip": "???"}).to_string();
     let refused = house.post("/v1/accounts", &body).await.problem(422, "invalid");
@@ -264,7 +264,7 @@ async fn bad_bodies_are_told_place_by_place() {
 }
 
 #[tokio::test]
-async fn a_change_names_its_version_and_proves_who_asks() {
+async fn updates_need_a_version_and_credential_changes_the_password() {
     let house = open().await;
     let ann = newcomer(&house, "ann@example.com").await;
     let elsewhere = sign_in(&house, "ann@example.com").await;
@@ -292,7 +292,7 @@ async fn a_change_names_its_version_and_proves_who_asks() {
 }
 
 #[tokio::test]
-async fn other_peoples_accounts_are_out_of_reach() {
+async fn access_to_other_accounts_depends_on_role() {
     let house = open().await;
     let (ann, bob) = (newcomer(&house, "ann@example.com").await, newcomer(&house, "bob@example.com").await);
     let support = staff(&house, "support@example.com", Role::Support).await;
@@ -339,7 +339,7 @@ async fn other_peoples_accounts_are_out_of_reach() {
 }
 
 #[tokio::test]
-async fn who_has_something_on_sale_is_not_deleted() {
+async fn organizer_with_performances_on_sale_cannot_be_deleted() {
     let show = Show::for_people().await;
     let house = &show.house;
     let olga = staff(house, "olga@example.com", Role::Organizer).await;
@@ -367,7 +367,7 @@ async fn who_has_something_on_sale_is_not_deleted() {
 }
 
 #[tokio::test]
-async fn an_address_is_one_account_however_it_is_sent() {
+async fn equivalent_email_encodings_map_to_one_account() {
     let house = open().await;
     let (typed, sent) = ("jan@bücher.example", "jan@xn--bcher-kva.example");
     assert_eq!(sign_up(&house, typed).await.json()["email"], sent);
@@ -402,7 +402,7 @@ async fn an_address_is_one_account_however_it_is_sent() {
 }
 
 #[tokio::test]
-async fn a_repetition_with_the_same_key_gets_the_first_answer() {
+async fn retry_with_the_same_idempotency_key_gets_the_first_response() {
     let house = open().await;
     let keyed =
         |path: &str, key: &str, body: &str| json(ask("POST", path).header("idempotency-key", key), body);
@@ -429,7 +429,7 @@ async fn a_repetition_with_the_same_key_gets_the_first_answer() {
 }
 
 #[tokio::test]
-async fn guessing_is_slowed_down() {
+async fn password_guessing_is_rate_limited() {
     let rate = RateLimit { per_minute: 1, burst: 3 };
     let limits = Limits { sign_in: rate, ..Limits::default() };
     let mut settings = Settings { limits, ..settings() };
@@ -458,7 +458,7 @@ async fn guessing_is_slowed_down() {
 }
 
 #[tokio::test]
-async fn a_deletion_leaves_no_trace_of_the_person() {
+async fn deleting_an_account_removes_its_personal_data() {
     let house = open().await;
     let ann = newcomer(&house, "ann@example.com").await;
     let id: AccountId = ann.id.parse().unwrap();

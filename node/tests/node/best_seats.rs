@@ -44,7 +44,7 @@ async fn seated(show: &Show, performance: &str, parties: &[u32]) -> String {
 }
 
 #[tokio::test]
-async fn parties_sit_around_the_focal_point_also_when_the_hall_is_read_and_sent_back() {
+async fn best_seats_surround_the_focal_point_and_survive_a_seat_map_round_trip() {
     let show = Show::open().await;
     let none = || json!({});
     let hidden = |rows: &str, seats: &str| json!({"restricted_view": [{"rows": rows, "seats": seats}]});
@@ -80,7 +80,7 @@ async fn parties_sit_around_the_focal_point_also_when_the_hall_is_read_and_sent_
 }
 
 #[tokio::test]
-async fn a_checkout_names_the_table_and_the_obligation_and_afterwards_offers_the_same_show() {
+async fn checkout_shows_table_and_legal_button_text_and_links_back_after_expiry() {
     let show = Show::open().await;
     let tables = json!([{"labels": "1-2", "chairs": 4, "at": [0, 0], "columns": 2}]);
     let club = json!({"sections": [{"key": "r", "name": "Room", "price_category": "a", "tables": tables}]});

@@ -65,7 +65,7 @@ async fn a_guest_holds_pays_and_has_tickets_with_a_code() {
 }
 
 #[tokio::test]
-async fn whoever_cannot_come_after_a_move_gets_everything_back() {
+async fn cancelling_after_a_reschedule_is_refunded_in_full() {
     let show = Show::open().await;
     let hold = show.hold(&[0, 1]).await;
     let order = show.book(&hold, "card_ok").await.json();
@@ -98,7 +98,7 @@ async fn whoever_cannot_come_after_a_move_gets_everything_back() {
 }
 
 #[tokio::test]
-async fn a_declined_payment_leaves_the_hold_and_a_slow_one_is_waited_for() {
+async fn declined_payment_keeps_the_hold_and_slow_payment_is_awaited() {
     let show = Show::open().await;
     let hold = show.hold(&[0]).await;
     let declined = show.book(&hold, "card_declined").await;
@@ -126,7 +126,7 @@ async fn a_declined_payment_leaves_the_hold_and_a_slow_one_is_waited_for() {
 }
 
 #[tokio::test]
-async fn an_account_books_without_tokens_and_lists_what_it_booked() {
+async fn account_books_without_tokens_and_lists_its_bookings() {
     let show = Show::open().await;
     let person = json!({"email": "ada@example.com", "password": "a long enough one", "name": "Ada"});
     let account = show.post("/v1/accounts", &[], &person).await.json();
@@ -181,7 +181,7 @@ async fn an_account_books_without_tokens_and_lists_what_it_booked() {
 }
 
 #[tokio::test]
-async fn some_tickets_are_cancelled_then_the_rest_under_the_policy_of_the_purchase() {
+async fn partial_and_full_cancellation_use_the_refund_policy_at_purchase() {
     let show = Show::open().await;
     let hold = show.hold(&[0, 1, 2]).await;
     let order = show.book(&hold, "card_ok").await.json();
@@ -217,7 +217,7 @@ async fn some_tickets_are_cancelled_then_the_rest_under_the_policy_of_the_purcha
 }
 
 #[tokio::test]
-async fn money_goes_back_when_the_seller_says_so() {
+async fn only_the_seller_issues_refunds() {
     let show = Show::open().await;
     let hold = show.hold(&[0, 1]).await;
     let order = show.book(&hold, "card_ok").await.json();
@@ -253,7 +253,7 @@ async fn money_goes_back_when_the_seller_says_so() {
 }
 
 #[tokio::test]
-async fn a_ticket_that_is_passed_on_has_another_code() {
+async fn transferred_ticket_gets_a_new_code() {
     let show = Show::open().await;
     let hold = show.hold(&[0, 1]).await;
     let order = show.book(&hold, "card_ok").await.json();
@@ -282,7 +282,7 @@ async fn a_ticket_that_is_passed_on_has_another_code() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_booked_is_told_and_changes_nothing() {
+async fn invalid_bookings_are_rejected_and_change_nothing() {
     let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 3 }, Settings::default()).await;
     let hold = show.hold(&[0]).await;
     let with = |change: fn(&mut Value)| {

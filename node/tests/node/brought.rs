@@ -27,7 +27,7 @@ pub(crate) async fn given(show: &Show) -> Given {
 }
 
 #[tokio::test]
-async fn tables_are_read_as_spreadsheets_write_them() {
+async fn spreadsheet_date_and_column_conventions_are_accepted() {
     let show = Show::open().await;
     let given = given(&show).await;
     let (event, hall) = (given.event.clone().unwrap(), given.hall.clone().unwrap());
@@ -76,7 +76,7 @@ async fn tables_are_read_as_spreadsheets_write_them() {
 }
 
 #[tokio::test]
-async fn calendars_repeat_and_keep_their_own_clocks() {
+async fn calendars_support_recurrence_and_custom_time_zones() {
     let show = Show::open().await;
     let given = given(&show).await;
     let calendar = |inner: &str| format!("BEGIN:VCALENDAR\n{inner}END:VCALENDAR\n");
@@ -112,7 +112,7 @@ async fn calendars_repeat_and_keep_their_own_clocks() {
 }
 
 #[tokio::test]
-async fn events_of_pages_are_read_with_what_their_prices_say() {
+async fn json_ld_events_are_imported_with_their_prices() {
     let show = Show::open().await;
     let given = given(&show).await;
     let event = |start: &str, more: serde_json::Value| {

@@ -41,7 +41,7 @@ fn all<'p>(page: &'p str, before: &str) -> Vec<&'p str> {
 }
 
 #[tokio::test]
-async fn a_run_has_a_tab_for_each_day_and_every_date_once() {
+async fn event_page_has_a_tab_per_day_and_lists_each_performance_once() {
     let show = Show::open().await;
     let (venue, hall) = far_away(&show).await;
     let mut dates = Vec::new();
@@ -87,7 +87,7 @@ async fn last_seats_show_on_the_button_and_on_the_home_page() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_followed_comes_first_however_far_it_is() {
+async fn followed_items_come_first_regardless_of_distance() {
     let show = Show::for_people().await;
     let (venue, hall) = far_away(&show).await;
     let far = event(&show, "Drums", "Kodō").await;
@@ -107,7 +107,7 @@ async fn what_is_followed_comes_first_however_far_it_is() {
 }
 
 #[tokio::test]
-async fn every_name_of_a_cast_leads_to_its_page_and_every_picture_is_there() {
+async fn performer_names_link_to_their_pages_and_images_load() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     for name in ["Beyoncé", "AC/DC", "Florence + the Machine", "100% ?#", "!!!", "坂本 龍一"] {

@@ -129,7 +129,7 @@ fn performance(event: &str, hall: &str) -> Value {
 }
 
 #[tokio::test]
-async fn what_an_organizer_lists_everyone_can_read() {
+async fn published_catalog_is_publicly_readable() {
     let house = House::open().await;
     let (host, guest) = (Desk::organizer(&house, 1), Desk::guest(&house));
     let made = host.opening().await;
@@ -181,7 +181,7 @@ async fn what_an_organizer_lists_everyone_can_read() {
 }
 
 #[tokio::test]
-async fn a_movie_is_an_event_of_its_kind() {
+async fn movies_are_events_of_kind_movie() {
     let house = House::open().await;
     let (host, guest) = (Desk::organizer(&house, 1), Desk::guest(&house));
     let play = host.make("/v1/events", event("Hamlet", "theatre")).await;
@@ -215,7 +215,7 @@ async fn only_the_owner_and_operators_write() {
 }
 
 #[tokio::test]
-async fn a_change_names_the_version_that_it_changes() {
+async fn updates_require_the_current_version() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -239,7 +239,7 @@ async fn a_change_names_the_version_that_it_changes() {
 }
 
 #[tokio::test]
-async fn nothing_is_removed_from_under_a_performance() {
+async fn venue_hall_and_event_with_performances_cannot_be_deleted() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -257,7 +257,7 @@ async fn nothing_is_removed_from_under_a_performance() {
 }
 
 #[tokio::test]
-async fn a_performance_is_moved_or_called_off() {
+async fn performance_is_rescheduled_and_cancelled() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -280,7 +280,7 @@ async fn a_performance_is_moved_or_called_off() {
 }
 
 #[tokio::test]
-async fn a_performance_with_orders_is_neither_removed_nor_robbed_of_its_seats() {
+async fn performance_with_orders_cannot_be_deleted_or_lose_sold_seats() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -324,7 +324,7 @@ async fn a_performance_with_orders_is_neither_removed_nor_robbed_of_its_seats() 
 }
 
 #[tokio::test]
-async fn seats_are_taken_out_of_sale_and_put_back_by_their_organizer() {
+async fn organizer_kills_and_restores_seats() {
     let house = House::open().await;
     let (host, other) = (Desk::organizer(&house, 1), Desk::organizer(&house, 2));
     let made = host.opening().await;
@@ -363,7 +363,7 @@ async fn seats_are_taken_out_of_sale_and_put_back_by_their_organizer() {
 }
 
 #[tokio::test]
-async fn a_seat_map_that_is_read_can_be_sent_back() {
+async fn seat_map_round_trips() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -391,7 +391,7 @@ async fn a_seat_map_that_is_read_can_be_sent_back() {
 }
 
 #[tokio::test]
-async fn bad_input_is_told_field_by_field_and_changes_nothing() {
+async fn invalid_input_is_reported_field_by_field_and_changes_nothing() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;
@@ -448,7 +448,7 @@ async fn bad_input_is_told_field_by_field_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_batch_is_made_whole_or_not_at_all() {
+async fn batch_creation_is_atomic() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let titles = ["One", "Two", "Three"].map(|title| event(title, "talk"));
@@ -472,7 +472,7 @@ async fn a_batch_is_made_whole_or_not_at_all() {
 }
 
 #[tokio::test]
-async fn a_repeated_request_makes_nothing_twice() {
+async fn retried_request_creates_no_duplicate() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let make = async |title: &str| {
@@ -490,7 +490,7 @@ async fn a_repeated_request_makes_nothing_twice() {
 }
 
 #[tokio::test]
-async fn lists_come_in_pages_and_places_are_known() {
+async fn lists_are_paginated_and_filtered_by_location() {
     let house = House::open().await;
     let (host, guest) = (Desk::organizer(&house, 1), Desk::guest(&house));
     let events: Vec<_> = (0..7).map(|nth| event(&format!("Talk {nth}"), "talk")).collect();
@@ -533,7 +533,7 @@ async fn lists_come_in_pages_and_places_are_known() {
 }
 
 #[tokio::test]
-async fn a_hall_has_one_show_at_a_time() {
+async fn overlapping_performances_in_a_hall_are_rejected() {
     let house = House::open().await;
     let host = Desk::organizer(&house, 1);
     let made = host.opening().await;

@@ -49,7 +49,7 @@ async fn is_ready(house: &House) -> bool {
 }
 
 #[tokio::test]
-async fn after_a_summer_it_only_reads_until_the_clock_is_confirmed() {
+async fn node_is_read_only_after_a_long_gap_until_the_clock_is_confirmed() {
     let house = last_open_in(-90 * 24).await;
     assert_eq!(house.get("/v1/events").await.status, 200);
     house.post("/v1/accounts", ANN).await.problem(503, "clock-unconfirmed");
@@ -61,7 +61,7 @@ async fn after_a_summer_it_only_reads_until_the_clock_is_confirmed() {
 }
 
 #[tokio::test]
-async fn time_that_ran_ahead_is_set_back() {
+async fn confirming_the_clock_resets_log_time_that_ran_ahead() {
     let house = last_open_in(12).await;
     let hours_ahead = || house.app.replica.time_ahead_ms().saturating_add(1_800_000) / 3_600_000;
     assert_eq!(hours_ahead(), 12);

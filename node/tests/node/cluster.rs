@@ -83,7 +83,7 @@ fn with_body(request: axum::http::request::Builder, body: &Value) -> Request<Ful
 }
 
 #[tokio::test]
-async fn a_lone_node_tells_of_itself_and_is_no_cluster() {
+async fn standalone_node_reports_status_and_rejects_cluster_operations() {
     let house = House::with(settings("alone"), None, |_app, router| router).await;
     let operator = signed_in(&house, "ops@example.com", Some(Role::Operator)).await;
     let read = send(&house, &operator, "GET", "/v1/cluster", &Value::Null).await;
@@ -132,7 +132,7 @@ async fn only_operators_see_the_cluster_and_change_it() {
 }
 
 #[tokio::test]
-async fn the_first_node_of_a_cluster_makes_tokens_and_cannot_be_spared() {
+async fn first_node_issues_join_tokens_and_cannot_be_removed() {
     let house = founded().await;
     let operator = signed_in(&house, "ops@example.com", Some(Role::Operator)).await;
     let cluster = send(&house, &operator, "GET", "/v1/cluster", &Value::Null).await.json();

@@ -69,7 +69,7 @@ impl Fair {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn it_has_no_secret_of_the_cluster_and_its_key_is_good_for_its_venues_only() {
+async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
     let fair = Fair::confined().await;
     let (town, office) = (&fair.trio.town, fair.app(COUNTER));
     assert!(!town.settings(COUNTER).storage.data_dir.join("cluster/authority.pem").exists());
@@ -160,7 +160,7 @@ fn foreign_commands(other: &OnSale) -> Vec<Command> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn peers_take_from_it_what_concerns_its_venues_and_nothing_else() {
+async fn peers_accept_only_office_requests_about_its_own_venues() {
     let fair = Fair::confined().await;
     let (other, office) = (fair.trio.sell(1).await, &fair.app(COUNTER).replica);
     for command in foreign_commands(&other) {
@@ -202,7 +202,7 @@ async fn peers_take_from_it_what_concerns_its_venues_and_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn venues_move_from_it_and_to_it_and_nodes_without_a_copy_hear_of_them() {
+async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     let mut fair = Fair::confined().await;
     fair.trio.town.join_confined(4, 3).await;
     let performance = fair.on_sale.performance;
@@ -233,7 +233,7 @@ async fn venues_move_from_it_and_to_it_and_nodes_without_a_copy_hear_of_them() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_browser_stays_signed_in_on_its_pages_and_the_order_reaches_the_account() {
+async fn session_works_on_office_pages_and_the_order_reaches_the_account() {
     let fair = Fair::confined().await;
     let sign_in = json!({"email": "ops@example.com", "password": PASSWORD});
     let session = fair.operator(COUNTER, "POST", "/v1/sessions", &sign_in).await.json();
@@ -275,7 +275,7 @@ async fn a_browser_stays_signed_in_on_its_pages_and_the_order_reaches_the_accoun
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn it_sells_and_comes_back_after_its_certificate_ended_but_an_older_copy_does_not() {
+async fn office_rejoins_after_certificate_expiry_but_an_outdated_copy_cannot() {
     let mut fair = Fair::confined().await;
     let folder = fair.trio.town.settings(COUNTER).storage.data_dir;
     let ended = {
@@ -312,7 +312,7 @@ fn barring(served: &Result<(), ServeError>) -> Barring {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_command_shuts_a_stolen_one_out_and_what_it_sold_still_admits() {
+async fn stolen_office_is_revoked_and_its_sold_tickets_stay_valid() {
     let mut fair = Fair::confined().await;
     let order = fair.buy(1, 0).await;
     let honest = fair.code(&order).await;

@@ -170,7 +170,7 @@ fn scope(answer: &Message) -> Option<u8> {
 const ZONE: &str = "tickets.example.com.";
 
 #[tokio::test]
-async fn a_client_is_told_the_healthy_nodes_of_the_nearest_region() {
+async fn answer_lists_the_healthy_nodes_of_the_nearest_region() {
     let names = Names::open("").await;
     for (subnet, expected, expected_scope) in [
         ("198.51.100.0/25", "192.0.2.2 192.0.2.3", 25),
@@ -218,7 +218,7 @@ async fn a_node_that_is_down_is_not_in_the_answer() {
 }
 
 #[tokio::test]
-async fn answers_name_as_many_nodes_as_the_settings_say() {
+async fn answer_size_follows_the_settings() {
     let europe = question_for(ZONE, RecordType::A, "198.51.100.0/25");
     for (more, expected) in [
         ("answers_max = 1", "192.0.2.2"),
@@ -232,7 +232,7 @@ async fn answers_name_as_many_nodes_as_the_settings_say() {
 }
 
 #[tokio::test]
-async fn the_zone_has_its_records_and_nothing_else() {
+async fn zone_serves_only_its_own_records() {
     let names = Names::open("").await;
     let table = [
         (ZONE, RecordType::AAAA, ResponseCode::NoError, "2001:db8::4", 0),
@@ -296,7 +296,7 @@ async fn the_zone_has_its_records_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn a_name_server_with_a_name_of_its_own_is_the_node_that_answers() {
+async fn name_server_alias_resolves_to_the_answering_node() {
     let names = Names::with(&SETTINGS.replace("[\"new-york-1.tickets", "[\"NS1.tickets")).await;
     let answer = names.ask(&question("ns1.tickets.example.com.", RecordType::A)).await;
     assert_eq!(
@@ -311,7 +311,7 @@ async fn a_name_server_with_a_name_of_its_own_is_the_node_that_answers() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn answers_come_from_the_address_that_was_asked() {
+async fn replies_come_from_the_queried_ip_address() {
     for (listen, asked) in [("0.0.0.0:0", "127.0.0.2"), ("[::]:0", "127.0.0.2"), ("[::]:0", "::1")] {
         let mut names = Names::with(&SETTINGS.replace("127.0.0.1:0", listen)).await;
         let from = if asked.contains(':') { "[::1]:0" } else { "127.0.0.1:0" };
@@ -327,7 +327,7 @@ async fn answers_come_from_the_address_that_was_asked() {
 }
 
 #[tokio::test]
-async fn edns_is_answered_by_its_rules() {
+async fn edns_version_subnet_and_scope_are_handled() {
     let names = Names::open("").await;
     let mut newer = question(ZONE, RecordType::A);
     let mut edns = Edns::new();
@@ -346,7 +346,7 @@ async fn edns_is_answered_by_its_rules() {
 }
 
 #[tokio::test]
-async fn what_does_not_fit_a_datagram_is_cut_and_comes_by_tcp() {
+async fn large_udp_answers_are_truncated_and_complete_over_tcp() {
     let names = Names::open("answers_max = 16\nfill_from_other_regions = true").await;
     let node = |number: u64| {
         let address = |host: u64| IpAddr::from([192, 0, 2, u8::try_from(host).unwrap()]);
@@ -372,7 +372,7 @@ async fn what_does_not_fit_a_datagram_is_cut_and_comes_by_tcp() {
 }
 
 #[tokio::test]
-async fn garbage_harms_nobody() {
+async fn malformed_input_does_not_break_the_responder() {
     let names = Names::open("").await;
     let socket = names.socket().await;
     // None of these is a query. They get no reply, and the next query is still answered.
@@ -421,7 +421,7 @@ async fn garbage_harms_nobody() {
 }
 
 #[tokio::test]
-async fn whoever_asks_too_much_is_not_answered() {
+async fn queries_over_the_rate_limit_are_dropped() {
     let names = Names::open("per_address = { per_minute = 1, burst = 3 }").await;
     let socket = names.socket().await;
     let mut asked = question(ZONE, RecordType::A);
@@ -442,7 +442,7 @@ async fn whoever_asks_too_much_is_not_answered() {
 }
 
 #[test]
-fn no_bytes_make_it_panic_or_amplify() {
+fn mutated_queries_cause_no_panic_or_amplification() {
     let settings = Settings::parse(SETTINGS, "x.toml").unwrap();
     let geo = Geo::new(Geography::new(&settings), World::without(&[]));
     let zone = Zone::new(&settings).unwrap().unwrap();

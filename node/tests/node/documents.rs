@@ -22,7 +22,7 @@ fn pages(answer: &Answer) -> usize {
 }
 
 #[tokio::test]
-async fn tickets_are_printed_for_who_may_have_them() {
+async fn ticket_pdfs_are_only_for_authorized_callers() {
     let show = Show::open().await;
     let order = show.book(&show.hold(&[0, 1, 2]).await, "card_ok").await.json();
     let id = order["id"].as_str().unwrap();
@@ -64,7 +64,7 @@ async fn tickets_are_printed_for_who_may_have_them() {
 }
 
 #[tokio::test]
-async fn a_booking_goes_into_its_buyer_s_calendar() {
+async fn booking_is_exported_as_a_calendar_entry() {
     let show = Show::open().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let id = order["id"].as_str().unwrap();
@@ -97,7 +97,7 @@ async fn plan_of(show: &Show) -> (String, Value, String) {
 }
 
 #[tokio::test]
-async fn halls_go_out_as_plans_and_come_back() {
+async fn halls_round_trip_as_seating_plans() {
     let show = Show::open().await;
     let (path, plan, tag) = plan_of(&show).await;
     assert_eq!((&plan["name"], plan["zones"][0]["rows"].as_array().unwrap().len()), (&json!("Main"), 2));
@@ -143,7 +143,7 @@ async fn halls_go_out_as_plans_and_come_back() {
 }
 
 #[tokio::test]
-async fn a_plan_that_somebody_has_is_not_sent_again_until_it_is_another() {
+async fn plan_is_not_resent_until_it_changes() {
     let show = Show::open().await;
     let (path, _plan, tag) = plan_of(&show).await;
     let packed = show.get(&path, &[("accept-encoding", "gzip")]).await;
@@ -164,7 +164,7 @@ async fn a_plan_that_somebody_has_is_not_sent_again_until_it_is_another() {
 }
 
 #[tokio::test]
-async fn a_plan_with_mistakes_is_refused_with_their_lines_and_nothing_is_saved() {
+async fn invalid_plan_is_rejected_with_line_numbers_and_not_saved() {
     let show = Show::open().await;
     let (path, plan, tag) = plan_of(&show).await;
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
@@ -248,7 +248,7 @@ pub(crate) fn told(read: Result<Checked, Vec<Mistake>>) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_table_of_performances_is_imported_once_however_often_it_is_imported() {
+async fn csv_import_is_idempotent() {
     let show = Show::open().await;
     let hall = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let (event, hall) = (show.event.to_string(), hall["hall"]["id"].as_str().unwrap().to_owned());
@@ -447,7 +447,7 @@ async fn a_plan_is_imported_into_a_venue() {
 }
 
 #[tokio::test]
-async fn everything_that_is_kept_about_a_person_is_told_to_them_alone() {
+async fn account_export_has_all_personal_data_and_is_private() {
     let show = Show::open().await;
     let person =
         json!({"email": "ada@example.com", "password": "correct horse battery", "name": "Ada <b>🎭"});
@@ -478,7 +478,7 @@ async fn everything_that_is_kept_about_a_person_is_told_to_them_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_bought_a_lot_is_told_all_of_it() {
+async fn account_export_includes_every_booking() {
     const ORDERS: usize = 110;
     let show = Show::open().await;
     let person = json!({"email": "ada@example.com", "password": "correct horse battery", "name": "Ada"});
@@ -518,7 +518,7 @@ fn person_without_name(person: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn links_are_shared_with_a_picture() {
+async fn link_previews_have_an_image() {
     let show = Show::open().await;
     for path in [format!("/events/{}/picture.png", show.event), "/picture.png".to_owned()] {
         let picture = show.get(&path, &[]).await;
@@ -540,7 +540,7 @@ struct Case {
 }
 
 #[tokio::test]
-async fn what_would_sell_wrongly_is_refused_or_told() {
+async fn risky_imports_are_rejected_or_flagged() {
     let show = Show::open().await;
     let known = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     let (event, hall) = (show.event.to_string(), known["hall"]["id"].as_str().unwrap().to_owned());

@@ -23,7 +23,7 @@ async fn ben(show: &Show) -> Browser<'_> {
 }
 
 #[tokio::test]
-async fn a_mistyped_address_is_mended_and_whoever_had_the_tickets_has_none() {
+async fn correcting_the_buyer_email_revokes_the_old_recipients_access() {
     let (show, catcher) = open().await;
     let booked = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let [order, token] = ["id", "token"].map(|name| booked[name].as_str().unwrap().to_owned());
@@ -65,7 +65,7 @@ async fn a_mistyped_address_is_mended_and_whoever_had_the_tickets_has_none() {
 }
 
 #[tokio::test]
-async fn only_who_sells_or_helps_gives_an_order_another_name() {
+async fn only_the_seller_or_support_changes_the_buyer() {
     let show = Show::open().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let path = format!("/v1/bookings/{}", booked["id"].as_str().unwrap());
@@ -95,7 +95,7 @@ async fn only_who_sells_or_helps_gives_an_order_another_name() {
 }
 
 #[tokio::test]
-async fn bookings_are_found_by_who_may_see_them() {
+async fn booking_search_respects_permissions() {
     let (show, catcher) = open().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -132,7 +132,7 @@ async fn bookings_are_found_by_who_may_see_them() {
 }
 
 #[tokio::test]
-async fn whoever_has_a_conversation_hears_that_somebody_asks_on() {
+async fn assigned_agent_is_notified_of_follow_up_messages() {
     let (show, catcher) = open().await;
     let question = json!({"subject": "A lamp", "message": "Is it yours?", "email": "ada@example.com"});
     let asked = show.post("/v1/support", &[], &question).await.json();
@@ -161,7 +161,7 @@ async fn whoever_has_a_conversation_hears_that_somebody_asks_on() {
 }
 
 #[tokio::test]
-async fn a_letter_that_waits_can_be_stopped() {
+async fn queued_email_can_be_stopped() {
     let mut settings = Settings::default();
     // Nothing listens on this port.
     let url = "smtp://127.0.0.1:1".to_owned();

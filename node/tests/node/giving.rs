@@ -89,7 +89,7 @@ impl Gift {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
+async fn only_the_holder_sees_a_transferred_tickets_code() {
     let gift = Gift::bought(&[0]).await;
     let show = &gift.show;
     let grace = show.sign_up("grace@example.com", "Grace Hopper").await;
@@ -155,7 +155,7 @@ async fn the_code_of_a_given_ticket_is_its_holder_s_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_offer_s_link_is_good_until_it_is_used_overtaken_or_called_back() {
+async fn transfer_link_is_valid_until_used_replaced_or_cancelled() {
     let gift = Gift::bought(&[0]).await;
     let show = &gift.show;
     let transfer = format!("{}/transfer", gift.path);
@@ -206,7 +206,7 @@ async fn an_offer_s_link_is_good_until_it_is_used_overtaken_or_called_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_guest_has_a_given_ticket_by_a_token_of_their_own() {
+async fn guest_recipient_gets_a_ticket_token() {
     let gift = Gift::bought(&[0, 1]).await;
     let offer = gift.offer(&gift.ada(), "Gus").await["offer"]["token"].clone();
     let nameless = json!({"token": offer});
@@ -240,7 +240,7 @@ async fn a_guest_has_a_given_ticket_by_a_token_of_their_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_deletes_their_account_takes_no_ticket_and_no_order_away() {
+async fn deleting_an_account_keeps_transferred_tickets_and_orders() {
     let show = Show::for_people().await;
     let (ada, bob) =
         (show.sign_up("ada@example.com", "Ada").await, show.sign_up("bob@example.com", "Bob").await);
@@ -284,7 +284,7 @@ fn link_of(page: &Answer) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_ticket_is_given_called_back_and_accepted_on_pages() {
+async fn pages_offer_cancel_and_accept_a_transfer() {
     let show = Show::for_people().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let booking = format!("/bookings/{}", text_of(&order["id"]));
@@ -421,7 +421,7 @@ async fn ask_node(
 type Header<'h> = Option<(&'h str, &'h str)>;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_ticket_is_given_and_had_at_any_node_also_after_its_venue_moved() {
+async fn transfer_works_through_any_node_and_after_a_venue_move() {
     let trio = Trio::open().await;
     let on_sale = trio.sell(1).await;
     let person = json!({"email": "grace@example.com", "password": "correct horse", "name": "Grace"});

@@ -20,7 +20,7 @@ fn support<'s>(show: &'s Show, roles: &[Role]) -> Browser<'s> {
 }
 
 #[tokio::test]
-async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
+async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     let (show, catcher) = open().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let order = booked["id"].as_str().unwrap();
@@ -110,7 +110,7 @@ async fn a_guest_is_answered_by_mail_and_asks_on_in_any_browser() {
 }
 
 #[tokio::test]
-async fn support_helps_everybody_and_organizers_with_their_own_events() {
+async fn support_sees_all_conversations_and_organizers_only_their_own() {
     let (show, _catcher) = open().await;
     let booked = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let ask = |order: Value| json!({"subject": "Ill", "message": "I cannot come", "email": "ada@example.com", "order_id": order});
@@ -185,7 +185,7 @@ async fn support_helps_everybody_and_organizers_with_their_own_events() {
 }
 
 #[tokio::test]
-async fn an_account_has_its_questions_and_takes_them_along() {
+async fn account_conversations_are_listed_exported_and_deleted_with_it() {
     let show = Show::for_people().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let signed = [("authorization", &*ann)];
@@ -210,7 +210,7 @@ async fn an_account_has_its_questions_and_takes_them_along() {
 }
 
 #[tokio::test]
-async fn who_asks_anew_has_another_conversation_and_is_answered_where_they_are_now() {
+async fn new_question_starts_a_conversation_and_answers_go_to_the_current_email() {
     let (show, catcher) = open().await;
     let bearer = show.sign_up("ann@example.com", "Ann Archer").await;
     let mut ann = Browser::new(&show.house);
@@ -246,7 +246,7 @@ async fn who_asks_anew_has_another_conversation_and_is_answered_where_they_are_n
 }
 
 #[tokio::test]
-async fn the_help_centre_knows_the_persons_own_case() {
+async fn help_center_shows_the_users_own_bookings() {
     let (show, catcher) = open().await;
     let mut ann = Browser::new(&show.house);
     assert!(text(&ann.get("/help/no-ticket").await).contains("/find-bookings"));

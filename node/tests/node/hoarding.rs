@@ -122,7 +122,7 @@ impl Home {
 }
 
 #[tokio::test]
-async fn strangers_who_never_pay_do_not_keep_a_hall_off_sale() {
+async fn unpaid_holds_cannot_keep_a_hall_off_sale() {
     let home = Home::open().await;
     assert_eq!(home.grab(0..1).await, 60, "one address keeps a tenth of the hall");
     assert_eq!(home.grab(1..12).await, 540, "these made up addresses, and have it all");
@@ -141,7 +141,7 @@ async fn strangers_who_never_pay_do_not_keep_a_hall_off_sale() {
 }
 
 #[tokio::test]
-async fn a_network_keeps_half_of_a_small_hall_however_it_asks() {
+async fn one_network_holds_at_most_half_a_small_hall_on_every_route() {
     let mut settings = Settings::default();
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;

@@ -38,7 +38,7 @@ fn link_below(letter: &str, words: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end() {
+async fn transfer_recipient_is_emailed_about_their_own_ticket_only() {
     let (show, catcher) = open().await;
     let order = show.book(&show.hold(&[0, 1, 2]).await, "card_ok").await.json();
     let ada = [("x-order-token", order["token"].as_str().unwrap())];
@@ -108,7 +108,7 @@ async fn whoever_was_given_a_ticket_hears_of_that_one_from_the_offer_to_the_end(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_bought_before_the_start_was_moved_comes_or_gets_everything_back_by_one_click() {
+async fn buyer_confirms_or_gets_a_full_refund_after_a_reschedule() {
     let (show, catcher) = open().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let booking = format!("/bookings/{}", order["id"].as_str().unwrap());
@@ -145,7 +145,7 @@ async fn who_bought_before_the_start_was_moved_comes_or_gets_everything_back_by_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_declined_is_told_unless_they_paid_for_the_same_seats_otherwise() {
+async fn declined_buyer_is_emailed_unless_they_paid_for_the_same_seats() {
     let (show, catcher) = open().await;
     let hold = show.hold(&[0]).await;
     let declined = show.book(&hold, "card_declined").await.json();
@@ -183,7 +183,7 @@ async fn who_was_declined_is_told_unless_they_paid_for_the_same_seats_otherwise(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_was_given_a_ticket_is_told_after_its_buyer_is_forgotten() {
+async fn transfer_recipient_is_emailed_after_the_buyer_is_anonymized() {
     let (show, catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let order = buys(&show, &ann, 0).await;

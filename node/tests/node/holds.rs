@@ -9,7 +9,7 @@ use crate::house::{ask, json as with_json};
 use crate::show::{BUYER, STRANGER, Show, Terms};
 
 #[tokio::test]
-async fn seats_are_held_by_name_by_quality_and_in_areas() {
+async fn holds_take_specific_seats_best_available_or_areas() {
     let show = Show::open().await;
     let (one, two) = (show.seat(3).await, show.seat(4).await);
     let wish = json!({"seats": [one, {"id": two, "concession": "child"}]});
@@ -37,7 +37,7 @@ async fn seats_are_held_by_name_by_quality_and_in_areas() {
 }
 
 #[tokio::test]
-async fn of_two_buyers_of_a_seat_one_gets_it_and_the_other_is_told_which() {
+async fn one_of_two_competing_holds_wins_and_the_other_learns_the_taken_seat() {
     let show = Show::open().await;
     let seats = [show.seat(0).await, show.seat(1).await, show.seat(2).await];
     let (first, second) = (json!({"seats": seats[..2]}), json!({"seats": seats[1..]}));
@@ -81,7 +81,7 @@ async fn a_hold_is_for_its_token_or_its_account_only() {
 }
 
 #[tokio::test]
-async fn a_hold_is_prolonged_once() {
+async fn hold_can_be_extended_once() {
     let show = Show::open().await;
     let hold = show.hold(&[0]).await;
     let path = format!("/v1/holds/{}/extension", hold["id"].as_str().unwrap());
@@ -94,7 +94,7 @@ async fn a_hold_is_prolonged_once() {
 }
 
 #[tokio::test]
-async fn a_lapsed_hold_frees_its_seats_and_everyone_sees_it() {
+async fn expired_hold_frees_its_seats_and_watchers_see_it() {
     let show = Show::with(Terms { hold_ms: 500, ticket_limit: 0 }, Settings::default()).await;
     let mut watch = show.watch(None).await;
     let (seq, name, data) = watch.next().await.unwrap();
@@ -115,7 +115,7 @@ async fn a_lapsed_hold_frees_its_seats_and_everyone_sees_it() {
 }
 
 #[tokio::test]
-async fn a_watch_goes_on_where_it_was_and_ends_when_the_node_stops() {
+async fn seat_stream_resumes_and_ends_on_shutdown() {
     let show = Show::open().await;
     let mut watch = show.watch(None).await;
     let (start, _name, _data) = watch.next().await.unwrap();
@@ -139,7 +139,7 @@ async fn a_watch_goes_on_where_it_was_and_ends_when_the_node_stops() {
 }
 
 #[tokio::test]
-async fn there_are_so_many_streams() {
+async fn total_number_of_streams_is_limited() {
     let limits = Limits { streams: 1, ..Limits::default() };
     let settings = Settings { limits, ..Settings::default() };
     let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
@@ -150,7 +150,7 @@ async fn there_are_so_many_streams() {
 }
 
 #[tokio::test]
-async fn one_address_does_not_watch_all_there_is_to_watch() {
+async fn streams_per_ip_address_are_limited() {
     let limits = Limits { streams_per_address: 1, ..Limits::default() };
     let mut settings = Settings { limits, ..Settings::default() };
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
@@ -173,7 +173,7 @@ async fn one_address_does_not_watch_all_there_is_to_watch() {
 }
 
 #[tokio::test]
-async fn strangers_with_the_same_short_key_do_not_get_each_others_seats() {
+async fn short_idempotency_keys_are_scoped_to_the_client() {
     let mut settings = Settings::default();
     settings.http.trusted_proxies = vec!["127.0.0.0/8".parse().unwrap()];
     let show = Show::with(Terms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
@@ -192,7 +192,7 @@ async fn strangers_with_the_same_short_key_do_not_get_each_others_seats() {
 }
 
 #[tokio::test]
-async fn a_repetition_gets_the_same_hold_and_token() {
+async fn retry_gets_the_same_hold_and_token() {
     let show = Show::open().await;
     let wish = json!({"seats": [show.seat(0).await]});
     let key = [("idempotency-key", "one")];
@@ -206,7 +206,7 @@ async fn a_repetition_gets_the_same_hold_and_token() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_held_is_told_and_changes_nothing() {
+async fn invalid_holds_are_rejected_and_change_nothing() {
     let show = Show::open().await;
     let (seat, map) = (show.seat(0).await, show.seats().await);
     let area = map["areas"][0]["id"].as_str().unwrap().to_owned();
@@ -266,7 +266,7 @@ async fn what_cannot_be_held_is_told_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_map_is_not_sent_again_while_nothing_changes() {
+async fn unchanged_seat_map_is_not_resent() {
     let show = Show::open().await;
     let first = show.get(&show.path("seats"), &[]).await;
     let tag = first.header("etag").to_owned();

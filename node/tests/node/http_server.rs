@@ -32,7 +32,7 @@ fn same(_app: &App, router: Router) -> Router {
 }
 
 #[tokio::test]
-async fn what_does_not_exist_is_told_as_a_problem() {
+async fn unknown_routes_and_methods_get_problem_documents() {
     let house = House::open().await;
     house.get("/v1/nothing").await.problem(404, "not-found");
     let wrong = house.send(ask("PUT", "/health").body(Full::default()).unwrap()).await;
@@ -43,7 +43,7 @@ async fn what_does_not_exist_is_told_as_a_problem() {
 }
 
 #[tokio::test]
-async fn who_watches_over_a_node_reads_how_it_does() {
+async fn monitoring_endpoints_report_health_and_metrics() {
     let house = House::open().await;
     house.get("/v1/nothing").await.problem(404, "not-found");
     let read = async |path: &str| {
@@ -75,7 +75,7 @@ async fn who_watches_over_a_node_reads_how_it_does() {
 }
 
 #[tokio::test]
-async fn http2_is_spoken_on_the_same_port() {
+async fn http2_is_served_on_the_same_port() {
     let house = House::open().await;
     let request = ask("GET", &format!("http://{}/health", house.address)).body(Full::default()).unwrap();
     assert_eq!(house.send_http2(request).await.status, 204);
@@ -83,7 +83,7 @@ async fn http2_is_spoken_on_the_same_port() {
 }
 
 #[tokio::test]
-async fn every_answer_has_a_request_id_and_keeps_a_decent_one() {
+async fn responses_have_a_request_id_and_keep_a_valid_client_one() {
     let house = House::open().await;
     let (one, two) = (house.get("/health").await, house.get("/health").await);
     assert_eq!(one.header("x-request-id").len(), 16);
@@ -136,7 +136,7 @@ async fn the_documentation_is_served_compressed_and_conditionally() {
 }
 
 #[tokio::test]
-async fn too_many_requests_are_told_when_to_come_again() {
+async fn rate_limited_requests_get_retry_after() {
     let per_address = RateLimit { per_minute: 60, burst: 2 };
     let house = House::with(with_limits(Limits { per_address, ..Limits::default() }), None, same).await;
     let first = house.get("/health").await;
@@ -167,7 +167,7 @@ async fn a_panic_and_a_hang_become_problems() {
 }
 
 #[tokio::test]
-async fn a_silent_connection_is_closed() {
+async fn stalled_connection_is_closed() {
     let limits = Limits { header_timeout: Duration::from_millis(200), ..Limits::default() };
     let house = House::with(with_limits(limits), None, same).await;
     // Send nothing, a prefix of either protocol, or incomplete headers.
@@ -182,7 +182,7 @@ async fn a_silent_connection_is_closed() {
 }
 
 #[tokio::test]
-async fn one_address_does_not_have_all_connections() {
+async fn connections_per_ip_address_are_limited() {
     let limits = Limits { connections_per_address: 2, ..Limits::default() };
     let house = House::with(with_limits(limits), None, same).await;
     // These connections start a request and never finish it.
@@ -212,7 +212,7 @@ async fn one_address_does_not_have_all_connections() {
 }
 
 #[tokio::test]
-async fn stopping_finishes_what_is_in_flight_and_ends_streams() {
+async fn shutdown_finishes_in_flight_requests() {
     let (entered, release) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
     let (inside, gate) = (Arc::clone(&entered), Arc::clone(&release));
     let house = House::with(Settings::default(), None, move |_app, router| {
@@ -246,7 +246,7 @@ async fn stopping_finishes_what_is_in_flight_and_ends_streams() {
 }
 
 #[tokio::test]
-async fn stopping_does_not_wait_for_endless_streams() {
+async fn shutdown_does_not_wait_for_endless_streams() {
     let entered = Arc::new(Notify::new());
     let inside = Arc::clone(&entered);
     let house = House::with(Settings::default(), None, move |app, router| {

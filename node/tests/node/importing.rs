@@ -21,7 +21,7 @@ async fn import(house: &House, checked: &Checked, now_ms: u64, update: bool) -> 
 }
 
 #[tokio::test]
-async fn the_demo_catalog_is_imported_once_however_often_it_is_imported() {
+async fn demo_catalog_import_is_idempotent() {
     let house = House::open().await;
     let checked = check(&Source::demo(), &Selling::default()).unwrap();
     let now_ms = house.app.now_ms();
@@ -58,7 +58,7 @@ async fn the_demo_catalog_is_imported_once_however_often_it_is_imported() {
 }
 
 #[tokio::test]
-async fn what_differs_is_left_or_written_anew_and_what_is_over_is_followed_by_another() {
+async fn changes_need_the_update_flag_and_past_performances_are_replaced() {
     let text = |title: &str, amount: u32| {
         format!(
             r##"{{"marquee_catalog": 1,

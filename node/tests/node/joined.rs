@@ -34,7 +34,7 @@ async fn venue(town: &Town, node: u64, group: u64, name: &str) -> VenueId {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_without_a_replica_knows_the_catalog_also_after_it_was_away() {
+async fn node_without_a_replica_gets_the_catalog_even_after_downtime() {
     let mut town = Town::of(3, 1).await;
     let kept = venue(&town, 2, 2, "Kept").await;
     let gone = venue(&town, 2, 2, "Gone").await;
@@ -74,7 +74,7 @@ async fn a_node_without_a_replica_knows_the_catalog_also_after_it_was_away() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn somebody_with_another_address_than_at_first_signs_in_at_every_node() {
+async fn changed_email_signs_in_at_every_node() {
     let mut town = Town::of(3, 1).await;
     let context = Arc::clone(town.app(1).replica.context());
     let group_of =
@@ -106,7 +106,7 @@ async fn somebody_with_another_address_than_at_first_signs_in_at_every_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_joins_is_drained_and_works_again() {
+async fn node_joins_drains_and_rejoins() {
     let town = Town::of(3, 3).await;
     for group in 1..=3 {
         town.until_home(group, group).await;
@@ -151,7 +151,7 @@ async fn a_node_joins_is_drained_and_works_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_hands_the_cluster_s_keys_to_one_node_only() {
+async fn join_token_admits_only_one_node() {
     let mut town = Town::of(1, 1).await;
     let knows_newcomers = |app: &App| app.replica.group().level() >= levels::NEWCOMER_KEYS;
     town.until("the directory goes by later rules", 1, knows_newcomers).await;
@@ -183,7 +183,7 @@ async fn a_token_hands_the_cluster_s_keys_to_one_node_only() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_lost_its_files_is_told_to_join_anew() {
+async fn node_that_lost_its_files_must_join_again() {
     let mut town = Town::of(2, 1).await;
     town.stop(2).await;
     let settings = town.settings(2);
@@ -231,7 +231,7 @@ async fn hold(town: &Town, node: u64, performance: PerformanceId, seat: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_watches_seats_far_away_sees_every_change_also_when_their_home_dies() {
+async fn remote_seat_streams_see_every_change_across_a_leader_failure() {
     let mut town = Town::of(4, 3).await;
     town.until_home(2, 2).await;
     let is_whole = |app: &App| {

@@ -49,7 +49,7 @@ fn check_german(answer: &Answer, status: u16) {
 }
 
 #[tokio::test]
-async fn a_page_comes_in_the_first_language_of_the_browser_that_there_is() {
+async fn page_uses_the_browsers_first_supported_language() {
     let house = House::open().await;
     for (accepted, tag, heading) in [
         ("de-AT,de;q=0.9,en;q=0.5", "de", "<h1>Programm</h1>"),
@@ -71,7 +71,7 @@ async fn a_page_comes_in_the_first_language_of_the_browser_that_there_is() {
 }
 
 #[tokio::test]
-async fn who_chooses_a_language_comes_back_to_the_page_and_keeps_it() {
+async fn choosing_a_language_returns_to_the_page_and_persists() {
     let house = House::open().await;
     let mut browser = Browser::new(&house);
     let page = browser.get("/help?a=1&b=2").await;
@@ -93,7 +93,7 @@ async fn who_chooses_a_language_comes_back_to_the_page_and_keeps_it() {
 }
 
 #[tokio::test]
-async fn a_guest_who_reads_german_reads_nothing_else() {
+async fn german_purchase_flow_has_no_english_text() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     browser.cookies.insert("marquee_lang".to_owned(), "de".to_owned());
@@ -141,7 +141,7 @@ async fn a_guest_who_reads_german_reads_nothing_else() {
 }
 
 #[tokio::test]
-async fn programs_are_answered_in_english_whatever_they_accept() {
+async fn api_errors_are_always_in_english() {
     let house = House::open().await;
     let request = ask("GET", "/v1/nowhere").header("accept-language", "de").body(Full::default()).unwrap();
     let document = house.send(request).await.problem(404, "not-found");
@@ -150,7 +150,7 @@ async fn programs_are_answered_in_english_whatever_they_accept() {
 }
 
 #[tokio::test]
-async fn scripts_get_their_texts_as_a_module_that_is_kept() {
+async fn script_texts_are_served_as_a_cacheable_module() {
     let house = House::open().await;
     let page = accepting(&house, "/", "de").await;
     let (_before, rest) =

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 #[test]
-fn crates_know_those_above_them_only() {
+fn crates_depend_only_on_earlier_layers() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let page = fs::read_to_string(root.join("docs/architecture.md")).unwrap();
     let (_before, table) = page.split_once("## Crates").unwrap();

@@ -40,7 +40,7 @@ async fn let_it_pass(show: &Show) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_there_reviews_an_event_and_the_rest_is_told_why_not() {
+async fn only_past_attendees_can_review_an_event() {
     let show = Show::for_people().await;
     let (ann, bob) = (
         show.sign_up("ann@example.com", "Ann Archer").await,
@@ -123,7 +123,7 @@ async fn organizers_answer_reviews_and_support_hides_them() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_form_of_a_review_keeps_what_was_written() {
+async fn review_form_keeps_its_input() {
     let show = Show::for_people().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     show.sign_up("bob@example.com", "Bob Baker").await;

@@ -8,7 +8,7 @@ use crate::pages::{Browser, check_page, text};
 use crate::show::{PASSWORD, Show};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_list_is_read_by_its_link_until_that_ends_or_its_account_does() {
+async fn shared_list_is_readable_until_its_link_or_account_is_deleted() {
     let show = Show::for_people().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let by = [("authorization", ann.as_str())];

@@ -207,7 +207,7 @@ async fn a_venue_moves_twice_while_it_sells_out() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_move_whose_home_is_lost_goes_on() {
+async fn move_completes_after_the_source_leader_fails() {
     let mut trio = Trio::open().await;
     let on_sale = trio.sell(30).await;
     // First move the venue to a group whose leader can be stopped.
@@ -237,7 +237,7 @@ async fn meddle(replica: Replica, over: Arc<AtomicBool>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn coordinators_that_die_and_get_in_each_others_way_move_a_venue_once() {
+async fn crashing_and_competing_coordinators_move_a_venue_once() {
     let trio = Trio::open().await;
     let on_sale = trio.sell(20).await;
     let crowd = Crowd::new(&on_sale, trio.addresses());
@@ -261,7 +261,7 @@ async fn coordinators_that_die_and_get_in_each_others_way_move_a_venue_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_operator_says_which_venue_goes_where() {
+async fn operator_plans_and_starts_a_venue_move() {
     let trio = Trio::open().await;
     let on_sale = trio.sell(1).await;
     let path = |venue: &str| format!("/v1/cluster/venues/{venue}/move");

@@ -82,7 +82,7 @@ fn facts(name: &str) -> NodeFacts {
 }
 
 #[tokio::test]
-async fn a_venue_sells_where_it_is_until_its_new_group_goes_by_the_same_rules() {
+async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(StoreOptions::new(folder.path())).unwrap();
     let clock: Clock = Arc::new(|| 1_800_000_000_000);

@@ -86,7 +86,7 @@ async fn from(house: &House, address: &str) -> Answer {
 }
 
 #[tokio::test]
-async fn a_lone_node_names_itself() {
+async fn standalone_node_returns_itself() {
     let house = House::open().await;
     let body = house.get("/v1/nearest").await.json();
     assert_eq!((&body["node"]["name"], &body["answered_by"]), (&"node-1".into(), &"node-1".into()));
@@ -96,7 +96,7 @@ async fn a_lone_node_names_itself() {
 }
 
 #[tokio::test]
-async fn the_nearest_node_is_found_by_point_zip_and_address() {
+async fn nearest_node_is_found_by_point_zip_and_ip_address() {
     let house = house().await;
     for (query, expected, by) in [
         ("?point=52.5,13.4", "london-1 mumbai-1 new-york-1", "point"),
@@ -130,7 +130,7 @@ async fn the_nearest_node_is_found_by_point_zip_and_address() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_down_is_not_named() {
+async fn node_that_is_down_is_omitted() {
     let house = house().await;
     house.app.geo.follow(World::new(Some(2)));
     assert_eq!(told(&from(&house, "198.51.100.7").await).0, "new-york-1 mumbai-1");
@@ -138,7 +138,7 @@ async fn a_node_that_is_down_is_not_named() {
 }
 
 #[tokio::test]
-async fn places_that_are_none_are_told_what_to_write() {
+async fn invalid_locations_get_helpful_errors() {
     let house = house().await;
     for point in ["here", "91,0", "0,181", "1", "1,2,3", "NaN,0"] {
         let problem = house.get(&format!("/v1/nearest?point={point}")).await.problem(400, "invalid-query");
@@ -156,7 +156,7 @@ async fn places_that_are_none_are_told_what_to_write() {
 }
 
 #[tokio::test]
-async fn pages_of_the_clusters_nodes_may_ask_and_nobody_elses() {
+async fn cors_allows_only_the_clusters_own_nodes() {
     let house = house().await;
     let asks = |method: &str, origin: &str| {
         ask(method, "/v1/nearest")
@@ -215,7 +215,7 @@ async fn cookies_are_for_the_domain_that_the_nodes_share() {
 }
 
 #[tokio::test]
-async fn pages_know_where_to_go_on_unless_their_node_is_alone() {
+async fn pages_list_failover_nodes_unless_standalone() {
     let house = house().await;
     let page = house.get("/help").await;
     let page = std::str::from_utf8(&page.body).unwrap();

@@ -149,7 +149,7 @@ pub(crate) async fn create(replica: &Replica, action: Action) -> Created {
 }
 
 #[tokio::test]
-async fn who_has_tickets_is_reminded_once_on_the_day_before() {
+async fn ticket_holders_are_reminded_once_the_day_before() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     let (friday, off) = (
         stage.performance("2026-06-12T19:30:00-07:00").await,
@@ -194,7 +194,7 @@ async fn who_has_tickets_is_reminded_once_on_the_day_before() {
 }
 
 #[tokio::test]
-async fn people_are_reminded_in_the_evening_of_what_begins_late() {
+async fn reminders_for_late_performances_are_sent_before_the_night() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     for (starts, name) in [("2026-06-12T22:00:00-07:00", "ann"), ("2026-06-13T22:00:00-07:00", "bob")] {
         let late = stage.performance(starts).await;
@@ -209,7 +209,7 @@ async fn people_are_reminded_in_the_evening_of_what_begins_late() {
 }
 
 #[tokio::test]
-async fn who_was_given_a_ticket_is_written_to_when_its_buyer_is_not_known_any_more() {
+async fn transfer_recipient_is_notified_after_the_buyer_is_anonymized() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     let friday = stage.performance("2026-06-12T19:30:00-07:00").await;
     let id = stage.book(friday, 0, "ann").await;
@@ -234,7 +234,7 @@ async fn who_was_given_a_ticket_is_written_to_when_its_buyer_is_not_known_any_mo
 }
 
 #[tokio::test]
-async fn dates_that_were_made_while_news_went_out_are_in_the_next() {
+async fn performance_created_during_a_digest_appears_in_the_next() {
     let mut stage = Stage::at("2026-06-01T12:00:00-07:00").await;
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let account = NewAccount {
@@ -280,7 +280,7 @@ async fn dates_that_were_made_while_news_went_out_are_in_the_next() {
 }
 
 #[tokio::test]
-async fn who_follows_something_hears_of_its_dates_once_a_day() {
+async fn followers_get_at_most_one_digest_a_day() {
     let stage = Stage::at("2026-06-01T12:00:00-07:00").await;
     let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let passwords = Passwords::new(&cost, 8).unwrap();
@@ -345,7 +345,7 @@ async fn told(show: &Show, by: &str, count: usize) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_account_finds_in_the_product_what_it_was_told() {
+async fn account_lists_and_marks_its_notifications() {
     let (show, _catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let bob = show.sign_up("bob@example.com", "Bob Baker").await;
@@ -403,7 +403,7 @@ async fn an_account_finds_in_the_product_what_it_was_told() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_given_a_ticket_reads_of_that_one_and_only_while_they_have_it() {
+async fn transfer_recipient_gets_announcements_only_while_holding_the_ticket() {
     let (show, catcher) = open().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let path = format!("/v1/tickets/{}", order["tickets"][0]["id"].as_str().unwrap());
@@ -467,7 +467,7 @@ fn letters_with(catcher: &Catcher, to: &str, words: &str) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_organizer_writes_to_ticket_holders_who_may_refuse() {
+async fn organizer_announces_to_ticket_holders_who_can_unsubscribe() {
     let (show, catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     buys(&show, &ann, 0).await;
@@ -546,7 +546,7 @@ async fn an_organizer_writes_to_ticket_holders_who_may_refuse() {
 }
 
 #[tokio::test]
-async fn who_wants_further_reminders_gets_each_once() {
+async fn extra_reminders_are_each_sent_once() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     let friday = stage.performance("2026-06-12T19:30:00-07:00").await;
     for (seat, name, leads) in [(1, "ann", &Lead::ALL[..]), (2, "bob", &[Lead::Hours]), (3, "cid", &[])] {
@@ -577,7 +577,7 @@ async fn who_wants_further_reminders_gets_each_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_announcement_for_an_event_reaches_all_its_coming_dates() {
+async fn event_announcement_covers_all_upcoming_performances() {
     let (mut show, catcher) = open().await;
     show.book(&show.hold(&[0]).await, "card_ok").await;
     show.performance = show.other_performance;

@@ -33,7 +33,7 @@ async fn rename(show: &Show, title: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_event_s_page_tells_search_engines_what_people_see() {
+async fn event_page_has_escaped_structured_data() {
     let show = Show::open().await;
     rename(&show, "</script><script>alert(1)</script>").await;
     let page = show.get(&format!("/events/{}", show.event), &[("accept", "text/html")]).await;
@@ -55,7 +55,7 @@ async fn an_event_s_page_tells_search_engines_what_people_see() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn performances_go_into_calendars() {
+async fn performances_are_exported_as_calendars() {
     let show = Show::open().await;
     rename(&show, "Harbour, Lights; & more").await;
     for (path, count) in
@@ -90,7 +90,7 @@ async fn performances_go_into_calendars() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn events_go_into_feeds_and_sitemaps() {
+async fn events_appear_in_feeds_and_sitemaps() {
     let show = Show::open().await;
     rename(&show, "Tom & <Jerry>").await;
     let text = async |path: &str| {

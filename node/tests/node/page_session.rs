@@ -109,7 +109,7 @@ fn halves(text: &str) -> (&str, &str) {
 }
 
 #[tokio::test]
-async fn a_guest_stays_the_same_and_only_our_forms_are_taken() {
+async fn guest_identity_is_stable_and_forms_need_its_csrf_token() {
     let pages = Pages::open(Duration::from_secs(900)).await;
     let (status, text, guest) = pages.ask("GET", "/show", &[], "").await;
     let (who, token) = halves(&text);
@@ -130,7 +130,7 @@ async fn a_guest_stays_the_same_and_only_our_forms_are_taken() {
 }
 
 #[tokio::test]
-async fn a_session_goes_on_when_its_access_token_has_expired() {
+async fn session_is_refreshed_when_its_access_token_expires() {
     // Every access token expires immediately.
     let pages = Pages::open(Duration::ZERO).await;
     let ann = pages.sign_in("ann@example.com").await;

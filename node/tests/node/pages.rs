@@ -156,7 +156,7 @@ async fn field_of_event(show: &Show) -> String {
 }
 
 #[tokio::test]
-async fn a_page_that_a_browser_has_is_not_sent_again_unless_it_is_another_persons() {
+async fn cached_page_is_not_resent_to_the_same_visitor() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     let path = format!("/events/{}", show.event);
@@ -187,7 +187,7 @@ async fn a_page_that_a_browser_has_is_not_sent_again_unless_it_is_another_person
 }
 
 #[tokio::test]
-async fn programs_get_documents_where_browsers_get_pages() {
+async fn api_clients_get_problem_documents_instead_of_error_pages() {
     let house = House::open().await;
     house.get("/nowhere").await.problem(404, "not-found");
     let request = ask("GET", "/v1/nowhere").header("accept", "text/html").body(Full::default()).unwrap();
@@ -196,7 +196,7 @@ async fn programs_get_documents_where_browsers_get_pages() {
 }
 
 #[tokio::test]
-async fn a_filter_that_cannot_be_understood_is_told_beside_the_form() {
+async fn invalid_filter_is_reported_next_to_the_form() {
     let house = House::open().await;
     let mut browser = Browser::new(&house);
     for (query, words) in [
@@ -213,7 +213,7 @@ async fn a_filter_that_cannot_be_understood_is_told_beside_the_form() {
 }
 
 #[tokio::test]
-async fn what_people_write_is_never_read_as_html() {
+async fn user_input_is_html_escaped() {
     let house = House::open().await;
     let evil = "<script>alert(1)</script>\"'&";
     let facts = EventFacts {
@@ -251,7 +251,7 @@ async fn what_people_write_is_never_read_as_html() {
 }
 
 #[tokio::test]
-async fn forms_that_are_not_ours_are_refused_and_nothing_is_done() {
+async fn forms_without_a_valid_csrf_token_are_rejected() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     let page = browser.get(&format!("/performances/{}", show.performance)).await;
@@ -333,7 +333,7 @@ fn field_after(page: &Answer, mark: &str) -> String {
 }
 
 #[tokio::test]
-async fn an_account_is_made_changed_and_deleted_on_pages() {
+async fn account_is_created_edited_and_deleted_through_pages() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-up?then=/account").await;
@@ -433,7 +433,7 @@ async fn the_cluster_is_shown_to_operators_only() {
 }
 
 #[tokio::test]
-async fn cookies_change_things_by_the_api_only_with_the_form_token() {
+async fn api_writes_with_cookies_need_the_csrf_token() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     let form = browser.get("/sign-up").await;
@@ -465,7 +465,7 @@ async fn cookies_change_things_by_the_api_only_with_the_form_token() {
 }
 
 #[tokio::test]
-async fn assets_are_kept_for_ever_and_weigh_little() {
+async fn assets_are_immutable_and_small() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     let address = format!("/performances/{}", show.performance);
@@ -512,7 +512,7 @@ async fn assets_are_kept_for_ever_and_weigh_little() {
 }
 
 #[tokio::test]
-async fn who_finds_an_open_browser_cannot_guess_its_password() {
+async fn password_guesses_from_a_signed_in_browser_are_rate_limited() {
     let house = House::open().await;
     let mut browser = Browser::new(&house);
     let form = browser.get("/sign-up").await;

@@ -29,7 +29,7 @@ async fn act(show: &Show, order: &Value, what: &str, body: &Value) {
 }
 
 #[tokio::test]
-async fn what_the_gateways_lost_webhooks_told_is_found_and_mended() {
+async fn reconciliation_repairs_what_lost_webhooks_missed() {
     let show = Show::open().await;
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let asks = [("authorization", &*ops)];
@@ -77,7 +77,7 @@ async fn what_the_gateways_lost_webhooks_told_is_found_and_mended() {
 }
 
 #[tokio::test]
-async fn what_waits_at_the_gateway_is_listed_for_operators() {
+async fn pending_payments_are_listed_for_operators() {
     let show = Show::open().await;
     let ops = show.bearer(ORGANIZER, &[Role::Operator]);
     let list = async |query: &str| {
@@ -119,7 +119,7 @@ async fn compared(show: &Show, query: &str) -> Vec<(String, bool)> {
 }
 
 #[tokio::test]
-async fn what_the_books_call_paid_and_the_gateway_does_not_have_is_listed() {
+async fn orders_paid_in_the_ledger_but_not_at_the_gateway_are_listed() {
     let show = Show::open().await;
     let paid = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     let other = show.book(&show.hold(&[1]).await, "hosted").await.json();
@@ -167,7 +167,7 @@ async fn put_on(show: &mut Show, owner: AccountId) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_organizer_hears_of_a_dispute_and_of_its_end_in_their_language() {
+async fn organizer_is_notified_of_disputes_in_their_language() {
     let (mut show, catcher) = writing::open().await;
     let olga = show.sign_up("olga@example.com", "Olga Orr").await;
     let me = show.get("/v1/accounts/me", &[("authorization", &*olga)]).await.json();
@@ -198,7 +198,7 @@ async fn an_organizer_hears_of_a_dispute_and_of_its_end_in_their_language() {
 }
 
 #[tokio::test]
-async fn what_a_gateway_said_of_an_order_is_kept_for_who_asks() {
+async fn gateway_calls_are_recorded_for_operators() {
     let show = Show::open().await;
     let faults = json!({"answer_lost_next": 2});
     let request = ask("POST", "/control/faults").header("authorization", format!("Bearer {USUAL_API_KEY}"));
@@ -232,7 +232,7 @@ async fn what_a_gateway_said_of_an_order_is_kept_for_who_asks() {
 }
 
 #[tokio::test]
-async fn a_webhook_that_is_forged_or_old_is_refused_and_none_books_what_the_gateway_does_not_have() {
+async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gateway() {
     let show = Show::open().await;
     let waits = show.book(&show.hold(&[0]).await, "hosted").await.json();
     let order = || {
@@ -268,7 +268,7 @@ async fn a_webhook_that_is_forged_or_old_is_refused_and_none_books_what_the_gate
 }
 
 #[tokio::test]
-async fn the_seller_is_named_on_pages_and_kept_with_the_order() {
+async fn seller_is_shown_on_pages_and_stored_with_the_order() {
     let (folder, mut settings) = (tempfile::tempdir().unwrap(), Settings::default());
     for page in ["terms", "privacy", "imprint"] {
         std::fs::write(folder.path().join(format!("{page}.md")), format!("Our own {page}.")).unwrap();

@@ -39,7 +39,7 @@ async fn next(relay: &mut Program) -> (String, Value) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_number_that_was_proved_gets_what_its_account_chose() {
+async fn verified_phone_number_gets_the_selected_notifications() {
     let mut relay = Program::start(Vec::new()).await;
     let (show, catcher) = open(&relay).await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
@@ -90,7 +90,7 @@ async fn a_number_that_was_proved_gets_what_its_account_chose() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_the_relay_does_not_take_comes_again_under_the_same_id() {
+async fn failed_relay_delivery_is_retried_with_the_same_id() {
     let mut relay = Program::start(vec![Says::Status(503)]).await;
     let (show, _catcher) = open(&relay).await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;

@@ -11,7 +11,7 @@ use crate::show::Show;
 const NEW: &str = "/organizer/venues/new";
 
 #[tokio::test]
-async fn country_and_zone_follow_the_address_also_when_it_changes() {
+async fn country_and_time_zone_are_derived_from_the_street_address() {
     let house = House::open().await;
     let mut browser = organizer(&house);
     let form = browser.get(&format!("{NEW}?city=Dresden")).await;
@@ -37,7 +37,7 @@ async fn country_and_zone_follow_the_address_also_when_it_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_door_reads_places_alike() {
+async fn all_routes_resolve_locations_the_same_way() {
     let show = Show::open().await;
     let house = &show.house;
     let mut browser = organizer(house);

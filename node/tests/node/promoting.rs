@@ -334,12 +334,12 @@ impl Fair {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_box_office_sold_with_the_line_cut_is_kept_or_paid_back() {
+async fn offline_box_office_sales_are_kept_or_refunded() {
     is_kept_or_paid_back(Fair::open().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn so_is_what_a_confined_box_office_sold() {
+async fn offline_confined_box_office_sales_are_kept_or_refunded() {
     is_kept_or_paid_back(Fair::confined().await).await;
 }
 
@@ -409,7 +409,7 @@ async fn meddle(replica: Replica, over: Arc<AtomicBool>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn coordinators_that_die_and_get_in_each_others_way_take_a_venue_over_once() {
+async fn crashing_and_competing_coordinators_take_over_a_venue_once() {
     let mut fair = Fair::open().await;
     let mut sold = Vec::new();
     for seat in 0..4 {
@@ -451,7 +451,7 @@ async fn coordinators_that_die_and_get_in_each_others_way_take_a_venue_over_once
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_box_office_that_is_lost_for_good_is_taken_over_whole_and_given_up() {
+async fn permanently_lost_box_office_is_taken_over_and_removed() {
     let mut fair = Fair::open().await;
     let order = fair.buy(2, 0).await;
     let sent_to = fair.trio.town.app(1).geo.all();
@@ -489,7 +489,7 @@ async fn a_box_office_that_is_lost_for_good_is_taken_over_whole_and_given_up() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drill_takes_a_venue_over_and_settles_its_conflicts_and_changes_nothing() {
+async fn drill_simulates_a_takeover_and_changes_nothing() {
     let mut fair = Fair::confined().await;
     fair.buy(1, 0).await;
     fair.until_copied().await;

@@ -40,7 +40,7 @@ fn count(catcher: &Catcher, subject: &str) -> usize {
 }
 
 #[tokio::test]
-async fn an_address_is_proved_by_its_letter_once_and_by_who_has_the_account() {
+async fn verification_link_works_once_and_only_for_its_account() {
     let (show, catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     show.sign_up("bob@example.com", "Bob").await;
@@ -75,7 +75,7 @@ async fn an_address_is_proved_by_its_letter_once_and_by_who_has_the_account() {
 }
 
 #[tokio::test]
-async fn who_chooses_a_password_by_mail_has_proved_the_address() {
+async fn password_reset_verifies_the_email_address() {
     let (show, catcher) = open().await;
     show.sign_up("ann@example.com", "A stranger").await;
     let mut ann = Browser::new(&show.house);
@@ -90,7 +90,7 @@ async fn who_chooses_a_password_by_mail_has_proved_the_address() {
 }
 
 #[tokio::test]
-async fn what_a_guest_booked_joins_the_account_that_proves_the_address() {
+async fn guest_bookings_join_the_account_that_verifies_the_email() {
     let (show, catcher) = open().await;
     let first = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -129,7 +129,7 @@ async fn what_a_guest_booked_joins_the_account_that_proves_the_address() {
 }
 
 #[tokio::test]
-async fn another_address_is_confirmed_there_and_stopped_from_the_first_one() {
+async fn email_change_is_confirmed_at_the_new_address_and_reverted_from_the_old() {
     let (show, catcher) = open().await;
     let thief = show.sign_up("ann@example.com", "Ann Archer").await;
     let asks = [("authorization", &*thief), ("if-match", "*")];
@@ -165,7 +165,7 @@ async fn another_address_is_confirmed_there_and_stopped_from_the_first_one() {
 }
 
 #[tokio::test]
-async fn the_account_page_asks_for_another_address_and_for_the_letter_again() {
+async fn account_page_changes_the_email_and_resends_verification() {
     let (show, catcher) = open().await;
     show.sign_up("ann@example.com", "Ann Archer").await;
     letter(&catcher, "ann@example.com", "Confirm your address").await;
@@ -186,7 +186,7 @@ async fn the_account_page_asks_for_another_address_and_for_the_letter_again() {
 }
 
 #[tokio::test]
-async fn a_sign_in_is_told_once_for_each_device_and_not_after_signing_up() {
+async fn sign_in_alert_is_sent_once_per_device_and_not_after_sign_up() {
     const SUBJECT: &str = "New sign-in to your account";
     let (show, catcher) = open().await;
     let mut first = Browser::new(&show.house);

@@ -170,7 +170,7 @@ fn replayed(of: &str, settings: &Settings, group: GroupId, log: &Logged) -> Data
 }
 
 #[test]
-fn recorded_logs_are_answered_as_they_were() {
+fn recorded_logs_replay_to_the_same_hashes() {
     for recording in Recording::all("lone").into_iter().chain(Recording::all("cluster")) {
         let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
         for node in recording.nodes() {
@@ -334,14 +334,14 @@ fn same(at: &str, was: &Value, is: &Value) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_goes_on_from_what_a_release_left() {
+async fn standalone_node_recovers_data_of_earlier_releases() {
     for (looked_at, recording) in Recording::all("lone").into_iter().zip(Recording::all("lone")) {
         goes_on(&recording, &committed(&looked_at)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_goes_on_from_what_a_release_left() {
+async fn cluster_recovers_data_of_earlier_releases() {
     // The recorded nodes use fixed ports, so a file lock prevents concurrent runs.
     let turn = File::create(std::env::temp_dir().join("marquee-recorded-cluster.lock")).unwrap();
     let turn = tokio::task::spawn_blocking(move || turn.lock().map(|()| turn)).await.unwrap().unwrap();

@@ -70,7 +70,7 @@ async fn page_with(browser: &mut Browser<'_>, path: &str, status: &str) -> Strin
 }
 
 #[tokio::test]
-async fn a_letter_that_came_back_is_known_to_the_organizer() {
+async fn bounce_is_shown_to_the_organizer() {
     let (show, catcher) = open().await;
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -104,7 +104,7 @@ async fn a_letter_that_came_back_is_known_to_the_organizer() {
 }
 
 #[tokio::test]
-async fn who_complains_is_written_to_no_more_about_what_can_be_refused() {
+async fn complaint_unsubscribes_from_all_optional_email() {
     let (show, catcher) = open().await;
     show.book(&show.hold(&[0]).await, "card_ok").await;
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -120,7 +120,7 @@ async fn who_complains_is_written_to_no_more_about_what_can_be_refused() {
 }
 
 #[tokio::test]
-async fn without_a_password_nobody_tells_of_letters() {
+async fn bounce_webhook_is_disabled_without_a_password() {
     let show = Show::open().await;
     tell(&show, "", &bounce("bounces@example.com")).await.problem(404, "not-found");
     show.close().await;

@@ -65,7 +65,7 @@ fn manual() -> String {
 
 /// Set `WRITE_DOCS=1` to regenerate the page.
 #[test]
-fn the_manual_has_the_routes_that_there_are() {
+fn route_reference_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/routes.md");
     if std::env::var_os("WRITE_DOCS").is_some() {
         std::fs::write(&path, manual()).unwrap();
@@ -101,7 +101,7 @@ fn refusal(answer: &Answer) -> Option<&'static str> {
 }
 
 #[tokio::test]
-async fn every_route_lets_those_pass_whom_its_line_names() {
+async fn every_route_enforces_its_declared_access() {
     let limits = Limits { loopback_exempt: true, ..Limits::default() };
     let house = House::with(Settings { limits, ..Settings::default() }, None, |_app, router| router).await;
     let token = signed_in(&house, "ann@example.com", None).await;
@@ -151,7 +151,7 @@ async fn every_route_lets_those_pass_whom_its_line_names() {
 }
 
 #[tokio::test]
-async fn who_may_not_send_something_large_is_told_before_it_arrives() {
+async fn unauthenticated_uploads_are_rejected_before_the_body_arrives() {
     let house = House::open().await;
     for route in routes::ALL.iter().filter(|route| route.body != Body::Small) {
         let path = route.path.replace("{id}", "ven_01kc0000000000000000000000");
@@ -169,7 +169,7 @@ async fn who_may_not_send_something_large_is_told_before_it_arrives() {
 }
 
 #[tokio::test]
-async fn what_could_be_guessed_can_be_tried_seldom() {
+async fn guessable_routes_are_rate_limited() {
     // The limit across all accounts is five times the limit for one account.
     let sign_in = RateLimit { per_minute: 1, burst: 1 };
     for route in routes::ALL.iter().filter(|route| route.rate == Rate::Guess) {

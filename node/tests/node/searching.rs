@@ -69,7 +69,7 @@ fn facts(title: &str, kind: EventKind, performers: &[&str], genres: &[&str]) -> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_new_is_found_and_what_is_gone_is_not() {
+async fn search_follows_catalog_changes() {
     let show = Show::open().await;
     until(&show, async || titles(&found(&show, "q=harbour").await) == ["Harbour Lights"]).await;
 
@@ -112,7 +112,7 @@ async fn what_is_new_is_found_and_what_is_gone_is_not() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_comes_in_a_wheelchair_finds_where_there_are_places() {
+async fn wheelchair_filter_finds_halls_with_accessible_seats() {
     let show = Show::open().await;
     let event = put_on(&show, facts("Midnight Quartet", EventKind::Concert, &[], &["jazz"])).await;
     until(&show, async || !titles(&found(&show, "q=midnight").await).is_empty()).await;
@@ -133,7 +133,7 @@ async fn who_comes_in_a_wheelchair_finds_where_there_are_places() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_sold_out_is_found_unless_only_free_places_are_wanted() {
+async fn sold_out_events_are_found_unless_filtered_by_availability() {
     let show = Show::open().await;
     until(&show, async || !titles(&found(&show, "q=harbour").await).is_empty()).await;
     assert_eq!(titles(&found(&show, "q=harbour&available=true").await), ["Harbour Lights"]);
@@ -172,7 +172,7 @@ async fn names_are_suggested_as_one_types() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_cannot_be_understood_is_a_problem_that_says_what_to_do() {
+async fn invalid_queries_get_helpful_errors() {
     let show = Show::open().await;
     for (query, code) in [
         (format!("q={}", "x".repeat(10_000)), "invalid-query"),
@@ -227,7 +227,7 @@ async fn what_cannot_be_understood_is_a_problem_that_says_what_to_do() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_feed_has_first_what_somebody_follows() {
+async fn feed_ranks_followed_items_first() {
     let show = Show::open().await;
     put_on(&show, facts("Midnight Quartet", EventKind::Concert, &["Ana Björk"], &["jazz"])).await;
     let feed = async |headers: &[(&str, &str)]| show.get("/v1/feed?zip=94612", headers).await.json();
@@ -270,7 +270,7 @@ async fn a_feed_has_first_what_somebody_follows() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_operator_has_the_index_made_anew_while_it_serves() {
+async fn index_is_rebuilt_while_serving_queries() {
     let show = Show::open().await;
     until(&show, async || !titles(&found(&show, "q=harbour").await).is_empty()).await;
     let path = "/v1/search/index/rebuild";

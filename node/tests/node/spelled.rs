@@ -154,7 +154,7 @@ async fn events_of_schema_org() {
 }
 
 #[tokio::test]
-async fn a_date_that_is_postponed_later_is_told_to_be_on_sale_still() {
+async fn import_warns_that_a_postponed_performance_is_still_on_sale() {
     let show = Show::open().await;
     let given = given(&show).await;
     for (name, text) in [
@@ -170,7 +170,7 @@ async fn a_date_that_is_postponed_later_is_told_to_be_on_sale_still() {
 }
 
 #[tokio::test]
-async fn the_api_reads_what_is_clear_and_names_what_is_not() {
+async fn api_accepts_unambiguous_dates_and_explains_ambiguous_ones() {
     let show = Show::open().await;
     let Given { event, hall, .. } = given(&show).await;
     let bearer = show.bearer(ORGANIZER, &[marquee_node::accounts::Role::Organizer]);

@@ -86,7 +86,7 @@ impl Stage {
 }
 
 #[tokio::test]
-async fn an_organizers_words_go_out_once_for_each_date_whenever_that_is_then() {
+async fn scheduled_message_is_sent_once_per_performance_and_follows_reschedules() {
     let stage = Stage::asked_at("2026-06-01T12:00:00-07:00").await;
     let friday = stage.performance("2026-06-12T19:30:00-07:00").await;
     let off = stage.performance("2026-06-13T19:30:00-07:00").await;
@@ -124,7 +124,7 @@ async fn an_organizers_words_go_out_once_for_each_date_whenever_that_is_then() {
 }
 
 #[tokio::test]
-async fn people_are_reminded_when_the_organizer_wants_it() {
+async fn reminders_follow_the_events_lead_time() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     let friday = stage.performance("2026-06-12T19:30:00-07:00").await;
     stage.book(friday, 0, "ann").await;
@@ -146,7 +146,7 @@ async fn people_are_reminded_when_the_organizer_wants_it() {
 }
 
 #[tokio::test]
-async fn five_people_a_seat_hear_that_tickets_came_back_each_time() {
+async fn waitlist_notifies_five_people_per_returned_seat() {
     let mut stage = Stage::asked_at("2026-06-01T12:00:00Z").await;
     let venue = stage.replica.catalog_copy().read().hall(stage.hall).unwrap().venue;
     let seat_map = Box::new(SeatMap { areas: Vec::new(), ..show::rows_of_ten(1) });
@@ -195,7 +195,7 @@ async fn five_people_a_seat_hear_that_tickets_came_back_each_time() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_organizer_sets_times_by_page_and_program() {
+async fn organizer_schedules_messages_by_page_and_api() {
     let (show, _catcher) = open().await;
     show.book(&show.hold(&[0, 1]).await, "card_ok").await;
     let by = |bearer: &str, key: &str| {
@@ -273,7 +273,7 @@ async fn an_organizer_sets_times_by_page_and_program() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_asks_before_the_sale_is_reminded_when_it_begins() {
+async fn on_sale_reminder_is_sent_when_the_sale_starts() {
     let (show, catcher) = open().await;
     let (replica, event) = (&show.house.app.replica, format!("/events/{}", show.event));
     let sells_from = async |on_sale_from_ms| {
@@ -311,7 +311,7 @@ async fn who_asks_before_the_sale_is_reminded_when_it_begins() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_asks_at_a_sold_out_date_is_written_to_until_they_refuse() {
+async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
     let (show, catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let bob = json!({"email": "bob@example.com"});

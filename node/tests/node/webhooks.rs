@@ -136,7 +136,7 @@ async fn log(show: &Show, by: &str, endpoint: &Value, is_so: impl Fn(&Value) -> 
 }
 
 #[tokio::test]
-async fn a_program_hears_of_its_organizers_sales_and_can_believe_it() {
+async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     let (show, organizer) = open().await;
     let stranger = show.bearer(STRANGER, &[Role::Organizer]);
     let (mut own, mut other) = (Program::start(Vec::new()).await, Program::start(Vec::new()).await);
@@ -193,7 +193,7 @@ async fn a_program_hears_of_its_organizers_sales_and_can_believe_it() {
 }
 
 #[tokio::test]
-async fn a_program_that_does_not_answer_well_costs_only_itself() {
+async fn failing_endpoint_does_not_affect_the_others() {
     let (show, organizer) = open().await;
     let mut target = Program::start(Vec::new()).await;
     let mut failing = Program::start(vec![Says::Status(500)]).await;
@@ -240,7 +240,7 @@ async fn a_program_that_does_not_answer_well_costs_only_itself() {
 }
 
 #[tokio::test]
-async fn what_was_on_its_way_when_a_home_was_lost_is_sent_by_the_next() {
+async fn new_leader_resends_an_interrupted_delivery() {
     let (replica, _store) = Replica::in_memory().await;
     replica.raise(replica.first_limits()).await.unwrap();
     let mut program = Program::start(vec![Says::Nothing]).await;
@@ -265,7 +265,7 @@ async fn what_was_on_its_way_when_a_home_was_lost_is_sent_by_the_next() {
 }
 
 #[tokio::test]
-async fn what_happened_while_nobody_was_home_is_told_once_by_whoever_is() {
+async fn events_from_a_leaderless_period_are_queued_once() {
     let stage = Stage::at("2026-06-01T12:00:00Z").await;
     let (webhooks, id) = (Webhooks::of(&stage.replica, ORGANIZER), EndpointId(1));
     let url = "https://example.com/".to_owned();
@@ -293,7 +293,7 @@ async fn what_happened_while_nobody_was_home_is_told_once_by_whoever_is() {
 }
 
 #[tokio::test]
-async fn organizers_manage_their_programs_in_their_pages() {
+async fn organizers_manage_endpoints_through_pages() {
     let (show, _organizer) = open().await;
     let mut program = Program::start(vec![Says::Status(503)]).await;
     let mut browser = signed(&show.house, ORGANIZER, &[Role::Organizer]);
@@ -341,7 +341,7 @@ async fn until(browser: &mut Browser<'_>, path: &str, said: &str) -> crate::hous
 }
 
 #[tokio::test]
-async fn private_addresses_are_refused_unless_the_operator_allows_them() {
+async fn private_urls_are_rejected_by_default() {
     let show = Show::open().await;
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let asks = [("authorization", &*organizer)];

@@ -49,7 +49,7 @@ pub(crate) fn link(letter: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them() {
+async fn buyer_is_emailed_the_tickets_and_every_change() {
     let (show, catcher) = open().await;
     let booked = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     let tickets = letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -123,7 +123,7 @@ async fn a_buyer_gets_the_tickets_and_hears_of_everything_that_happens_to_them()
 }
 
 #[tokio::test]
-async fn who_forgot_a_password_chooses_another_by_a_link_that_is_good_once() {
+async fn password_reset_link_works_once() {
     let (show, catcher) = open().await;
     show.sign_up("ann@example.com", "Ann Archer").await;
     let mut browser = Browser::new(&show.house);
@@ -155,7 +155,7 @@ async fn who_forgot_a_password_chooses_another_by_a_link_that_is_good_once() {
 }
 
 #[tokio::test]
-async fn a_guest_who_lost_the_page_finds_the_booking_by_the_address() {
+async fn guest_recovers_bookings_by_email() {
     let (show, catcher) = open().await;
     show.book(&show.hold(&[0]).await, "card_ok").await;
     letter(&catcher, "ada@example.com", "Your tickets: Harbour Lights").await;
@@ -176,7 +176,7 @@ async fn a_guest_who_lost_the_page_finds_the_booking_by_the_address() {
 }
 
 #[tokio::test]
-async fn where_nobody_is_written_to_no_page_says_so() {
+async fn email_pages_are_hidden_without_a_mail_server() {
     let show = Show::open().await;
     let mut browser = Browser::new(&show.house);
     assert!(!text(&browser.get("/sign-in").await).contains("/forgotten-password"));
@@ -187,7 +187,7 @@ async fn where_nobody_is_written_to_no_page_says_so() {
 }
 
 #[tokio::test]
-async fn what_people_type_stays_text_in_letters() {
+async fn user_input_is_escaped_in_email() {
     let (show, catcher) = open().await;
     let (hold, markup) = (show.hold(&[0]).await, "<img src=x onerror=alert(1)>");
     let book = async |name: &str| {
@@ -213,7 +213,7 @@ async fn what_people_type_stays_text_in_letters() {
 }
 
 #[tokio::test]
-async fn a_link_to_choose_a_password_is_good_for_an_hour() {
+async fn password_reset_link_expires_after_an_hour() {
     let (show, _catcher) = open().await;
     let ann = show.sign_up("ann@example.com", "Ann Archer").await;
     let id = show.get("/v1/accounts/me", &[("authorization", &ann)]).await.json()["id"]

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_file_reads_without_mistakes_and_no_key_stands_twice() {
+    fn every_file_parses_and_no_key_is_duplicated() {
         for language in Language::ALL {
             let mut bundle = Bundle::new_concurrent(vec![language.identifier()]);
             for (name, text) in files(language) {

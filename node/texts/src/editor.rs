@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_text_is_in_the_part_that_says_it() {
+    fn each_module_has_the_messages_its_scripts_use() {
         let [mut hall, mut kills, mut all] = [Said::default(), Said::default(), Said::default()];
         hall.read("t(\"editor-dismiss\"); texts.word(\"editor-state\", state)");
         kills.read("isGood ? t(\"kills-done\", { count }) : t(\"editor-dismiss\")");

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_those_of_the_place_with_its_zone() {
+    fn times_are_local_and_name_their_zone() {
         let english = when(Language::English, "America/New_York", NOW);
         assert_eq!(english.text, "Fri, Dec 5, 7:30 PM EST");
         assert_eq!(english.iso, "2025-12-05T19:30:00-05:00");
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn the_year_is_told_unless_it_is_this_one() {
+    fn year_is_shown_unless_it_is_the_current_one() {
         let later = when(Language::English, "America/New_York", NOW + 90 * 86_400_000);
         assert_eq!(later.text, "Fri, Dec 5, 2025, 7:30 PM EST");
         assert_eq!(later.date, "Friday, December 5, 2025");

@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_visit_gets_the_first_language_that_we_have() {
+    fn first_supported_language_is_selected() {
         let of = |accepted: &str, chosen| {
             let mut headers = HeaderMap::new();
             headers.insert(header::ACCEPT_LANGUAGE, accepted.parse().unwrap());

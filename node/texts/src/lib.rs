@@ -217,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_counted_takes_the_form_of_its_number() {
+    fn plural_form_follows_the_count() {
         let said = |language, count: u64| Texts::of(language).count("tickets", count);
         assert_eq!(said(Language::English, 1), "1 ticket");
         assert_eq!(said(Language::English, 1_200), "1,200 tickets");
@@ -227,13 +227,13 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_no_language_has_is_shown() {
+    fn unknown_key_is_shown_as_is() {
         assert_eq!(Texts::of(Language::German).t("no-such-key"), "no-such-key");
         assert_eq!(Texts::of(Language::German).word("concession", "press_guest"), "Press guest");
     }
 
     #[test]
-    fn a_text_is_cut_where_its_link_is() {
+    fn message_is_split_at_its_link() {
         let cut = Cut::of("See [My bookings].");
         assert_eq!(
             (cut.before.as_str(), cut.marked.as_str(), cut.after.as_str()),

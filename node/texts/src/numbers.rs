@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_shares_and_durations_are_sentences_parts() {
+    fn formats_lists_percentages_and_durations() {
         assert_eq!(ENGLISH.list(&["a", "b", "c"]), "a, b, and c");
         assert_eq!(GERMAN.list(&["a", "b", "c"]), "a, b und c");
         assert_eq!(SPANISH.list(&["agua", "hielo"]), "agua y hielo");
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn distances_are_told_by_language_and_place_to_an_unknown_reader() {
+    fn distance_unit_follows_language_and_location_without_a_reader_country() {
         let told = |km| ENGLISH.distance(km, "FR").replace(NO_BREAK, " ");
         assert_eq!([0.35, 4.24, 120.4].map(told), ["350 m", "4.2 km", "120 km"]);
         assert_eq!(ENGLISH.distance(16.1, "US").replace(NO_BREAK, " "), "10 mi");

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_found_whole_and_by_what_they_are_made_of() {
+    fn finds_literal_keys_and_key_prefixes() {
         let mut said = Said::default();
         said.read("isGood ? t(\"seat-taken\") : texts.word(\"editor-state\", state); known(`problem-${code}-words`)");
         said.read("make(\"p\", { class: `notice ${kind}` }, t(`what-${what}`)); const id = `${made}`;");

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn scripts_get_nothing_that_they_cannot_say() {
+    fn script_messages_use_only_supported_syntax() {
         for language in Language::ALL {
             for (key, message) in messages(language) {
                 let text = message.to_string();

@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_beside_them_is_public() {
+    fn addresses_next_to_special_ranges_are_public() {
         for public in [
             "1.1.1.1",
             "9.255.255.255",
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_is_refused_before_anything_is_sent() {
+    fn invalid_or_private_url_is_rejected_without_lookup() {
         let public = |url: &str| check(url, Reach::Public).err();
         for url in ["https://example.com", "https://example.com:8443/a?b=c", "https://[2a00:1450::1]/x"] {
             assert_eq!(public(url), None, "{url}");
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn other_words_for_this_machine_are_refused_when_they_are_looked_up() {
+    async fn loopback_aliases_are_rejected_on_lookup() {
         for host in ["localhost", "2130706433", "127.1"] {
             let refused = look_up(host.parse().unwrap(), Reach::Public).await.map(drop);
             assert_eq!(refused.map_err(|error| error.kind()), Err(io::ErrorKind::PermissionDenied), "{host}");
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_with_one_private_address_is_refused_whole() {
+    fn host_with_any_private_address_is_rejected() {
         let found = |addresses: &[&str]| -> Vec<SocketAddr> {
             addresses.iter().map(|address| SocketAddr::new(address.parse().unwrap(), 0)).collect()
         };

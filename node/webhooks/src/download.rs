@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_redirect_leads_to_public_addresses_only() {
+    fn redirect_to_private_address_is_rejected() {
         let from = Url::parse("https://example.com/a/b.jpg").unwrap();
         let hop =
             |location: &str| target(from.join(location).unwrap(), Reach::Public).map(|uri| uri.to_string());

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn both_secrets_sign_while_one_is_replaced() {
+    async fn both_secrets_sign_during_rotation() {
         let (receiver, asked) = program(b"HTTP/1.1 204 No Content\r\n\r\n".to_vec()).await;
         let sender = Sender::new(Reach::Any, Duration::from_secs(10));
         let answer = sender.send(&receiver, &notice(), NOW).await.unwrap();
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_beginning_of_an_answer_is_read() {
+    async fn only_start_of_response_is_read() {
         let mut long = b"HTTP/1.1 500 Oops\r\ncontent-length: 900000000\r\n\r\n".to_vec();
         long.extend(std::iter::repeat_n(b'x', 1 << 20));
         let (receiver, _asked) = program(long).await;
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_is_sent_to_where_no_program_may_be() {
+    async fn nothing_is_sent_to_private_address() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let url = format!("https://{}/", listener.local_addr().unwrap());

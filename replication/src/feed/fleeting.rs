@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_wins_and_is_told_once_a_second() {
+    fn last_write_wins_and_is_broadcast_once_a_second() {
         let start = Instant::now();
         let mut objects = FleetingObjects::default();
         assert_eq!(objects.publish(vec![object("a", 2)]).len(), 1);

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_flipped_bit_is_seen() {
+    fn every_flipped_bit_is_detected() {
         let object = FeedObject {
             key: FeedKey { kind: 3, id: Bytes::from_static(b"hall") },
             group: GroupId(7),
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_head_reads_back() {
+    fn head_record_round_trips() {
         let head = HeadRecord { head: FeedVersion { epoch: 2, index: 3 }, watermark: 1 };
         assert_eq!(HeadRecord::decode(9, &head.encode(9)), Ok(head));
         assert_eq!(HeadRecord::decode(8, &head.encode(9)), Err(Damaged));

@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_version_and_damage_are_refused() {
+    fn unknown_version_and_truncated_payload_are_rejected() {
         let good = encode(&Message::Heads(HeadList { buckets: 1, heads: vec![(1, 2, 3)], asks: true }));
         assert!(decode::<Message>(&good).is_some());
         let mut other = good.to_vec();
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_hold_everything_in_order() {
+    fn chunks_contain_all_objects_in_order() {
         let objects: Vec<usize> = vec![10, 500, 10, 10, 2_000, 10];
         let pieces = pieces(objects.clone(), |bytes| *bytes, 700);
         assert_eq!(pieces.concat(), objects);

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_names_its_node() {
+    fn address_round_trips_to_its_node_id() {
         for number in [0, 1, u64::from(u32::MAX), u64::from(u32::MAX) + 1, u64::MAX] {
             assert_eq!(node(advertised(NodeId(number))), (NodeId(number), false));
             assert_eq!(node(chosen(NodeId(number))), (NodeId(number), true));

@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_highest_term_wins_and_nonsense_does_not() {
+    fn highest_term_wins_and_malformed_hints_are_ignored() {
         let group = GroupId(3);
         let says =
             |node: u64, value: &str| (NodeId(node), BTreeMap::from([(home_key(group), value.to_owned())]));

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nonsense_is_no_message() {
+    fn malformed_payloads_are_rejected() {
         let good = encode(&ChitchatMessage::BadCluster);
         assert_eq!(decode(&good), Some(ChitchatMessage::BadCluster));
         let mut other_version = good.to_vec();

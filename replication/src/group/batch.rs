@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_cut_anywhere_is_damage() {
+    fn truncated_batch_is_rejected() {
         let commands = [Bytes::from_static(b"one"), Bytes::from_static(b"two")];
         for whole in STAMPS.map(|stamp| Batch::new(stamp, commands.iter())) {
             for end in 0..whole.0.len() {
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_level_is_written_as_it_always_was() {
+    fn first_level_encoding_is_stable() {
         let batch = Batch::new(STAMPS[0], [Bytes::from_static(b"a")].iter());
         assert_eq!(batch.0[..], [1, 5, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, b'a']);
     }

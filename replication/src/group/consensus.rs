@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_votes_and_memberships_read_back() {
+    fn entries_votes_and_memberships_round_trip() {
         let nodes = BTreeMap::from([(NodeId(1), BasicNode::new("a")), (NodeId(9), BasicNode::new("b:1"))]);
         let voters = vec![BTreeSet::from([NodeId(1)]), BTreeSet::from([NodeId(1), NodeId(9)])];
         let members = Membership::new(voters, nodes).unwrap();

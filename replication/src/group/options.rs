@@ -144,7 +144,7 @@ mod tests {
     use crate::identity::{GroupId, NodeId};
 
     #[test]
-    fn timeouts_fit_together_whatever_the_round_trip() {
+    fn timeouts_are_valid_for_any_round_trip_time() {
         for round_trip_ms in [0, 1, 20, 80, 200, 500, 10_000_000] {
             let mut options = GroupOptions::new(GroupId(1), NodeId(1), Arc::new(|| 0));
             let round_trip = Duration::from_millis(round_trip_ms);

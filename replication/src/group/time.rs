@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn time_goes_on_while_the_clock_is_behind() {
+    async fn group_time_advances_while_the_clock_is_behind() {
         let time = GroupTime::default();
         assert_eq!(time.now_ms(100_000, 90_000), 100_000);
         assert_eq!(time.now_ms(100_000, 104_000), 104_000, "a clock that is nearly right is waited for");

@@ -119,7 +119,7 @@ mod tests {
     ";
 
     #[test]
-    fn only_more_than_half_of_the_voters_are_right() {
+    fn verdict_requires_a_majority_of_voters() {
         let digest = |name: &str| Digest([name.as_bytes()[0]; 32]);
         for case in CASES.lines().map(str::trim).filter(|case| !case.is_empty()) {
             let (own, rest) = case.split_once("  ").unwrap();

@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_missing_is_answered() {
+    fn reply_contains_the_missing_member() {
         let (here, there) = (list(500), list(499));
         let differing = summary(here.iter()).differing(&summary(there.iter()).encode()).unwrap();
         assert_eq!(differing.count_ones(), 1);

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_nearest_are_watched_and_the_silent_are_told_once() {
+    fn monitors_nearest_peers_and_reports_silent_ones_once() {
         let start = Instant::now();
         let mut neighbours = Neighbours::default();
         let peer = |number: u64, ms: u64| (NodeId(number), Some(Duration::from_millis(ms)));

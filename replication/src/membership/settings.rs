@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_probe_has_time_for_the_indirect_way() {
+    fn probe_period_leaves_time_for_indirect_probes() {
         for wan in [false, true] {
             for members in [0, 3, 10, 1_000, 100_000] {
                 let settings = settings(wan, members);
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn patience_grows_with_the_digits_of_the_cluster() {
+    fn suspicion_timeout_grows_logarithmically_with_cluster_size() {
         assert_eq!(settings(false, 3).suspect_to_down_after, Duration::from_secs(2));
         assert_eq!(settings(false, 1_000).suspect_to_down_after, Duration::from_secs(6));
         assert_eq!(transmissions(1_000).get(), 13);

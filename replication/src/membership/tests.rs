@@ -20,7 +20,7 @@ async fn until(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_suspected_by_hearsay_hears_of_it_and_refutes_it() {
+async fn member_suspected_by_a_third_party_is_notified_and_refutes() {
     let network = MemoryNetwork::new();
     let start = |node| {
         let switch = Switch::new();

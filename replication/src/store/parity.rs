@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_groups_are_covered_and_then_checked_again_and_again() {
+    fn scrubbing_covers_all_groups_and_then_cycles() {
         let (mut covered, begin) = (Covered::default(), Instant::now());
         assert!(covered.due(0, begin).is_empty());
         let mut read = Vec::new();

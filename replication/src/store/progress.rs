@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_reads_back() {
+    fn progress_round_trips() {
         let point = Some(LogPoint { term: 2, index: 40 });
         for (applied, arrived, level, answered) in
             [(None, None, 0, 0), (point, None, 0, 40), (point, None, 1, 0), (point, point, 300, 39)]

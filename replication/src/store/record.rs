@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_flipped_bit_of_an_entry_is_seen() {
+    fn every_flipped_bit_in_an_entry_is_detected() {
         let record = LogRecord { at: LogPoint { term: 3, index: 9 }, kind: 1, body: b"seats".as_slice() };
         let mut stored = vec![0; record.encoded_length()];
         record.encode(7, &mut stored);
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_under_another_key_is_damage() {
+    fn entry_under_the_wrong_key_is_rejected() {
         let record = LogRecord { at: LogPoint { term: 3, index: 9 }, kind: 1, body: b"seats".as_slice() };
         let mut stored = vec![0; record.encoded_length()];
         record.encode(7, &mut stored);
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_point_reads_back() {
+    fn log_point_round_trips() {
         let point = LogPoint { term: u64::MAX, index: 1 };
         assert_eq!(LogPoint::decode(&point.encode()), Ok(point));
     }

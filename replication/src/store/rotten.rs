@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_state_that_lacks_a_page_is_put_aside() {
+    fn state_is_moved_aside_only_if_a_needed_page_is_corrupt() {
         let folder = tempfile::tempdir().unwrap();
         let options = StoreOptions::new(folder.path());
         assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "there is none");

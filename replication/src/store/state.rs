@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_waits_for_a_job_that_failed_finds_the_reason() {
+    async fn failure_is_recorded_before_a_failed_job_is_dropped() {
         for (panics, reason) in [(false, "it fails"), (true, "panicked")] {
             let folder = tempfile::tempdir().unwrap();
             let store = Store::open(StoreOptions::new(folder.path())).unwrap();

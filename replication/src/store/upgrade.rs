@@ -91,7 +91,7 @@ mod tests {
     const TABLE: TableDefinition<'_, u64, u64> = TableDefinition::new("table");
 
     #[test]
-    fn an_older_file_gets_checksums_and_keeps_what_it_has() {
+    fn older_file_gets_checksums_and_keeps_its_data() {
         let key = StorageKey::new(std::array::from_fn(|place| place as u8)).unwrap();
         for key in [None, Some(key)] {
             let folder = tempfile::tempdir().unwrap();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_has_rotted_already_is_not_sealed() {
+    fn corrupt_file_gets_no_checksums() {
         let folder = tempfile::tempdir().unwrap();
         let options = StoreOptions::new(folder.path());
         let old = open_above(open_file(&options, Volume::State).unwrap(), &options, Volume::State).unwrap();

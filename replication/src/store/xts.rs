@@ -78,7 +78,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_is_what_another_implementation_says(
+        fn output_matches_the_xts_mode_crate(
             key in any::<[u8; 32]>(), other in any::<[u8; 32]>(), tweak in any::<[u8; BLOCK]>(),
             seed in any::<u8>(), blocks in 1_usize..257,
         ) {

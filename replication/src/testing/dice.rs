@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_seed_rolls_the_same() {
+    fn same_seed_gives_the_same_sequence() {
         let rolls = |seed| {
             let mut dice = Dice::new(seed);
             (0..50).map(|_| dice.roll(6)).collect::<Vec<_>>()
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fork_does_not_change_what_its_origin_rolls_later() {
+    fn using_a_fork_does_not_affect_its_parent() {
         let mut one = Dice::new(1);
         let mut other = Dice::new(1);
         let (mut fork, _unused) = (one.fork(7), other.fork(7));

@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_synced_survives_and_what_was_not_may_be_torn() {
+    fn synced_writes_survive_and_unsynced_ones_may_be_torn() {
         let power = Power::default();
         let disk = Disk::new(Vec::new(), &power);
         disk.write(0, &[1; 2_048]).unwrap();
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn the_power_goes_off_in_the_middle() {
+    fn power_fails_during_the_scheduled_operation() {
         let power = Power::default();
         let disk = Disk::new(Vec::new(), &power);
         power.cut_after(1);
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn rot_leaves_the_first_page_alone() {
+    fn corruption_skips_the_first_page() {
         let mut content = vec![0; 3 * PAGE];
         assert_eq!(rot(&mut content, 2, &BTreeSet::new(), &mut Dice::new(5)), 2);
         assert!(content[..PAGE].iter().all(|byte| *byte == 0));
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn rot_spares_what_was_synced_last() {
+    fn corruption_can_spare_the_last_synced_pages() {
         let disk = Disk::new(vec![0; 4 * PAGE], &Power::default());
         disk.write(PAGE as u64, &[0; PAGE]).unwrap();
         disk.sync_data().unwrap();

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_last_start_and_later_ones_count() {
+    fn only_the_latest_start_and_later_ones_are_accepted() {
         let (node, start) = (NodeId(2), |number, nonce| Some(Start { number, nonce }));
         let starts = Starts::new(BTreeMap::from([(node, Start { number: 4, nonce: 40 })]));
         for (said, standing) in [

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_has_one_spelling() {
+    fn only_canonical_node_names_are_accepted() {
         let (node, cluster) = ClusterName::parse_node("n7.box-office.marquee").unwrap();
         assert_eq!((node, cluster.as_str()), (NodeId(7), "box-office"));
         for name in [
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_is_named_in_small_letters() {
+    fn cluster_names_are_lowercase_dns_labels() {
         for name in ["a", "box-office", "m2"] {
             assert!(ClusterName::parse(name).is_ok(), "{name} is fit");
         }

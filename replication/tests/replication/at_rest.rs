@@ -44,7 +44,7 @@ fn contains(file: &[u8], text: &str) -> bool {
 }
 
 #[tokio::test]
-async fn encrypted_files_show_nothing_and_open_again_with_their_key() {
+async fn encrypted_files_hide_their_contents_and_reopen_with_their_key() {
     let folder = tempfile::tempdir().unwrap();
     let options = StoreOptions { key: Some(key(1)), ..store_options(folder.path()) };
     assert_eq!(run(options.clone()).await, 0);
@@ -63,7 +63,7 @@ async fn encrypted_files_show_nothing_and_open_again_with_their_key() {
 }
 
 #[tokio::test]
-async fn a_wrong_key_no_key_and_a_needless_key_are_told_apart() {
+async fn wrong_missing_and_unneeded_keys_give_distinct_errors() {
     let folder = tempfile::tempdir().unwrap();
     let plain = store_options(folder.path());
     let encrypted = StoreOptions { key: Some(key(1)), ..plain.clone() };
@@ -84,7 +84,7 @@ async fn a_wrong_key_no_key_and_a_needless_key_are_told_apart() {
 }
 
 #[tokio::test]
-async fn a_file_under_the_other_ones_name_is_refused() {
+async fn file_copied_to_another_volumes_name_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let options = StoreOptions { key: Some(key(1)), ..store_options(folder.path()) };
     run(options.clone()).await;
@@ -93,13 +93,13 @@ async fn a_file_under_the_other_ones_name_is_refused() {
 }
 
 #[test]
-fn a_key_of_equal_halves_is_refused_and_no_key_is_printed() {
+fn key_with_equal_halves_is_rejected_and_keys_are_not_printed() {
     assert!(StorageKey::new([7; 64]).is_err());
     assert_eq!(format!("{:?}", key(1)), "StorageKey(..)");
 }
 
 #[tokio::test]
-async fn other_people_of_the_machine_cannot_read_the_files() {
+async fn other_users_cannot_read_the_files() {
     let folder = tempfile::tempdir().unwrap();
     let options = store_options(folder.path());
     run(options.clone()).await;

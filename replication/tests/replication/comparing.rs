@@ -14,7 +14,7 @@ fn has_no_majority(standing: Standing) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn replicas_that_agree_say_up_to_where_and_then_are_silent() {
+async fn agreeing_replicas_stop_comparing_when_idle() {
     let cluster = Cluster::of(3).await;
     for number in 0..50 {
         cluster.write(&number.to_string()).await;
@@ -32,7 +32,7 @@ async fn replicas_that_agree_say_up_to_where_and_then_are_silent() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_differs_is_named_and_renewed_and_its_state_is_kept() {
+async fn diverged_replica_replaces_its_state_and_keeps_the_old_one() {
     let cluster = Cluster::of(3).await;
     cluster.write("before").await;
     cluster.same_everywhere().await;
@@ -72,7 +72,7 @@ async fn a_replica_that_differs_is_named_and_renewed_and_its_state_is_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_that_differs_stops_being_home_and_another_sells() {
+async fn diverged_leader_is_replaced() {
     let cluster = Cluster::of(3).await;
     cluster.write("before").await;
     let old = cluster.home().await;
@@ -93,7 +93,7 @@ async fn a_home_that_differs_stops_being_home_and_another_sells() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_elected_home_that_differs_answers_nothing_until_it_is_known_who_is_right() {
+async fn no_replica_serves_until_a_divergence_tie_is_broken() {
     let mut cluster = Cluster::of(3).await;
     cluster.write("before").await;
     cluster.same_everywhere().await;
@@ -127,7 +127,7 @@ async fn an_elected_home_that_differs_answers_nothing_until_it_is_known_who_is_r
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_home_serves_one_round_trip_after_its_first_entry() {
+async fn new_leader_serves_one_round_trip_after_its_first_entry() {
     const DELAY: Duration = Duration::from_millis(60);
     let mut cluster = Cluster::apart(DELAY);
     cluster.grow(3).await;
@@ -154,7 +154,7 @@ async fn a_new_home_serves_one_round_trip_after_its_first_entry() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_voter_asks_nobody_and_learners_ask_it() {
+async fn sole_voter_requests_no_digests_but_learners_do() {
     let mut cluster = Cluster::of(1).await;
     cluster.open(2).await;
     let learns = cluster.node(1).group.set_members([NodeId(1)].into(), [NodeId(2)].into());
@@ -173,7 +173,7 @@ async fn a_lone_voter_asks_nobody_and_learners_ask_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_whose_machine_sees_another_time_is_found() {
+async fn divergence_caused_by_a_time_jump_is_detected() {
     let mut cluster = Cluster::new();
     cluster.found(1).await;
     cluster.open(2).await;
@@ -190,7 +190,7 @@ async fn a_replica_whose_machine_sees_another_time_is_found() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_state_that_differs_is_kept_also_when_its_node_was_away_for_long() {
+async fn diverged_state_is_kept_when_a_snapshot_replaces_it() {
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     cluster.write("before").await;
@@ -214,7 +214,7 @@ async fn a_state_that_differs_is_kept_also_when_its_node_was_away_for_long() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_nobody_takes_a_state_until_it_is_said_which_is_right() {
+async fn without_a_majority_no_state_is_sent_until_an_operator_chooses() {
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     cluster.write("before").await;

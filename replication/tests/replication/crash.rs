@@ -241,7 +241,7 @@ async fn a_node_survives_a_power_cut_at_any_operation() {
 }
 
 #[tokio::test]
-async fn a_node_survives_a_power_cut_while_its_files_are_made() {
+async fn a_node_survives_a_power_cut_while_its_files_are_created() {
     cut_everywhere(&Files::default(), None, Keeping::All, 0, 2).await;
 }
 
@@ -259,12 +259,12 @@ async fn an_encrypted_node_survives_a_power_cut() {
 }
 
 #[tokio::test]
-async fn an_encrypted_node_survives_a_power_cut_while_its_files_are_made() {
+async fn an_encrypted_node_survives_a_power_cut_while_its_files_are_created() {
     cut_everywhere(&Files::default(), Some(&key()), Keeping::Little, 0, 5).await;
 }
 
 #[tokio::test]
-async fn a_cut_stops_the_store_and_everyone_hears_of_it() {
+async fn power_cut_fails_the_store_and_notifies_callers() {
     let power = Power::default();
     let disks = Disks::new(Files::default(), &power);
     let store = disks.open(None).unwrap();

@@ -42,7 +42,7 @@ fn cut_off(network: &MemoryNetwork, node: u64, others: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_reaches_everybody_at_once_and_in_order() {
+async fn changes_reach_all_nodes_in_order() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 5, &Manner::default()).await;
     found(&nodes[&1]);
@@ -62,7 +62,7 @@ async fn a_change_reaches_everybody_at_once_and_in_order() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_was_cut_off_pulls_what_it_missed_and_says_how_stale_it_is() {
+async fn partitioned_node_reports_staleness_and_pulls_missed_changes() {
     let network = windy();
     let nodes = cluster(&network, 5, &Manner::default()).await;
     found(&nodes[&1]);
@@ -88,7 +88,7 @@ async fn a_node_that_was_cut_off_pulls_what_it_missed_and_says_how_stale_it_is()
 }
 
 #[tokio::test(start_paused = true)]
-async fn lost_broadcasts_leave_a_gap_that_is_not_taken_for_complete_and_is_pulled() {
+async fn gap_from_lost_broadcasts_is_filled_by_a_pull() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 3, &Manner::default()).await;
     found(&nodes[&1]);
@@ -104,7 +104,7 @@ async fn lost_broadcasts_leave_a_gap_that_is_not_taken_for_complete_and_is_pulle
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_broadcast_ahead_of_the_head_is_taken_but_the_head_waits_for_the_pull() {
+async fn broadcast_beyond_the_head_is_stored_without_advancing_the_head() {
     let network = windy();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     found(&nodes[&1]);
@@ -123,7 +123,7 @@ async fn a_broadcast_ahead_of_the_head_is_taken_but_the_head_waits_for_the_pull(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_behind_the_watermark_takes_a_snapshot_and_loses_what_was_deleted() {
+async fn node_behind_the_watermark_pulls_a_snapshot_and_drops_deleted_objects() {
     let network = windy();
     let feed =
         FeedOptions { tombstone_steps: 10, tombstone_age: Duration::from_secs(60), ..FeedOptions::default() };
@@ -176,7 +176,7 @@ async fn after_a_move_between_groups_the_higher_epoch_wins() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_replica_that_starts_again_says_what_it_has_and_buries_the_rest() {
+async fn replace_all_keeps_unchanged_objects_and_deletes_missing_ones() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 3, &Manner::default()).await;
     found(&nodes[&1]);
@@ -211,7 +211,7 @@ async fn a_replica_that_starts_again_says_what_it_has_and_buries_the_rest() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_a_state_only_names_stays_and_is_asked_for_when_it_is_not_there() {
+async fn kept_keys_are_retained_and_a_missing_one_triggers_a_rebuild() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     found(&nodes[&1]);
@@ -237,7 +237,7 @@ async fn what_a_state_only_names_stays_and_is_asked_for_when_it_is_not_there() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn after_a_jump_of_the_state_nothing_is_complete_until_it_was_said_again() {
+async fn head_does_not_advance_between_reopen_and_replace_all() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     found(&nodes[&1]);
@@ -258,7 +258,7 @@ async fn after_a_jump_of_the_state_nothing_is_complete_until_it_was_said_again()
 }
 
 #[tokio::test(start_paused = true)]
-async fn long_bodies_are_pulled_in_pieces() {
+async fn large_bodies_are_pulled_in_chunks() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 5, &Manner::default()).await;
     found(&nodes[&1]);
@@ -279,7 +279,7 @@ async fn long_bodies_are_pulled_in_pieces() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn fleeting_objects_spread_and_newcomers_get_them() {
+async fn ephemeral_objects_reach_existing_and_new_nodes() {
     let network = MemoryNetwork::new();
     let mut nodes = cluster(&network, 4, &Manner::default()).await;
     let free = |node: &Node| node.sink.fleeting.lock().get(&key("free")).map(|object| object.body.clone());
@@ -299,7 +299,7 @@ async fn fleeting_objects_spread_and_newcomers_get_them() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_sink_that_comes_later_gets_everything_and_then_the_changes() {
+async fn late_sink_gets_all_objects_and_then_changes() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     found(&nodes[&1]);
@@ -317,7 +317,7 @@ async fn a_sink_that_comes_later_gets_everything_and_then_the_changes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nonsense_is_refused_and_counted() {
+async fn malformed_messages_are_rejected_and_counted() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     for payload in [b"".as_slice(), b"\x02\x80", b"\x01\xc1", b"\x01abc"] {
@@ -347,7 +347,7 @@ fn storage_key() -> StorageKey {
 
 /// Uses real files and threads, and therefore real time.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_copy_is_there_after_a_restart_and_begins_anew_when_it_is_damaged() {
+async fn copy_survives_a_restart_and_is_rebuilt_when_corrupt() {
     let folder = tempfile::tempdir().unwrap();
     let open = || FeedStore::open(&options(folder.path(), Some(storage_key()))).unwrap();
     let network = MemoryNetwork::new();

@@ -18,7 +18,7 @@ fn hears(node: &Node, of: u64, key: &str) -> Option<String> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn values_spread_change_and_vanish() {
+async fn set_changed_and_removed_values_spread() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 5, &Manner::default()).await;
     for node in nodes.values() {
@@ -41,7 +41,7 @@ async fn values_spread_change_and_vanish() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_hint_of_the_highest_term_is_followed() {
+async fn leader_hint_with_the_highest_term_wins() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 4, &Manner::default()).await;
     nodes[&1].gossip.set(&home_key(GROUP), home_value(3, 100));
@@ -51,7 +51,7 @@ async fn the_hint_of_the_highest_term_is_followed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_a_dead_node_said_is_not_listened_to() {
+async fn values_of_a_dead_node_are_ignored() {
     let network = MemoryNetwork::new();
     let mut nodes = cluster(&network, 3, &Manner::default()).await;
     nodes[&3].gossip.set("region", "eu".to_owned());
@@ -69,7 +69,7 @@ async fn what_a_dead_node_said_is_not_listened_to() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn another_cluster_is_not_listened_to() {
+async fn nodes_of_another_cluster_are_ignored() {
     let network = MemoryNetwork::new();
     let here = start(&network, 1, &Manner::default());
     let there = start(&network, 2, &Manner { cluster: "other".to_owned(), ..Manner::default() });
@@ -81,7 +81,7 @@ async fn another_cluster_is_not_listened_to() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nonsense_is_refused_and_counted() {
+async fn malformed_messages_are_rejected_and_counted() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 2, &Manner::default()).await;
     for payload in [b"".as_slice(), b"\x02\x00abc", b"\x01\x00abc", b"\x01\x01abc", b"\x01\x05abc"] {

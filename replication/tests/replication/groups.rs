@@ -29,7 +29,7 @@ async fn three_nodes_have_the_same_state() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_home_is_replaced_and_comes_back_as_a_replica() {
+async fn dead_leader_is_replaced_and_rejoins_as_a_follower() {
     let mut cluster = Cluster::of(3).await;
     for number in 0..20 {
         cluster.write(&format!("before {number}")).await;
@@ -50,7 +50,7 @@ async fn a_dead_home_is_replaced_and_comes_back_as_a_replica() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_without_a_quorum_answers_nothing_and_goes_on_when_it_has_one_again() {
+async fn group_without_a_quorum_stalls_and_then_recovers() {
     let mut cluster = Cluster::of(3).await;
     cluster.write("first").await;
     cluster.kill(2).await;
@@ -108,7 +108,7 @@ async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_that_is_cut_off_is_replaced_and_says_nothing_untrue() {
+async fn partitioned_leader_is_replaced_and_gives_no_wrong_response() {
     cut_off(|cluster, home, other| {
         cluster.links.cut(NodeId(home), NodeId(other));
         cluster.links.cut(NodeId(other), NodeId(home));
@@ -117,17 +117,17 @@ async fn a_home_that_is_cut_off_is_replaced_and_says_nothing_untrue() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_that_nobody_hears_is_replaced() {
+async fn leader_that_cannot_send_is_replaced() {
     cut_off(|cluster, home, other| cluster.links.cut(NodeId(home), NodeId(other))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_that_hears_nobody_is_replaced() {
+async fn leader_that_cannot_receive_is_replaced() {
     cut_off(|cluster, home, other| cluster.links.cut(NodeId(other), NodeId(home))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_is_cut_off_does_not_disturb_the_home() {
+async fn partitioned_follower_does_not_disturb_the_leader() {
     let cluster = Cluster::of(3).await;
     let home = cluster.home().await;
     let term = cluster.node(home).group.metrics().term;
@@ -170,7 +170,7 @@ async fn replicas_restart_one_by_one_and_all_together() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_barrier_makes_reads_at_the_home_complete_and_others_refuse_it() {
+async fn read_barrier_is_linearizable_on_the_leader_and_rejected_elsewhere() {
     let cluster = Cluster::of(3).await;
     for number in 0..50 {
         let home = cluster.home().await;
@@ -196,7 +196,7 @@ async fn a_barrier_makes_reads_at_the_home_complete_and_others_refuse_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn commands_that_are_asked_again_after_every_failure_are_all_there() {
+async fn retried_commands_survive_repeated_leader_failures() {
     let mut cluster = Cluster::of(3).await;
     let mut asked = BTreeMap::new();
     for round in 0..4 {
@@ -220,7 +220,7 @@ async fn commands_that_are_asked_again_after_every_failure_are_all_there() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_peer_that_is_down_is_tried_again_with_a_pause() {
+async fn unreachable_peer_is_retried_with_backoff() {
     let mut cluster = Cluster::of(3).await;
     cluster.write("before").await;
     let home = cluster.home().await;
@@ -242,7 +242,7 @@ async fn a_peer_that_is_down_is_tried_again_with_a_pause() {
 }
 
 #[tokio::test]
-async fn beats_of_many_groups_travel_together() {
+async fn heartbeats_of_many_groups_share_frames() {
     const GROUPS: u64 = 16;
     let cluster = Cluster::of(2).await;
     let mut groups = Vec::new();
@@ -272,7 +272,7 @@ async fn beats_of_many_groups_travel_together() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn timeouts_change_on_one_replica_after_the_other_while_commands_come() {
+async fn timeouts_can_be_changed_replica_by_replica_under_load() {
     let mut cluster = Cluster::of(3).await;
     let home = cluster.node(1);
     let other = timeouts(Duration::from_millis(40));

@@ -30,7 +30,7 @@ async fn send(peer: &MemoryTransport, kind: Kind, frames: Vec<Bytes>) -> Vec<Byt
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn garbage_from_a_peer_is_refused_and_counted_and_harms_nobody() {
+async fn garbage_from_a_peer_is_rejected_counted_and_harmless() {
     let cluster = Cluster::of(3).await;
     let told = Arc::new(Mutex::new(Vec::new()));
     let tell = Arc::clone(&told);

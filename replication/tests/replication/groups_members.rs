@@ -18,7 +18,7 @@ fn members(voters: BTreeSet<NodeId>, learners: BTreeSet<NodeId>) -> Members {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_becomes_three_and_a_dead_one_is_replaced() {
+async fn group_grows_to_three_voters_and_replaces_a_dead_one() {
     let mut cluster = Cluster::new();
     cluster.found(1).await;
     cluster.write("alone").await;
@@ -45,7 +45,7 @@ async fn one_becomes_three_and_a_dead_one_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_that_was_given_up_half_way_is_finished_when_it_is_wanted_again() {
+async fn interrupted_membership_change_completes_when_retried() {
     let mut cluster = Cluster::new();
     cluster.found(1).await;
     cluster.open(2).await;
@@ -70,7 +70,7 @@ async fn a_change_that_was_given_up_half_way_is_finished_when_it_is_wanted_again
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn members_who_could_not_confirm_a_change_do_not_stop_the_group() {
+async fn change_without_a_live_quorum_does_not_stall_the_group() {
     let mut cluster = Cluster::of(3).await;
     cluster.kill(3).await;
     // Wait until the leader notices that node 3 is unresponsive.
@@ -88,7 +88,7 @@ async fn members_who_could_not_confirm_a_change_do_not_stop_the_group() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_learner_has_the_state_and_never_counts() {
+async fn learner_replicates_the_state_but_is_not_part_of_the_quorum() {
     let mut cluster = Cluster::of(1).await;
     for number in 0..30 {
         cluster.write(&number.to_string()).await;
@@ -119,7 +119,7 @@ async fn a_learner_has_the_state_and_never_counts() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_left_can_come_again() {
+async fn removed_replica_can_rejoin() {
     let mut cluster = Cluster::of(3).await;
     cluster.write("one").await;
     cluster.set_voters(1, [1, 2]).await;
@@ -133,7 +133,7 @@ async fn a_replica_that_left_can_come_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_home_goes_round_twenty_times_and_nothing_is_lost() {
+async fn twenty_leadership_transfers_lose_no_commands() {
     let cluster = Cluster::of(3).await;
     for round in 0..20 {
         cluster.write(&round.to_string()).await;
@@ -147,7 +147,7 @@ async fn the_home_goes_round_twenty_times_and_nothing_is_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_cannot_be_is_refused_and_says_why() {
+async fn invalid_membership_changes_and_transfers_are_rejected() {
     let mut cluster = Cluster::of(3).await;
     let home = cluster.home().await;
     let group = &cluster.node(home).group;

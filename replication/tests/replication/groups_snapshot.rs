@@ -27,7 +27,7 @@ pub(crate) async fn write_until_purged(cluster: &Cluster, name: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_learner_joins_by_a_snapshot_while_commands_go_on() {
+async fn learner_joins_through_a_snapshot_under_load() {
     let mut cluster = Cluster::keeping(2);
     cluster.found(1).await;
     // Write enough for several chunks, in several tables.
@@ -61,7 +61,7 @@ async fn a_learner_joins_by_a_snapshot_while_commands_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_was_away_for_long_gets_a_snapshot_over_its_old_state() {
+async fn lagging_replica_gets_a_snapshot_over_its_old_state() {
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     cluster.write("before").await;

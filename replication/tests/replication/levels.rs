@@ -17,7 +17,7 @@ async fn found(store: &Store, machine: Journal) -> Result<Group<Journal>, String
 }
 
 #[tokio::test]
-async fn a_group_is_raised_by_an_entry_and_stays_so() {
+async fn feature_level_is_raised_by_an_entry_and_persists() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let machine = Journal::knowing(ONE, Level(2));
@@ -40,7 +40,7 @@ async fn a_group_is_raised_by_an_entry_and_stays_so() {
 }
 
 #[tokio::test]
-async fn an_earlier_version_opens_no_state_of_a_later_level_and_says_what_to_do() {
+async fn older_version_rejects_a_state_of_a_higher_level() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = found(&store, Journal::knowing(ONE, Level(2))).await.unwrap();
@@ -61,7 +61,7 @@ async fn an_earlier_version_opens_no_state_of_a_later_level_and_says_what_to_do(
 }
 
 #[tokio::test]
-async fn an_entry_of_a_later_level_stops_a_replica_before_it_is_applied() {
+async fn entry_of_an_unsupported_level_stops_the_replica() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = found(&store, Journal::knowing(ONE, Level(1))).await.unwrap();

@@ -47,7 +47,7 @@ async fn a_dead_node_is_suspected_and_then_down_within_the_documented_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_is_down_for_ten_minutes_of_a_bad_ocean() {
+async fn no_node_is_declared_down_in_ten_minutes_on_a_lossy_wan() {
     let network = MemoryNetwork::with_weather(ocean());
     let nodes = cluster(&network, 5, &wan()).await;
     let start = Instant::now();
@@ -61,7 +61,7 @@ async fn nobody_is_down_for_ten_minutes_of_a_bad_ocean() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dead_neighbour_is_suspected_soon_also_when_the_others_are_far() {
+async fn dead_neighbor_is_suspected_quickly_in_a_wan_cluster() {
     let mut weather = ocean();
     let near = Link { delay: Duration::from_millis(1), ..Link::default() };
     weather.set(NodeId(1), NodeId(2), near);
@@ -77,7 +77,7 @@ async fn a_dead_neighbour_is_suspected_soon_also_when_the_others_are_far() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_was_cut_off_comes_back_under_a_renewed_incarnation() {
+async fn partitioned_node_rejoins_with_a_new_incarnation() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 4, &Manner::default()).await;
     let before = nodes[&1].membership.members().borrow()[&NodeId(4)].incarnation;
@@ -95,7 +95,7 @@ async fn a_node_that_was_cut_off_comes_back_under_a_renewed_incarnation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_starts_again_is_the_same_node() {
+async fn restarted_node_rejoins_under_its_id() {
     let network = MemoryNetwork::new();
     let mut nodes = cluster(&network, 3, &Manner::default()).await;
     network.leave(NodeId(2));
@@ -108,7 +108,7 @@ async fn a_node_that_starts_again_is_the_same_node() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_knocks_until_somebody_answers() {
+async fn node_retries_its_seeds_until_one_responds() {
     let network = MemoryNetwork::new();
     let first = start(&network, 1, &Manner::default());
     first.membership.announce(&[(NodeId(2), address(2))]);
@@ -119,7 +119,7 @@ async fn a_node_knocks_until_somebody_answers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn parts_that_started_apart_become_one() {
+async fn partitions_that_started_separately_merge() {
     let network = MemoryNetwork::new();
     for (one, other) in [(1, 3), (1, 4), (2, 3), (2, 4)] {
         network.cut(NodeId(one), NodeId(other));
@@ -136,7 +136,7 @@ async fn parts_that_started_apart_become_one() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_says_goodbye_has_left() {
+async fn graceful_leave_is_reported_as_left() {
     let network = MemoryNetwork::new();
     let mut nodes = cluster(&network, 5, &Manner::default()).await;
     let leaving = nodes.remove(&5).unwrap();
@@ -150,7 +150,7 @@ async fn who_says_goodbye_has_left() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nonsense_is_refused_and_counted() {
+async fn malformed_datagrams_are_rejected_and_counted() {
     let network = MemoryNetwork::new();
     let nodes = cluster(&network, 3, &Manner::default()).await;
     let stranger = start(&network, 9, &Manner::default());

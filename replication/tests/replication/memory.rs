@@ -60,7 +60,7 @@ fn frame(number: u32) -> Bytes {
 }
 
 #[tokio::test(start_paused = true)]
-async fn frames_stay_in_order_and_take_their_time() {
+async fn frames_are_delayed_and_stay_in_order() {
     let network = MemoryNetwork::with_weather(rain());
     let (one, mut two) = (join(&network, ONE), join(&network, TWO));
     let (mut here, mut there) = stream(&one, &mut two).await;
@@ -83,7 +83,7 @@ async fn frames_stay_in_order_and_take_their_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn datagrams_are_lost_doubled_and_overtake_each_other() {
+async fn datagrams_are_lost_duplicated_and_reordered() {
     let network = MemoryNetwork::with_weather(rain());
     let (one, mut two) = (join(&network, ONE), join(&network, TWO));
     for number in 0..200 {
@@ -101,7 +101,7 @@ async fn datagrams_are_lost_doubled_and_overtake_each_other() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_short_cut_delays_what_is_sent_and_a_long_one_breaks_the_streams() {
+async fn short_partition_delays_frames_and_long_one_breaks_streams() {
     for weather in [None, Some(rain())] {
         let network = weather.map_or_else(MemoryNetwork::new, MemoryNetwork::with_weather);
         let (one, mut two) = (join(&network, ONE), join(&network, TWO));
@@ -142,7 +142,7 @@ async fn a_node_that_crashes_is_silent_until_it_is_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stream_that_is_dropped_breaks_for_the_peer_and_a_closed_node_says_so() {
+async fn dropping_a_stream_or_closing_a_node_breaks_the_peers_stream() {
     let network = MemoryNetwork::with_weather(rain());
     let (one, mut two) = (join(&network, ONE), join(&network, TWO));
     let (mut here, there) = stream(&one, &mut two).await;
@@ -155,7 +155,7 @@ async fn a_stream_that_is_dropped_breaks_for_the_peer_and_a_closed_node_says_so(
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_older_copy_of_a_node_is_turned_away_and_hears_of_it() {
+async fn outdated_copy_of_a_node_is_rejected_and_notified() {
     for weather in [None, Some(rain())] {
         let network = weather.map_or_else(MemoryNetwork::new, MemoryNetwork::with_weather);
         let began = Instant::now();

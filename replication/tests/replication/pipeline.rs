@@ -15,7 +15,7 @@ use crate::journal::{FAIL, FORGET, Gate, Journal, PANIC, read_lines, read_seen};
 use crate::{Clock, group_options, store_options};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_command_has_one_answer_and_callers_keep_their_order() {
+async fn every_command_gets_one_response_in_caller_order() {
     const CALLERS: u64 = 64;
     const COMMANDS: u64 = 50;
     let folder = tempfile::tempdir().unwrap();
@@ -62,7 +62,7 @@ async fn every_command_has_one_answer_and_callers_keep_their_order() {
 }
 
 #[tokio::test]
-async fn the_machine_knows_of_the_commit_before_the_caller() {
+async fn machine_is_notified_of_the_commit_before_the_caller() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let machine = Journal::new(GroupId(1));
@@ -79,7 +79,7 @@ async fn the_machine_knows_of_the_commit_before_the_caller() {
 }
 
 #[tokio::test]
-async fn a_full_queue_refuses_and_nothing_is_lost_or_done_twice() {
+async fn full_queue_rejects_commands_without_loss_or_duplication() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let (began, has_begun) = mpsc::channel();
@@ -126,7 +126,7 @@ async fn a_full_queue_refuses_and_nothing_is_lost_or_done_twice() {
 }
 
 #[tokio::test]
-async fn closing_answers_what_waits_and_refuses_what_comes_later() {
+async fn closing_completes_queued_commands_and_rejects_later_ones() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = Group::found(
@@ -152,7 +152,7 @@ async fn closing_answers_what_waits_and_refuses_what_comes_later() {
 }
 
 #[tokio::test]
-async fn a_command_of_the_greatest_length_passes_and_a_longer_one_is_refused() {
+async fn command_size_limit_is_enforced() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = Group::found(
@@ -179,7 +179,7 @@ async fn a_command_of_the_greatest_length_passes_and_a_longer_one_is_refused() {
 }
 
 #[tokio::test]
-async fn groups_share_a_store_and_nothing_else() {
+async fn groups_sharing_a_store_are_isolated() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let mut groups = Vec::new();
@@ -235,13 +235,13 @@ async fn break_by(command: &'static [u8]) -> StoreFailure {
 }
 
 #[tokio::test]
-async fn a_machine_that_fails_stops_the_store_and_says_why() {
+async fn machine_error_stops_the_store_with_its_reason() {
     let failure = break_by(FAIL).await;
     assert_eq!(failure, StoreFailure::Machine { reason: "the journal's pen broke".to_owned() });
 }
 
 #[tokio::test]
-async fn a_machine_that_forgets_an_answer_stops_the_store() {
+async fn missing_response_stops_the_store() {
     let StoreFailure::Machine { reason } = break_by(FORGET).await else {
         panic!("not the machine's failure")
     };
@@ -254,7 +254,7 @@ async fn a_machine_that_panics_stops_the_store() {
 }
 
 #[tokio::test]
-async fn a_data_folder_has_one_user_at_a_time() {
+async fn data_folder_can_only_be_opened_once_at_a_time() {
     let folder = tempfile::tempdir().unwrap();
     let options = store_options(folder.path());
     assert!(matches!(inspect(&options), Err(StoreError::Missing { .. })));
@@ -271,7 +271,7 @@ async fn a_data_folder_has_one_user_at_a_time() {
 }
 
 #[tokio::test]
-async fn timeouts_that_do_not_fit_together_are_refused() {
+async fn inconsistent_timeouts_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     let mut options = group_options(&Clock::default());

@@ -88,7 +88,7 @@ async fn states(files: &Files, cluster: &Cluster) -> (Vec<Line>, Vec<Vec<Line>>)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_power_cut_while_a_state_is_renewed_leaves_the_old_one_or_the_new_one() {
+async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
     let mut cluster = Cluster::new();
     cluster.found(1).await;
     let learns = cluster.node(1).group.set_members([NodeId(1)].into(), [NodeId(2)].into());

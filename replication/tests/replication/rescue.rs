@@ -4,7 +4,7 @@ use crate::cluster::Cluster;
 use crate::groups_snapshot::write_until_purged;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_lost_its_state_takes_that_of_its_home_and_votes_again() {
+async fn replica_that_lost_its_state_fetches_the_leaders_and_votes_again() {
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     for lost in [2, 1] {
@@ -29,7 +29,7 @@ async fn a_replica_that_lost_its_state_takes_that_of_its_home_and_votes_again() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_lost_its_state_votes_for_the_home_that_gives_it_one() {
+async fn replica_that_lost_its_state_helps_elect_the_leader_that_supplies_one() {
     let mut cluster = Cluster::keeping(2);
     cluster.grow(3).await;
     write_until_purged(&cluster, "before").await;
@@ -52,7 +52,7 @@ async fn a_replica_that_lost_its_state_votes_for_the_home_that_gives_it_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_lost_its_state_and_has_the_longest_log_takes_that_of_a_candidate() {
+async fn stateless_replica_with_the_longest_log_fetches_a_candidates_state() {
     let mut cluster = Cluster::keeping(4);
     cluster.grow(3).await;
     write_until_purged(&cluster, "before").await;

@@ -12,7 +12,7 @@ use crate::{Clock, group_options, store_options};
 const ENTRIES: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log.entries");
 
 #[tokio::test]
-async fn a_restart_goes_on_where_it_stopped_and_time_never_runs_backwards() {
+async fn restart_resumes_the_log_and_time_never_decreases() {
     let folder = tempfile::tempdir().unwrap();
     let clock = Clock::default();
     for (start, now_ms) in [500, 100, 700, 3].into_iter().enumerate() {
@@ -37,7 +37,7 @@ async fn a_restart_goes_on_where_it_stopped_and_time_never_runs_backwards() {
 }
 
 #[tokio::test]
-async fn a_group_can_be_closed_and_opened_while_the_store_stays() {
+async fn group_can_be_reopened_on_the_same_store() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::open(store_options(folder.path())).unwrap();
     for round in 0..5_u64 {
@@ -56,7 +56,7 @@ async fn a_group_can_be_closed_and_opened_while_the_store_stays() {
 }
 
 #[tokio::test]
-async fn files_keep_their_number_and_others_have_another() {
+async fn files_id_is_stable_and_differs_between_folders() {
     let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     for fresh in [7, 8, 9] {
         let store = Store::open(store_options(folder.path())).unwrap();
@@ -69,7 +69,7 @@ async fn files_keep_their_number_and_others_have_another() {
 }
 
 #[tokio::test]
-async fn the_log_is_purged_behind_what_is_on_the_disk() {
+async fn log_is_purged_behind_the_durable_state() {
     const KEPT: u64 = 8;
     let folder = tempfile::tempdir().unwrap();
     let options = || GroupOptions { log_entries_kept: KEPT, ..group_options(&Clock::default()) };
@@ -108,7 +108,7 @@ async fn the_log_is_purged_behind_what_is_on_the_disk() {
 }
 
 #[tokio::test]
-async fn files_that_do_not_belong_together_are_refused() {
+async fn mismatched_log_and_state_files_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let run = async |command: &'static str| {
         let store = Store::open(store_options(folder.path())).unwrap();

@@ -63,7 +63,7 @@ async fn open(log: &Disk, state: &Disk) -> Result<(Store, Group<Journal>), Group
 }
 
 #[tokio::test]
-async fn a_flipped_bit_in_the_last_entry_is_named() {
+async fn flipped_bit_in_the_last_entry_is_reported() {
     let mut node = Node { log: Vec::new(), state: Vec::new() }.run(&["alpha", "omega"]).await;
     node.rot("omega");
     let refusal = node.refusal().await.to_string();
@@ -73,7 +73,7 @@ async fn a_flipped_bit_in_the_last_entry_is_named() {
 }
 
 #[tokio::test]
-async fn a_flipped_bit_in_an_entry_to_replay_is_named_and_nothing_is_applied_over_it() {
+async fn flipped_bit_in_an_entry_to_replay_is_reported() {
     let early = Node { log: Vec::new(), state: Vec::new() }.run(&["alpha"]).await;
     let early_state = early.state.clone();
     let late = early.run(&["beta", "gamma", "delta"]).await;
@@ -97,7 +97,7 @@ async fn a_flipped_bit_in_an_entry_to_replay_is_named_and_nothing_is_applied_ove
 /// After any single bit flip, the node either has its original state or fails to open. It never has a
 /// different state.
 #[tokio::test]
-async fn no_single_bit_gives_another_state() {
+async fn no_single_bit_flip_yields_a_different_state() {
     const COMMANDS: [&str; 12] =
         ["ant", "bee", "cow", "dog", "elk", "fox", "gnu", "hen", "ibis", "jay", "kite", "lynx"];
     const FLIPS: u32 = 1_000;
@@ -141,7 +141,7 @@ async fn no_single_bit_gives_another_state() {
 }
 
 #[tokio::test]
-async fn a_last_commit_that_rots_after_a_crash_is_missed() {
+async fn corrupt_last_commit_after_a_crash_is_detected_by_the_witness() {
     let running = tempfile::tempdir().unwrap();
     let options = |folder: &Path| StoreOptions {
         sync_interval: Duration::from_secs(3600),

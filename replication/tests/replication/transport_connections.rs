@@ -27,7 +27,7 @@ async fn eventually(what: &str, is_so: impl Fn() -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_two_connections_that_were_dialled_at_once_one_is_kept() {
+async fn simultaneous_dials_leave_one_connection() {
     let network = Quic::default();
     let (one, two) = (network.start(1, echo(KIND)), network.start(2, echo(KIND)));
     for _ in 0..20 {
@@ -57,7 +57,7 @@ async fn callers_share_a_dial() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_started_again_says_so_itself() {
+async fn restarted_peer_resets_its_old_connection() {
     // Use a very long idle timeout, so that the test cannot pass by waiting for it.
     let patient = QuicOptions {
         idle_timeout: Duration::from_secs(600),

@@ -135,7 +135,7 @@ async fn refused_stream(connection: &Connection, bytes: &[u8], refusal: Refusal)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_certificate_of_another_cluster_gets_nowhere() {
+async fn certificate_of_another_cluster_is_rejected() {
     let scene = Scene::new(options());
     // A cluster with the same name but a different authority.
     let others = Quic::default();
@@ -159,7 +159,7 @@ async fn a_certificate_of_another_cluster_gets_nowhere() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_certificate_that_has_ended_gets_nowhere() {
+async fn expired_certificate_is_rejected() {
     let scene = Scene::new(options());
     let now = SystemTime::now();
     let day = Duration::from_secs(24 * 3600);
@@ -183,7 +183,7 @@ async fn another_protocol_is_refused_in_the_handshake() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_certificate_one_may_only_join() {
+async fn peer_without_a_certificate_may_only_join() {
     let scene = Scene::new(options());
     let (_endpoint, connection) = connect(scene.node.local_addr(), None).await;
     for kind in Kind::ALL.into_iter().filter(|kind| *kind != Kind::Join) {
@@ -194,7 +194,7 @@ async fn without_a_certificate_one_may_only_join() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_newcomer_asks_to_join_and_is_sure_whom_it_asks() {
+async fn joining_node_verifies_the_member_it_calls() {
     let (there, .., mut streams) = switch(Kind::Join);
     let network = Quic::default();
     let node = network.start(1, there);
@@ -216,7 +216,7 @@ async fn a_newcomer_asks_to_join_and_is_sure_whom_it_asks() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_7_is_never_taken_for_node_8() {
+async fn node_cannot_impersonate_another() {
     let (there, .., mut streams) = switch(KIND);
     let network = Quic::default();
     let one = network.start(1, there);
@@ -233,7 +233,7 @@ async fn node_7_is_never_taken_for_node_8() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_has_the_node_s_own_name_is_refused() {
+async fn peer_with_the_nodes_own_id_is_rejected() {
     let scene = Scene::new(options());
     let (_endpoint, connection) = scene.rogue(1).await;
     tokio::time::timeout(PATIENCE, connection.closed()).await.expect("it is let in");
@@ -242,7 +242,7 @@ async fn who_has_the_node_s_own_name_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_has_left_is_not_let_in_again() {
+async fn removed_peer_cannot_reconnect() {
     let scene = Scene::new(options());
     scene.assert_no_harm().await;
     scene.node.forget(NodeId(2));
@@ -275,7 +275,7 @@ async fn garbage_is_counted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_frame_that_announces_a_gigabyte_is_refused_at_once() {
+async fn frame_declaring_a_gigabyte_is_rejected_immediately() {
     let scene = Scene::new(options());
     let (_endpoint, connection) = scene.rogue(3).await;
     let mut frame = vec![1, KIND.number()];
@@ -290,7 +290,7 @@ async fn a_frame_that_announces_a_gigabyte_is_refused_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn frames_that_are_never_ended_do_not_fill_the_memory() {
+async fn unfinished_frames_cannot_exhaust_memory() {
     let scene = Scene::new(QuicOptions { assembly_bytes_max: 4 << 20, ..options() });
     let (_endpoint, connection) = scene.rogue(3).await;
     // Each frame declares the maximum length and sends 900 KiB.
@@ -322,7 +322,7 @@ async fn unknown_versions_and_kinds_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_thousand_streams_get_no_further_than_the_limit() {
+async fn streams_per_peer_are_limited() {
     let limited = QuicOptions { streams_per_peer_max: 100, ..options() };
     let network = Quic::default();
     let (there, .., mut streams) = switch(KIND);
@@ -356,7 +356,7 @@ async fn a_thousand_streams_get_no_further_than_the_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stream_that_never_says_its_kind_is_given_up() {
+async fn stream_without_a_header_times_out() {
     let scene = Scene::new(QuicOptions { arrival_timeout: Duration::from_millis(100), ..options() });
     let (_endpoint, connection) = scene.rogue(3).await;
     refused_stream(&connection, &[1], Refusal::Late).await;

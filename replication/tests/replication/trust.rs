@@ -21,7 +21,7 @@ fn validity() -> Validity {
 }
 
 #[test]
-fn an_authority_survives_as_text() {
+fn authority_round_trips_through_pem() {
     let authority = authority();
     let again = ClusterAuthority::from_pem(&authority.to_pem()).unwrap();
     assert_eq!((again.cluster(), again.fingerprint()), ("box-office", authority.fingerprint()));
@@ -31,7 +31,7 @@ fn an_authority_survives_as_text() {
 }
 
 #[test]
-fn an_identity_survives_as_text() {
+fn identity_round_trips_through_pem() {
     let identity = authority().issue(NodeId(7), validity()).unwrap();
     let again = NodeIdentity::from_pem(&identity.to_pem()).unwrap();
     assert_eq!((again.node(), again.cluster()), (NodeId(7), "box-office"));
@@ -40,7 +40,7 @@ fn an_identity_survives_as_text() {
 }
 
 #[test]
-fn damaged_or_mixed_up_texts_are_refused() {
+fn incomplete_or_mismatched_pem_is_rejected() {
     let (one, other) = (authority(), authority());
     let (certificate, key) = (one.certificate_pem(), other.to_pem());
     let key = key.split_once("-----BEGIN PRIVATE").unwrap().1;
@@ -61,7 +61,7 @@ fn damaged_or_mixed_up_texts_are_refused() {
 }
 
 #[test]
-fn node_0_and_odd_names_get_no_certificate() {
+fn node_0_and_invalid_cluster_names_get_no_certificate() {
     assert!(authority().issue(NodeId(0), validity()).is_err());
     for name in ["", "Box Office", "box.office", "-"] {
         let refused = ClusterAuthority::create(name, SystemTime::now());
@@ -70,7 +70,7 @@ fn node_0_and_odd_names_get_no_certificate() {
 }
 
 #[test]
-fn an_identity_is_replaced_by_the_same_node_s_only() {
+fn identity_can_only_be_replaced_by_one_of_the_same_node() {
     let authority = authority();
     let store = IdentityStore::new(authority.issue(NodeId(7), validity()).unwrap()).unwrap();
     let foreign = self::authority().issue(NodeId(7), validity()).unwrap();
@@ -128,7 +128,7 @@ async fn a_certificate_is_renewed_in_time_and_after_failures() {
 }
 
 #[test]
-fn a_token_survives_being_copied() {
+fn token_parsing_ignores_case_and_whitespace() {
     let authority = authority();
     let token = JoinToken::generate(authority.fingerprint()).unwrap();
     let text = token.to_string();
@@ -143,7 +143,7 @@ fn a_token_survives_being_copied() {
 }
 
 #[test]
-fn every_mistyped_letter_of_a_token_is_noticed() {
+fn every_mistyped_character_of_a_token_is_detected() {
     let text = JoinToken::generate(authority().fingerprint()).unwrap().to_string();
     for place in 0..text.len() {
         for letter in ['a', 'q', '7', '0'] {
@@ -158,7 +158,7 @@ fn every_mistyped_letter_of_a_token_is_noticed() {
 }
 
 #[test]
-fn a_token_is_good_until_it_is_used_or_too_late() {
+fn token_is_valid_until_it_is_used_or_expires() {
     let fingerprint = authority().fingerprint();
     let token = JoinToken::generate(fingerprint).unwrap();
     let stranger = JoinToken::generate(fingerprint).unwrap();
@@ -171,7 +171,7 @@ fn a_token_is_good_until_it_is_used_or_too_late() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_certificate_that_was_made_in_the_future_is_made_anew() {
+async fn certificate_issued_by_a_fast_clock_is_reissued() {
     let (authority, now) = (authority(), SystemTime::now());
     let early = authority.issue(NodeId(7), Validity::starting(now + 60 * DAY, 30 * DAY)).unwrap();
     let store = IdentityStore::new(early).unwrap();

@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn distances_are_those_of_the_globe() {
+    fn distances_are_great_circle_distances() {
         let point = |lat, lon| Point::new(lat, lon).unwrap();
         let (new_york, los_angeles) = (point(40.7128, -74.0060), point(34.0522, -118.2437));
         assert!((new_york.distance_km(los_angeles) - 3_935.7).abs() < 1.0);

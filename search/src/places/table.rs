@@ -184,7 +184,7 @@ mod tests {
     use crate::fold::fold;
 
     #[test]
-    fn neighbours_are_found_across_blocks_and_a_file_that_is_cut_is_none() {
+    fn neighbors_are_found_across_blocks_and_truncated_file_is_rejected() {
         let key = |nth: u32| format!("#DE {nth:05}");
         let lines = (0..120).map(|nth| format!("{}\t{}\t\tDE\t50\t10", key(2 * nth), "x".repeat(200)));
         let bytes = Table::pack(lines.collect()).unwrap();
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_script_folds_and_sorts_as_this_crate_does() {
+    fn shipped_table_is_sorted_and_folded() {
         assert!(SHIPPED.blocks.is_sorted_by(|a, b| a.0 < b.0));
         for (key, _) in SHIPPED.blocks.iter().filter(|(key, _)| !key.starts_with(['#', '%'])) {
             assert_eq!(fold(key), **key);

@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_zip_code_is_answered_with_near_ones() {
+    fn unknown_zip_code_suggests_similar_codes() {
         let unknown = by_zip(zip("94600")).unwrap_err();
         assert_eq!(unknown.near.len(), NEAR_ZIPS);
         assert!(unknown.near.is_sorted());
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn cities_are_found_by_any_spelling_of_their_name_the_largest_first() {
+    fn cities_match_any_spelling_largest_first() {
         let portlands = by_city("PORTLAND");
         assert_eq!(portlands[0].state, "OR");
         assert!(portlands.is_sorted_by_key(|city| std::cmp::Reverse(city.zips)));
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn states_go_by_their_letters_and_names() {
+    fn states_resolve_by_code_or_name() {
         assert_eq!(state_code("new york"), Some("NY"));
         assert_eq!(state_code(" me "), Some("ME"));
         assert_eq!(state_code("ontario"), None);
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nearest_zip_code_is_told_unless_all_are_far() {
+    fn nearest_zip_code_respects_distance_limit() {
         let fox_theatre = Point::new(37.8080, -122.2700).unwrap();
         assert_eq!(nearest(fox_theatre, 10.0).unwrap().city.name, "Oakland");
         assert_eq!(nearest(Point::new(0.0, 0.0).unwrap(), 500.0), None);
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_is_sorted_as_lookups_need_it() {
+    fn table_is_sorted_for_binary_search() {
         assert!(TABLE.zips.len() > 40_000);
         assert!(TABLE.zips.is_sorted_by(|a, b| a.zip < b.zip));
         assert!(TABLE.cities.is_sorted_by_key(|row| row.folded));

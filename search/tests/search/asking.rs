@@ -94,7 +94,7 @@ fn filters_hold_for_every_result() {
 }
 
 #[test]
-fn dates_are_those_of_the_place_that_fits() {
+fn date_filter_selects_the_matching_venue() {
     let day = |day: i64| "2026-12-01T06:00:00Z".parse::<Timestamp>().unwrap() + ((day - 1) * 24).hours();
     let mut by_dates = query("hamilton");
     by_dates.filters.from = Some(day(5));
@@ -122,7 +122,7 @@ fn dates_are_those_of_the_place_that_fits() {
 }
 
 #[test]
-fn what_is_filtered_wins_over_what_is_typed() {
+fn filters_override_the_query_text() {
     let mut typed = query("jazz in new orleans");
     typed.filters.place = Some(Where::City("Toronto".to_owned()));
     let results = ask(&typed);
@@ -145,7 +145,7 @@ fn what_is_filtered_wins_over_what_is_typed() {
 }
 
 #[test]
-fn results_are_sorted_as_asked() {
+fn results_follow_the_requested_sort_order() {
     let sorted = |sort, text: &str| {
         let mut query = query(text);
         query.sort = sort;
@@ -167,7 +167,7 @@ fn results_are_sorted_as_asked() {
 }
 
 #[test]
-fn pages_follow_each_other_without_a_gap() {
+fn pagination_has_no_gaps_or_duplicates() {
     for sort in [Sort::Relevance, Sort::Date, Sort::Price, Sort::Rating] {
         let mut query = query("");
         query.sort = sort;
@@ -208,7 +208,7 @@ fn facets_count_results() {
 }
 
 #[test]
-fn what_is_sold_out_is_left_out_where_it_is() {
+fn sold_out_performances_are_excluded() {
     let (catalog, index) = &*CATALOG;
     let venue_of =
         |name: &str| catalog.documents.iter().find(|d| catalog.name(d.key) == name).unwrap().key.id;
@@ -236,7 +236,7 @@ fn corrections_are_offered_and_words_marked() {
 }
 
 #[test]
-fn what_cannot_be_asked_is_refused() {
+fn invalid_queries_are_rejected() {
     let mut far = query("jazz");
     for radius_km in [-1.0, 0.0, f64::NAN, f64::INFINITY, 1e9] {
         far.filters.place = Some(Where::Point { point: point_of("60601"), radius_km: Some(radius_km) });
@@ -273,7 +273,7 @@ fn what_cannot_be_asked_is_refused() {
 }
 
 #[test]
-fn odd_texts_are_only_words() {
+fn special_characters_are_plain_text() {
     let texts = [
         r#"""#,
         r#""unbalanced quote jazz"#,
@@ -356,7 +356,7 @@ fn names_cities_and_genres_are_suggested() {
 }
 
 #[test]
-fn a_feed_gets_what_is_near_and_liked_first() {
+fn feed_ranks_nearby_and_liked_events_first() {
     let mut interests = Interests {
         near: Some(point_of("60601")),
         radius_km: 60.0,
@@ -386,7 +386,7 @@ fn a_feed_gets_what_is_near_and_liked_first() {
 }
 
 #[test]
-fn what_is_there_for_those_who_need_it_is_filtered() {
+fn accessibility_filter_requires_all_features() {
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();
     for (id, set) in [

@@ -44,7 +44,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn changes_are_found_after_a_commit_and_kept() {
+fn commits_are_visible_and_durable() {
     let folder = tempfile::tempdir().unwrap();
     filled(folder.path());
     let (index, opened) = open(folder.path());
@@ -79,7 +79,7 @@ fn changes_are_found_after_a_commit_and_kept() {
 }
 
 #[test]
-fn names_without_blanks_or_letters_are_found() {
+fn names_without_spaces_or_letters_are_found() {
     let folder = tempfile::tempdir().unwrap();
     let (index, _opened) = open(folder.path());
     let mut writer = index.writer().unwrap();
@@ -105,7 +105,7 @@ fn names_without_blanks_or_letters_are_found() {
 }
 
 #[test]
-fn a_damaged_index_heals() {
+fn corrupt_index_is_replaced() {
     let flip = |bytes: &mut Vec<u8>| {
         let middle = bytes.len() / 2;
         bytes[middle] ^= 0x55;
@@ -154,7 +154,7 @@ fn heals(damage: &dyn Fn(&mut Vec<u8>)) -> usize {
 }
 
 #[test]
-fn a_missing_or_foreign_index_is_made_anew() {
+fn missing_or_incompatible_index_is_recreated() {
     let check = |harm: &dyn Fn(&Path), expected: fn(&Emptied) -> bool| {
         let folder = tempfile::tempdir().unwrap();
         filled(folder.path());
@@ -253,7 +253,7 @@ fn an_index_serves_while_it_is_rebuilt() {
 }
 
 #[test]
-fn a_large_rebuild_keeps_where_it_began() {
+fn multi_segment_rebuild_keeps_its_catalog_position() {
     let folder = tempfile::tempdir().unwrap();
     let (index, _) = open(folder.path());
     // Exceed the writer's buffer, so that there are several segments to merge.
@@ -271,7 +271,7 @@ fn a_large_rebuild_keeps_where_it_began() {
 }
 
 #[test]
-fn a_rebuild_that_is_given_up_leaves_nothing() {
+fn abandoned_rebuild_leaves_no_files() {
     let folder = tempfile::tempdir().unwrap();
     filled(folder.path());
     let (index, _) = open(folder.path());

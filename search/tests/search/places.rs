@@ -46,7 +46,7 @@ fn reader(country: &str) -> Reader {
 }
 
 #[test]
-fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
+fn venues_take_precedence_over_table_then_prefix() {
     let table = "01067 | US | Venues 01067 Dresden, DE
         sw72ap           |    | Venues SW7 2AP London, GB
         〒１０７－８４０３ |  | Venues 107-8403 Tokyo, JP
@@ -100,7 +100,7 @@ fn a_place_is_that_of_venues_then_of_the_table_then_of_a_prefix() {
 }
 
 #[test]
-fn an_account_keeps_the_country_where_the_code_alone_would_mislead() {
+fn account_stores_country_for_ambiguous_postal_code() {
     let table = "10115 | DE | 10115 DE in DE
         10115   | US | 10115 in US
         75009   | US | 75009 in US
@@ -113,7 +113,7 @@ fn an_account_keeps_the_country_where_the_code_alone_would_mislead() {
 }
 
 #[test]
-fn country_and_zone_follow_from_an_address_or_are_asked_for() {
+fn address_determines_country_and_zone_or_is_ambiguous() {
     let table = "Dresden | | | | DE Europe/Berlin
         Dresden     |    | 38225    |    | US America/Chicago
         München     |    | 80331    |    | DE Europe/Berlin
@@ -194,7 +194,7 @@ fn places_and_names_are_found_in_a_text_and_suggested() {
 }
 
 #[test]
-fn a_small_town_is_a_place_only_where_it_is_likely_meant() {
+fn small_town_matches_only_when_plausible() {
     let table = "movies in English |
         jazz in spring               |
         theater in Central Park      |
@@ -210,7 +210,7 @@ fn a_small_town_is_a_place_only_where_it_is_likely_meant() {
 }
 
 #[test]
-fn days_and_amounts_are_those_of_the_place() {
+fn dates_and_prices_use_local_zone_and_currency() {
     let table = "tomorrow in Tokyo under 5000 | US | 2026-12-03T15:00:00Z 5000 JPY
         4/6 in Dresden unter 30  | DE | 2027-06-03T22:00:00Z 3000 EUR
         4/6 in Dresden under $30 | US | 2027-04-05T22:00:00Z 3000 USD";
@@ -223,7 +223,7 @@ fn days_and_amounts_are_those_of_the_place() {
 }
 
 #[test]
-fn imported_places_are_known_and_a_wrong_file_changes_nothing() {
+fn geonames_import_adds_places_and_invalid_file_changes_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let [codes, towns, wrong] = ["KE.zip", "towns.txt", "wrong.csv"].map(|name| folder.path().join(name));
     let mut archive = rawzip::ZipArchiveWriter::new(std::fs::File::create(&codes).unwrap());

@@ -19,7 +19,7 @@ const MEAN_MIN: f64 = 0.9;
 const WORST_MIN: f64 = 0.4;
 
 #[test]
-fn people_find_what_they_mean() {
+fn relevance_meets_ndcg_thresholds() {
     let catalog = Catalog::read();
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();

@@ -647,7 +647,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_home_that_was_gone_at_once_has_replaced_the_one_before() {
+    fn short_lived_leader_supersedes_its_predecessor() {
         let (auditor, group) = (Auditor::new(Trace::new(false), None), GroupId(2));
         let hear = |home: Option<u64>, term| {
             auditor.hear(group, HomeView { home: home.map(NodeId), term, is_home: false });

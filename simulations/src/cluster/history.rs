@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_happens_one_after_the_other_is_linearizable() {
+    fn sequential_history_is_linearizable() {
         assert!(is_linearizable(&[]));
         assert!(is_linearizable(&[
             done(0, 1, Wish::Hold(ANN)),
@@ -197,14 +197,14 @@ mod tests {
     }
 
     #[test]
-    fn what_overlaps_may_happen_in_any_order() {
+    fn overlapping_operations_may_take_effect_in_any_order() {
         let hold = done(0, 10, Wish::Hold(ANN));
         assert!(is_linearizable(&[hold, seen(1, 2, Seat::Free), seen(3, 4, Seat::Held(ANN))]));
         assert!(is_linearizable(&[hold, answered(1, 5, Wish::Hold(BOB), Reply::Refused)]));
     }
 
     #[test]
-    fn a_seat_that_two_have_is_not() {
+    fn two_owners_of_one_seat_are_rejected() {
         assert!(!is_linearizable(&[done(0, 10, Wish::Hold(ANN)), done(1, 9, Wish::Hold(BOB))]));
         assert!(!is_linearizable(&[
             done(0, 1, Wish::Hold(ANN)),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_was_lost_is_no_loss_of_the_sale() {
+    fn losing_an_acknowledged_sale_is_rejected() {
         let sale = [done(0, 1, Wish::Hold(ANN)), done(2, 3, Wish::Book(ANN))];
         assert!(!is_linearizable(&[&sale[..], &[seen(4, 5, Seat::Free)]].concat()));
         assert!(!is_linearizable(&[&sale[..], &[seen(4, 5, Seat::Held(ANN))]].concat()));
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_at_the_past_is_not() {
+    fn stale_read_is_rejected() {
         assert!(!is_linearizable(&[done(0, 1, Wish::Hold(ANN)), seen(2, 3, Seat::Free)]));
         // Once one read has seen the hold, every later read must see it too.
         assert!(!is_linearizable(&[
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_without_a_reason_is_not() {
+    fn unjustified_refusal_is_rejected() {
         assert!(!is_linearizable(&[answered(0, 1, Wish::Hold(ANN), Reply::Refused)]));
         assert!(!is_linearizable(&[
             done(0, 1, Wish::Hold(ANN)),
@@ -242,13 +242,13 @@ mod tests {
     }
 
     #[test]
-    fn a_booking_of_what_nobody_held_is_not() {
+    fn booking_without_a_hold_is_rejected() {
         assert!(!is_linearizable(&[done(0, 1, Wish::Book(ANN))]));
         assert!(!is_linearizable(&[done(0, 1, Wish::Hold(ANN)), done(2, 3, Wish::Book(BOB))]));
     }
 
     #[test]
-    fn what_was_never_answered_happened_or_not_but_not_before_it_began() {
+    fn unanswered_operation_may_take_effect_only_after_its_start() {
         let hold = lost(2, Wish::Hold(ANN));
         assert!(is_linearizable(&[hold, seen(4, 5, Seat::Free)]));
         assert!(is_linearizable(&[hold, seen(4, 5, Seat::Held(ANN))]));
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn many_at_once_are_searched_in_time() {
+    fn many_concurrent_operations_are_checked_quickly() {
         let mut history: Vec<Operation> =
             (0..60).map(|at| answered(at, 1_000 + at, Wish::Hold(at.into()), Reply::Refused)).collect();
         history.push(done(60, 1_100, Wish::Hold(60)));

@@ -415,14 +415,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn plans_differ_and_repeat() {
+    fn plans_depend_only_on_the_seed() {
         let told = |seed| format!("{:?}", Plan::new(seed, Wishes::default()));
         assert_eq!(told(1), told(1));
         assert_ne!(told(1), told(2));
     }
 
     #[test]
-    fn every_kind_of_fault_comes() {
+    fn every_kind_of_fault_occurs() {
         let plans = (0..200).map(|seed| Plan::new(seed, Wishes::default()));
         let faults: Vec<_> =
             plans.flat_map(|plan| plan.faults).map(|(_, fault)| format!("{fault:?}")).collect();

@@ -711,7 +711,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_does_not_tell_what_rotted_is_replaced_and_one_on_sound_disks_is_wrong() {
+    fn read_failure_is_a_violation_only_on_healthy_disks() {
         for (is_rotten, violations) in [(true, 0), (false, 1)] {
             let mut world = world_of_one(is_rotten);
             world.read(NodeId(1), || Err(Broken::Damaged { what: "a seat".to_owned() }.into()));

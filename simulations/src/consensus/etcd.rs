@@ -230,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fields_are_read_as_they_were_written() {
+    fn protobuf_fields_round_trip() {
         let mut header = BytesMut::new();
         header.put_slice(&[2 << 3, 0xac, 0x02]);
         let mut message = BytesMut::new();

@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn orders_that_fit_the_map_are_clean_and_others_are_found() {
+    fn order_discrepancies_are_detected() {
         let two = [possession("a", &["0"]), possession("b", &["1"])];
         assert_eq!(orders(&two, &["booked", "booked", "free", "held"]), (0, 0, 0));
         assert_eq!(orders(&two, &["booked", "free", "free", "free"]), (0, 1, 0));
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn holds_that_fit_the_map_are_clean_and_others_are_found() {
+    fn hold_discrepancies_are_detected() {
         let check = |possessions: &[Possession], statuses| {
             let mut findings = Findings::default();
             compare_holds(0, possessions, &map(statuses), &mut findings);

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn marks_are_few_and_round() {
+    fn tick_intervals_are_round() {
         for (seconds, expected) in [(2.0, 0.2), (7.3, 1.0), (60.0, 10.0), (0.1, 0.01)] {
             assert!((step(seconds) - expected).abs() < 1e-9, "{seconds}: {}", step(seconds));
         }

@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn arrivals_come_at_the_rate_asked_for_and_in_order() {
+    fn arrivals_are_ordered_and_match_the_requested_rate() {
         let arrivals = schedule(10_000, 500.0);
         assert!(arrivals.windows(2).all(|pair| pair[0] <= pair[1]));
         let seconds = arrivals.last().unwrap().as_secs_f64();

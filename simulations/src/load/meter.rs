@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantiles_and_rates_come_from_what_succeeded() {
+    fn quantiles_and_rates_are_computed_from_successes() {
         let mut counts = Meter::start(Instant::now()).finish();
         for nth in 1..=1_000u64 {
             counts.succeed(Duration::from_micros(nth * 100), Duration::from_millis(nth * 2));
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_counted_by_code_and_5xx_apart() {
+    fn rejections_are_counted_by_code_and_5xx_separately() {
         let meter = Meter::start(Instant::now());
         meter.refuse(409, "seats-taken".to_owned());
         meter.refuse(409, "seats-taken".to_owned());

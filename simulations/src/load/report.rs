@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn scenarios_are_summed_up_and_half_tells_the_latency() {
+    fn report_sums_scenarios_and_takes_latency_from_half() {
         let mut half = scenario("half", Findings::default());
         half.p99_ms = 77.0;
         let report = Report::new(vec![scenario("purchases", Findings::default()), half]);
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_wrong_anywhere_makes_the_run_wrong() {
+    fn any_finding_fails_the_run() {
         let lost = Findings { lost: 1, examples: vec!["gone".to_owned()], ..Findings::default() };
         let report = Report::new(vec![scenario("rush", Findings::default()), scenario("holds", lost)]);
         assert!(!report.is_right());

@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_written_as_http_has_it() {
+    fn request_is_serialized_as_http_1_1() {
         let mut bytes = b"what was there".to_vec();
         let request = Request {
             method: "POST",

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn distances_are_those_of_the_world() {
+    fn distances_and_delays_are_realistic() {
         let km = great_circle_km(&CITIES[0], &CITIES[1]);
         assert!((5_300.0..5_500.0).contains(&km), "Ashburn to Dublin: {km} km");
         let round_trip = delay(0, 5) + delay(5, 0);

@@ -473,7 +473,7 @@ mod tests {
     const SIZE: Size = Size { seed: 7, events: 2_000, performances: 10_000, from: Timestamp::UNIX_EPOCH };
 
     #[test]
-    fn a_catalog_has_the_size_that_was_asked_for_and_is_always_the_same() {
+    fn catalog_has_the_requested_size_and_is_deterministic() {
         let catalog = Catalog::new(SIZE);
         let events: Vec<Event> = catalog.events().collect();
         assert_eq!(events.len(), 2_000);
@@ -486,7 +486,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_events_are_wanted_by_most() {
+    fn popularity_is_concentrated_in_a_few_events() {
         let mut popularity: Vec<u64> = Catalog::new(SIZE).events().map(|event| event.popularity).collect();
         popularity.sort_unstable_by(|a, b| b.cmp(a));
         let all: u64 = popularity.iter().sum();

@@ -229,7 +229,7 @@ mod tests {
     use crate::search::questions::questions;
 
     #[test]
-    fn every_question_is_about_something_that_is_found() {
+    fn every_generated_query_has_results() {
         let from: Timestamp = "2027-01-01T00:00:00Z".parse().unwrap();
         let catalog = Catalog::new(Size { seed: 3, events: 400, performances: 2_000, from });
         let folder = tempfile::tempdir().unwrap();

@@ -39,7 +39,7 @@ fn figures(findings: &Findings) -> (u64, u64, u64) {
 }
 
 #[tokio::test]
-async fn a_house_that_keeps_its_word_is_found_clean_and_refusals_are_counted() {
+async fn correct_node_passes_the_audit_and_rejections_are_counted() {
     let ran = run(15, Manners::Good, Errand::Purchase, Pace::AsAnswered).await;
     assert_eq!(figures(&ran.findings), (0, 0, 0), "{:?}", ran.findings);
     let counts = ran.outcome.counts;
@@ -47,7 +47,7 @@ async fn a_house_that_keeps_its_word_is_found_clean_and_refusals_are_counted() {
 }
 
 #[tokio::test]
-async fn a_scheduled_crowd_is_served_in_full() {
+async fn open_loop_run_serves_every_customer() {
     let pace = Pace::Scheduled { per_second: 2_000.0 };
     let ran = run(20, Manners::Good, Errand::Purchase, pace).await;
     assert_eq!((ran.outcome.counts.succeeded, ran.findings.is_clean()), (20, true));
@@ -68,7 +68,7 @@ async fn a_seat_that_is_sold_twice_is_found() {
 }
 
 #[tokio::test]
-async fn an_order_that_is_forgotten_is_found_and_its_seat_too() {
+async fn lost_order_and_its_unclaimed_seat_are_detected() {
     let ran = run(20, Manners::Forgets, Errand::Purchase, Pace::AsAnswered).await;
     assert_eq!(figures(&ran.findings), (0, 1, 1), "{:?}", ran.findings);
     assert!(ran.findings.examples[0].contains("unknown-order"), "{:?}", ran.findings);
@@ -81,7 +81,7 @@ async fn a_sold_seat_that_is_shown_as_free_is_found() {
 }
 
 #[tokio::test]
-async fn whoever_is_hung_up_on_counts_as_unanswered_and_the_next_connects_again() {
+async fn dropped_connection_counts_as_unanswered_and_is_reopened() {
     let ran = run(20, Manners::HangsUp, Errand::Purchase, Pace::AsAnswered).await;
     let counts = ran.outcome.counts;
     assert_eq!((counts.succeeded, counts.unanswered), (19, 1), "{:?}", counts.unanswered_because);
@@ -89,7 +89,7 @@ async fn whoever_is_hung_up_on_counts_as_unanswered_and_the_next_connects_again(
 }
 
 #[tokio::test]
-async fn a_payment_that_takes_its_time_is_waited_for() {
+async fn slow_payment_is_awaited() {
     let ran = run(20, Manners::PaysLate, Errand::Purchase, Pace::AsAnswered).await;
     assert_eq!((ran.outcome.counts.succeeded, ran.findings.is_clean()), (20, true));
 }

@@ -33,7 +33,7 @@ const GET: Request<'static> =
     Request { method: "GET", path: "/", bearer: None, key: None, header: None, body: b"" };
 
 #[tokio::test]
-async fn bodies_end_where_the_head_says_and_the_connection_is_kept() {
+async fn bodies_are_framed_by_their_headers_and_the_connection_is_reused() {
     let answers = &[
         "HTTP/1.1 200 OK\r\nContent-Length: 13\r\n\r\n{\"id\":\"one\"}\n",
         "HTTP/1.1 204 No Content\r\n\r\n",
@@ -51,7 +51,7 @@ async fn bodies_end_where_the_head_says_and_the_connection_is_kept() {
 }
 
 #[tokio::test]
-async fn half_an_answer_is_none() {
+async fn truncated_response_is_an_error() {
     for half in [&["HTTP/1.1 200 OK\r\ncontent-length: 20\r\n\r\n{}"], &["HTTP/1.1 200 OK\r\ncont"], &[""]] {
         let mut connection = Connection::open(server(half).await).await.unwrap();
         let error = connection.exchange(&GET).await.unwrap_err();
@@ -61,7 +61,7 @@ async fn half_an_answer_is_none() {
 }
 
 #[tokio::test]
-async fn what_is_not_http_is_told_apart() {
+async fn non_http_response_is_reported_as_garbled() {
     let mut connection = Connection::open(server(&["SSH-2.0-OpenSSH\r\n\r\n"]).await).await.unwrap();
     assert!(matches!(connection.exchange(&GET).await, Err(Unanswered::Garbled(_))));
 }

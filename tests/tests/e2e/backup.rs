@@ -36,7 +36,7 @@ async fn restore(from: &Path, data: &Path, more: &[&str]) -> (bool, String) {
 }
 
 #[tokio::test]
-async fn a_backup_of_a_house_that_sells_becomes_a_house_again() {
+async fn backup_of_a_running_node_can_be_restored() {
     let folder = folder();
     let (data, copy) = (folder.path().join("data"), folder.path().join("monday"));
     let demo = Demo::start(&data).await;
@@ -104,7 +104,7 @@ async fn a_damaged_backup_restores_nothing() {
 }
 
 #[tokio::test]
-async fn a_restoration_that_was_cut_off_is_repeated_and_a_damaged_folder_is_left_alone() {
+async fn interrupted_restore_can_be_repeated_and_a_damaged_directory_is_untouched() {
     let folder = folder();
     let copy = back_up_stopped(folder.path()).await;
     let new = folder.path().join("new");
@@ -155,7 +155,7 @@ async fn purchase(guest: &mut Session, performance: &str) -> String {
 }
 
 #[tokio::test]
-async fn the_last_of_three_nodes_sells_on_when_an_operator_says_so_and_the_lost_stay_out() {
+async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     let folder = folder();
     let (mut fleet, performance) = cluster(folder.path()).await;
     let known = purchase(&mut fleet.organizer(1).await.unwrap(), &performance).await;
@@ -191,7 +191,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn a_node_that_comes_back_from_an_older_copy_is_turned_away() {
+async fn node_started_from_an_older_copy_is_rejected() {
     let folder = folder();
     let (mut fleet, performance) = cluster(folder.path()).await;
     let (data, backup) = (fleet.data(2), folder.path().join("backup"));
@@ -222,7 +222,7 @@ async fn a_node_that_comes_back_from_an_older_copy_is_turned_away() {
 }
 
 #[tokio::test]
-async fn a_node_whose_state_has_rotted_takes_that_of_the_others() {
+async fn node_with_corrupt_state_recovers_from_its_peers() {
     let folder = folder();
     let (mut fleet, performance) = cluster(folder.path()).await;
     // Write more entries than the logs retain.
@@ -272,7 +272,7 @@ fn spoil(state: &Path, pages: std::ops::Range<usize>) {
 }
 
 #[tokio::test]
-async fn a_node_that_stands_alone_mends_what_has_rotted_and_says_what_it_cannot() {
+async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
     let folder = folder();
     let program = Program { file: binary(), before: Vec::new() };
     let mut fleet = Fleet::start(program, 1, folder.path()).await.unwrap();
@@ -301,7 +301,7 @@ async fn a_node_that_stands_alone_mends_what_has_rotted_and_says_what_it_cannot(
 }
 
 #[tokio::test]
-async fn a_cluster_that_is_lost_says_so_and_begins_anew_from_backups_made_while_it_sold() {
+async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     let folder = folder();
     let (mut fleet, performance) = cluster(folder.path()).await;
     let mut buyer = fleet.organizer(1).await.unwrap();
@@ -372,7 +372,7 @@ async fn a_cluster_that_is_lost_says_so_and_begins_anew_from_backups_made_while_
 }
 
 #[tokio::test]
-async fn damage_outside_of_the_ledger_is_named_by_verify() {
+async fn verify_reports_corruption_outside_the_ledger() {
     let folder = folder();
     let data = folder.path().join("data");
     let demo = Demo::start(&data).await;

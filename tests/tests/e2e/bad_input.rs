@@ -33,7 +33,7 @@ async fn announce(url: &str, path: &str, bytes: usize) -> (u16, Value) {
 }
 
 #[tokio::test]
-async fn bad_input_is_refused_by_its_code_and_changes_nothing() {
+async fn invalid_input_gets_its_problem_code_and_changes_nothing() {
     let folder = folder();
     let demo = Demo::start(&folder.path().join("data")).await;
     let organizer = demo.signed_in("organizer").await;
@@ -83,7 +83,7 @@ async fn bad_input_is_refused_by_its_code_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn what_belongs_to_others_cannot_be_seen_or_changed() {
+async fn other_users_resources_cannot_be_read_or_changed() {
     let folder = folder();
     let demo = Demo::start(&folder.path().join("data")).await;
     let stage = Stage::open(&demo.signed_in("organizer").await).await;
@@ -113,7 +113,7 @@ async fn what_belongs_to_others_cannot_be_seen_or_changed() {
 }
 
 #[tokio::test]
-async fn a_key_cannot_be_used_for_another_request() {
+async fn idempotency_key_cannot_be_reused_for_another_request() {
     let folder = folder();
     let demo = Demo::start(&folder.path().join("data")).await;
     let stage = Stage::open(&demo.signed_in("organizer").await).await;

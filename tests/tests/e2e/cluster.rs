@@ -7,7 +7,7 @@ use crate::marquee::{binary, folder};
 
 /// Moves a venue of 50,000 seats twice undisturbed, then several times while killing a leader.
 #[tokio::test]
-async fn a_venue_moves_while_it_sells_whatever_happens_to_the_home() {
+async fn venue_moves_under_load_survive_leader_failures() {
     let folder = folder();
     let program = Program { file: binary(), before: Vec::new() };
     // Visible with `--nocapture`.

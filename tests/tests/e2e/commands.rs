@@ -8,7 +8,7 @@ use crate::marquee::{Demo, folder, run, run_with, text};
 use crate::stage::{Stage, id, order};
 
 #[tokio::test]
-async fn help_teaches_every_command() {
+async fn help_covers_every_command() {
     let help = run(&["--help"]).await;
     let words = text(&help.stdout);
     assert!(help.status.success());
@@ -22,7 +22,7 @@ async fn help_teaches_every_command() {
 }
 
 #[tokio::test]
-async fn a_wrong_command_line_says_what_is_wrong_and_exits_with_2() {
+async fn usage_errors_print_a_message_and_exit_with_2() {
     for arguments in [&["sell"][..], &["serve"], &["demo", "--listen", "somewhere"], &[]] {
         let output = run(arguments).await;
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
@@ -31,13 +31,13 @@ async fn a_wrong_command_line_says_what_is_wrong_and_exits_with_2() {
 }
 
 #[tokio::test]
-async fn completions_are_scripts_for_the_shell_named() {
+async fn completions_are_generated_for_the_named_shell() {
     let bash = run(&["completions", "bash"]).await;
     assert!(bash.status.success() && text(&bash.stdout).contains("complete -F"), "{}", text(&bash.stdout));
 }
 
 #[tokio::test]
-async fn a_mistake_in_the_settings_names_file_line_and_key() {
+async fn settings_errors_name_file_line_and_key() {
     let folder = folder();
     let file = folder.path().join("node.toml");
     let name = file.to_str().unwrap();
@@ -60,7 +60,7 @@ async fn a_mistake_in_the_settings_names_file_line_and_key() {
 }
 
 #[tokio::test]
-async fn a_data_folder_that_is_none_is_not_made() {
+async fn missing_data_directory_is_not_created() {
     let folder = folder();
     let data = folder.path().join("mistyped");
     let output = run(&["ledger", "verify", "--data", data.to_str().unwrap()]).await;
@@ -70,7 +70,7 @@ async fn a_data_folder_that_is_none_is_not_made() {
 }
 
 #[tokio::test]
-async fn a_demo_tells_addresses_and_logins_and_an_account_can_be_added() {
+async fn demo_prints_urls_and_logins_and_an_account_can_be_added() {
     let folder = folder();
     let data = folder.path().join("data");
     let demo = Demo::start(&data).await;
@@ -97,7 +97,7 @@ async fn a_demo_tells_addresses_and_logins_and_an_account_can_be_added() {
 }
 
 #[tokio::test]
-async fn on_its_own_machine_a_node_is_asked_without_an_account() {
+async fn local_cli_authenticates_with_the_nodes_keys() {
     let folder = folder();
     let data = folder.path().join("data");
     let demo = Demo::start(&data).await;
@@ -126,7 +126,7 @@ async fn on_its_own_machine_a_node_is_asked_without_an_account() {
 }
 
 #[tokio::test]
-async fn the_api_describes_itself() {
+async fn api_documentation_is_served() {
     let folder = folder();
     let demo = Demo::start(&folder.path().join("data")).await;
     let guest = demo.guest();
@@ -142,7 +142,7 @@ async fn the_api_describes_itself() {
 }
 
 #[tokio::test]
-async fn a_node_does_not_start_with_settings_that_cannot_be_or_without_its_keys() {
+async fn node_does_not_start_with_invalid_settings_or_missing_keys() {
     let folder = folder();
     let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
     Demo::start(&data).await.stop().await;
@@ -162,7 +162,7 @@ async fn a_node_does_not_start_with_settings_that_cannot_be_or_without_its_keys(
 }
 
 #[tokio::test]
-async fn an_operator_looks_after_payments() {
+async fn operator_lists_and_reconciles_payments() {
     let folder = folder();
     let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
     let demo = Demo::start(&data).await;

@@ -33,7 +33,7 @@ struct Asked {
 }
 
 #[tokio::test]
-async fn nothing_acknowledged_is_lost_when_the_process_is_killed_again_and_again() {
+async fn no_acknowledged_sale_is_lost_across_repeated_kills() {
     let folder = folder();
     let data = folder.path().join("data");
     let mut demo = Demo::start(&data).await;

@@ -23,7 +23,7 @@ fn letters(servers: &[Scripted]) -> BTreeMap<String, BTreeSet<String>> {
 }
 
 #[tokio::test]
-async fn every_buyer_gets_one_letter_though_a_server_fails_and_the_node_is_killed() {
+async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
     let folder = folder();
     let (data, file) = (folder.path().join("data"), folder.path().join("node.toml"));
     let demo = Demo::start(&data).await;

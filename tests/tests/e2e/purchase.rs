@@ -62,7 +62,7 @@ fn assert_paid(order: &Value) {
 }
 
 #[tokio::test]
-async fn card_ok_books_in_the_answer_and_the_tickets_can_be_shown_and_cancelled() {
+async fn card_ok_books_immediately_and_tickets_can_be_shown_and_cancelled() {
     let shop = Shop::open().await;
     let order = shop.buy("card_ok").await;
     assert_paid(&order);
@@ -138,7 +138,7 @@ async fn card_two_step_is_booked_once_the_customer_approves() {
 }
 
 #[tokio::test]
-async fn cards_that_are_slow_or_lost_or_repeat_themselves_book_once() {
+async fn slow_lost_and_duplicated_gateway_responses_book_once() {
     let shop = Shop::open().await;
     for card in ["card_slow", "card_twice", "card_lost"] {
         let placed = shop.buy(card).await;
@@ -149,7 +149,7 @@ async fn cards_that_are_slow_or_lost_or_repeat_themselves_book_once() {
 }
 
 #[tokio::test]
-async fn card_late_keeps_the_seats_while_it_is_waited_for() {
+async fn card_late_keeps_the_seats_held_while_payment_is_pending() {
     let shop = Shop::open().await;
     let hold = shop.stage.hold(&shop.guest, 2).await;
     let path = "/v1/bookings";
@@ -162,7 +162,7 @@ async fn card_late_keeps_the_seats_while_it_is_waited_for() {
 }
 
 #[tokio::test]
-async fn a_repeated_request_gets_its_first_answer() {
+async fn retried_request_gets_the_first_response() {
     let shop = Shop::open().await;
     let key = [("idempotency-key", "hold-once")];
     let holds = format!("/v1/performances/{}/holds", shop.stage.performance);

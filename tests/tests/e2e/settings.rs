@@ -107,7 +107,7 @@ fn guest(fleet: &Fleet, at: u8) -> Client {
 }
 
 #[tokio::test]
-async fn three_nodes_whose_limits_are_edited_keep_what_was_sold() {
+async fn editing_limits_in_a_cluster_keeps_all_sales() {
     let folder = folder();
     let mut sale = Sale::open(3, folder.path()).await;
     let home = sale.home().await;
@@ -150,7 +150,7 @@ async fn three_nodes_whose_limits_are_edited_keep_what_was_sold() {
 }
 
 #[tokio::test]
-async fn a_lone_node_whose_limits_are_edited_after_a_crash_keeps_what_was_sold() {
+async fn editing_limits_after_a_standalone_crash_keeps_all_sales() {
     let folder = folder();
     let mut sale = Sale::open(1, folder.path()).await;
     for selling in ["places_per_hold = 5", "places_per_hold = 80", "places_per_hold = 1\nholds_per_buyer = 1"]

@@ -256,14 +256,14 @@ impl World {
 }
 
 #[test]
-fn an_allotted_block_is_sold_by_one_group_whatever_happens() {
+fn at_most_one_group_sells_an_allotted_block() {
     let (states, wrong) = check(Allotments { flaw: Flaw::None, epochs_max: 3 });
     assert_eq!(wrong, Vec::<&str>::new());
     assert!(states > 1_000, "{states} states are too few to say anything");
 }
 
 #[test]
-fn every_step_that_is_left_out_is_found_out() {
+fn every_injected_flaw_is_detected() {
     for flaw in
         [Flaw::ReclaimsUnasked, Flaw::AcceptsAgain, Flaw::AnyEpoch, Flaw::SalesForgotten, Flaw::SellsAllotted]
     {

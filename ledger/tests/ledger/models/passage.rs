@@ -485,7 +485,7 @@ fn models(flaw: Flaw) -> [Moves; 2] {
 }
 
 #[test]
-fn a_venue_is_sold_by_one_group_whatever_happens() {
+fn at_most_one_group_sells_a_migrating_venue() {
     for model in models(Flaw::None) {
         let (states, wrong) = check(model);
         assert_eq!(wrong, Vec::<&str>::new());
@@ -494,7 +494,7 @@ fn a_venue_is_sold_by_one_group_whatever_happens() {
 }
 
 #[test]
-fn every_step_that_is_left_out_is_found_out() {
+fn every_injected_flaw_is_detected() {
     for flaw in [
         Flaw::NotFrozen,
         Flaw::NotCompared,

@@ -153,7 +153,7 @@ impl Model for Reports {
 }
 
 #[test]
-fn reports_keep_seats_apart_and_each_of_their_rules_is_needed() {
+fn reports_never_double_sell_and_every_injected_flaw_is_detected() {
     assert_eq!(check(Reports(Flaw::None)).1, Vec::<&str>::new());
     for flaw in [Flaw::ResellsVoided, Flaw::SkipsEntries, Flaw::ReclaimsEarly, Flaw::VoidsAnybody] {
         assert!(check(Reports(flaw)).1.contains(&"no seat has two buyers"), "{flaw:?} goes unseen");

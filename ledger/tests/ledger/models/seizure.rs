@@ -402,14 +402,14 @@ impl Seizing {
 }
 
 #[test]
-fn whoever_was_sold_a_seat_has_it_or_is_known() {
+fn takeover_never_loses_a_sale() {
     let (states, wrong) = check(Seizing(Flaw::None));
     assert_eq!(wrong, Vec::<&str>::new());
     assert!(states > 4_000, "{states} states");
 }
 
 #[test]
-fn every_step_is_needed() {
+fn every_injected_flaw_is_detected() {
     const LOST: &str = "no sale is lost without a word";
     const BOTH: &str = "no order is kept and refunded";
     for (flaw, what) in [

@@ -12,7 +12,7 @@ use crate::mover::step;
 use crate::stage::PERFORMANCE;
 
 #[test]
-fn both_sides_sell_and_every_step_may_come_twice() {
+fn venue_and_branch_both_sell_and_steps_are_idempotent() {
     check(
         "......",
         "
@@ -84,7 +84,7 @@ fn a_voided_seat_returns_to_the_venue() {
 }
 
 #[test]
-fn a_branch_stops_selling_at_once_and_keeps_an_allotment_until_its_cards_have_paid_or_are_void() {
+fn give_back_stops_sales_but_waits_for_unconfirmed_card_payments() {
     check(
         ".....",
         "
@@ -115,7 +115,7 @@ fn a_branch_stops_selling_at_once_and_keeps_an_allotment_until_its_cards_have_pa
 }
 
 #[test]
-fn a_seat_map_stays_while_a_seized_branch_may_report_seats_of_it() {
+fn layout_cannot_change_while_a_seized_allotment_may_have_unreported_sales() {
     let seized = "allot 0,1 \n branch accept 0 \n seize 0";
     check("...", &format!("{seized} \n replan => Allotted"));
     check("...", &format!("{seized} \n branch relinquish 0 \n reclaim 0 \n replan"));
@@ -123,7 +123,7 @@ fn a_seat_map_stays_while_a_seized_branch_may_report_seats_of_it() {
 }
 
 #[test]
-fn a_branch_sells_on_the_terms_that_it_heard_last() {
+fn branch_sells_on_the_latest_terms_it_received() {
     check(
         "...",
         "
@@ -145,7 +145,7 @@ fn a_branch_sells_on_the_terms_that_it_heard_last() {
 }
 
 #[test]
-fn what_a_seized_branch_sold_gets_its_seats_or_is_a_clash() {
+fn sale_from_a_seized_allotment_gets_its_seats_or_is_a_clash() {
     check(
         "...",
         "
@@ -167,7 +167,7 @@ fn what_a_seized_branch_sold_gets_its_seats_or_is_a_clash() {
 }
 
 #[test]
-fn a_rule_gives_its_share_once_and_within_the_limit() {
+fn standing_rule_allots_once_and_respects_the_limit() {
     check(
         "...... @c...... ......",
         "
@@ -188,7 +188,7 @@ fn a_rule_gives_its_share_once_and_within_the_limit() {
 }
 
 #[test]
-fn a_branch_gets_no_seat_and_no_order_that_is_not_its_own() {
+fn branch_cannot_report_foreign_seats_or_orders() {
     let mut house = check("...", "buy 2 \n allot 0,1 \n branch accept 0 \n branch resell 0");
     let (branch, id, other) = (house.branch, house.allotments[0], house.orders[0]);
     let entries = house.away.read(|ledger| ledger.entries(branch, id, 0, 1)).unwrap();
@@ -218,7 +218,7 @@ fn a_branch_gets_no_seat_and_no_order_that_is_not_its_own() {
 }
 
 #[test]
-fn in_whatever_order_steps_come_no_seat_has_two_buyers_and_no_sale_is_lost() {
+fn random_step_order_never_double_sells_or_loses_a_sale() {
     let mut resold = 0;
     for seed in 0..12 {
         let (mut dice, mut house) = (fastrand::Rng::with_seed(seed), House::new("............"));
@@ -259,7 +259,7 @@ fn in_whatever_order_steps_come_no_seat_has_two_buyers_and_no_sale_is_lost() {
 }
 
 #[test]
-fn a_void_of_what_was_used_or_cancelled_is_a_clash() {
+fn voiding_a_used_or_cancelled_order_is_a_clash() {
     check(
         "..",
         "
@@ -279,7 +279,7 @@ fn a_void_of_what_was_used_or_cancelled_is_a_clash() {
 }
 
 #[test]
-fn a_verdict_on_an_order_that_its_branch_has_reported_too_is_done_or_refused() {
+fn adopting_an_already_reported_order_applies_or_rejects_the_verdict() {
     let sold = "allot 0 \n branch accept 0 \n branch resell 0 \n report 0 => has 1";
     let refunded = format!("{sold} \n cancel 0 seller");
     for (there, here, is_taken) in [(refunded.as_str(), sold, true), (sold, refunded.as_str(), false)] {

@@ -3,7 +3,7 @@
 use super::language::check;
 
 #[test]
-fn a_ticket_admits_once_among_all_gates() {
+fn ticket_admits_once_across_all_gates() {
     check(
         "...",
         "
@@ -24,7 +24,7 @@ fn a_ticket_admits_once_among_all_gates() {
 }
 
 #[test]
-fn every_refusal_has_its_reason() {
+fn denied_scans_report_the_reason() {
     check(
         "....",
         "
@@ -49,7 +49,7 @@ fn every_refusal_has_its_reason() {
 }
 
 #[test]
-fn rules_say_when_where_and_how_often() {
+fn door_rules_restrict_time_gate_and_entry_count() {
     check(
         "..,",
         "
@@ -76,7 +76,7 @@ fn rules_say_when_where_and_how_often() {
 }
 
 #[test]
-fn whom_a_scanner_let_in_alone_is_kept_with_the_objection() {
+fn offline_entries_are_recorded_with_any_denial_reason() {
     check(
         "...",
         "

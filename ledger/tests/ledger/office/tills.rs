@@ -3,7 +3,7 @@
 use super::language::check;
 
 #[test]
-fn a_session_adds_up_and_the_next_one_counts_on() {
+fn session_totals_add_up_and_receipt_numbers_continue() {
     check(
         "......",
         "
@@ -30,7 +30,7 @@ fn a_session_adds_up_and_the_next_one_counts_on() {
 }
 
 #[test]
-fn an_exchange_is_whole_or_nothing_and_money_goes_back_the_way_it_came() {
+fn exchanges_are_atomic_and_refunds_use_the_original_method() {
     check(
         "...,,",
         "
@@ -57,7 +57,7 @@ fn an_exchange_is_whole_or_nothing_and_money_goes_back_the_way_it_came() {
 }
 
 #[test]
-fn a_card_gets_back_only_what_it_paid() {
+fn card_is_refunded_only_what_it_paid() {
     check(
         "...,",
         "
@@ -83,7 +83,7 @@ fn a_card_gets_back_only_what_it_paid() {
 }
 
 #[test]
-fn what_is_cancelled_elsewhere_is_owed_until_a_till_pays_it() {
+fn cancelled_till_order_is_owed_until_a_till_pays_out() {
     check(
         "...",
         "
@@ -101,14 +101,14 @@ fn what_is_cancelled_elsewhere_is_owed_until_a_till_pays_it() {
 }
 
 #[test]
-fn a_reservation_keeps_its_end_when_the_time_is_set_back() {
+fn clock_correction_does_not_shift_reservation_expiry() {
     // Log time is 300 minutes ahead, so log time 269 minutes after the start is really 31 minutes before it.
     check("..", "reserve 0 \n set-back 300 \n time 269 \n seats => h. \n time 270 \n seats => ..");
     check("..", "earlier-rules \n reserve 0 \n set-back 300 \n time 269 \n seats => ..");
 }
 
 #[test]
-fn a_reservation_is_collected_or_ends_before_the_start_wherever_that_moves() {
+fn reservation_is_collected_or_expires_relative_to_the_current_start() {
     check(
         "....",
         "
@@ -136,7 +136,7 @@ fn a_reservation_is_collected_or_ends_before_the_start_wherever_that_moves() {
 }
 
 #[test]
-fn tills_doors_and_allotments_move_with_their_venue() {
+fn tills_doors_and_allotments_migrate_with_their_venue() {
     check(
         ".....",
         "
@@ -158,7 +158,7 @@ fn tills_doors_and_allotments_move_with_their_venue() {
 }
 
 #[test]
-fn a_card_that_pays_after_its_void_gets_its_money_back() {
+fn card_payment_confirmed_after_its_void_is_refunded() {
     check(
         "...",
         "
@@ -177,7 +177,7 @@ fn a_card_that_pays_after_its_void_gets_its_money_back() {
 }
 
 #[test]
-fn what_was_done_after_an_instant_is_counted() {
+fn activity_after_a_given_time_is_counted() {
     let house = check(
         "..",
         "open 0 => #1 0 \n time -60 \n sell 0 => #2 1000 \n move 5 => #3 5 \n enter 0 \n reserve 1",

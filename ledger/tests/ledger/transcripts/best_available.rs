@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn the_best_row_first_and_in_it_the_centre() {
+fn prefers_the_center_of_the_best_row() {
     transcript(
         "
         > hall ....... .......
@@ -23,7 +23,7 @@ fn the_best_row_first_and_in_it_the_centre() {
 }
 
 #[test]
-fn no_single_seat_is_left_where_that_can_be_avoided() {
+fn avoids_orphan_seats_where_possible() {
     // The center of the first row would leave an orphan on each side, so the window shifts to the row's
     // start.
     transcript(
@@ -43,7 +43,7 @@ fn no_single_seat_is_left_where_that_can_be_avoided() {
 }
 
 #[test]
-fn a_worse_row_rather_than_an_orphan() {
+fn prefers_a_worse_row_to_an_orphan() {
     transcript(
         "
         > hall ... .....
@@ -59,7 +59,7 @@ fn a_worse_row_rather_than_an_orphan() {
 }
 
 #[test]
-fn an_orphan_rather_than_no_seats() {
+fn accepts_an_orphan_if_there_is_no_alternative() {
     transcript(
         "
         > hall ... ...
@@ -79,7 +79,7 @@ fn an_orphan_rather_than_no_seats() {
 }
 
 #[test]
-fn aisles_part_a_party_and_end_a_run() {
+fn party_is_never_split_by_an_aisle() {
     transcript(
         "
         > hall ..|...|..
@@ -97,7 +97,7 @@ fn aisles_part_a_party_and_end_a_run() {
 }
 
 #[test]
-fn accessible_places_are_kept_for_who_asks() {
+fn wheelchair_spaces_are_offered_only_on_request() {
     transcript(
         "
         > hall @c..c@ ....
@@ -121,7 +121,7 @@ fn accessible_places_are_kept_for_who_asks() {
 }
 
 #[test]
-fn an_accessible_party_takes_one_accessible_place_and_companion_seats() {
+fn accessible_party_gets_one_wheelchair_space_and_companion_seats() {
     transcript(
         "
         > hall .@@c..
@@ -135,7 +135,7 @@ fn an_accessible_party_takes_one_accessible_place_and_companion_seats() {
 }
 
 #[test]
-fn sections_categories_and_concessions_are_kept_to() {
+fn respects_section_category_and_concession_filters() {
     transcript(
         "
         > hall ,,,,.. / ......
@@ -159,7 +159,7 @@ fn sections_categories_and_concessions_are_kept_to() {
 }
 
 #[test]
-fn quantities_have_bounds() {
+fn quantity_is_validated() {
     transcript(
         "
         > hall ....
@@ -175,7 +175,7 @@ fn quantities_have_bounds() {
 }
 
 #[test]
-fn around_a_focal_point_the_middle_of_the_next_row_goes_before_the_end_of_the_best() {
+fn focal_point_prefers_the_middle_of_the_next_row_to_the_end_of_the_best() {
     transcript(
         "
         > hall ......... ......... ....*....
@@ -192,7 +192,7 @@ fn around_a_focal_point_the_middle_of_the_next_row_goes_before_the_end_of_the_be
 }
 
 #[test]
-fn restricted_views_go_last_however_near_they_are() {
+fn restricted_view_seats_are_offered_last() {
     transcript(
         "
         > hall ... xxx .*.

@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn another_buyer_is_written_the_tickets_and_no_earlier_code_is_good() {
+fn changing_the_buyer_reissues_the_tickets_and_invalidates_old_codes() {
     transcript(
         "
         > hall ....
@@ -45,7 +45,7 @@ fn another_buyer_is_written_the_tickets_and_no_earlier_code_is_good() {
 }
 
 #[test]
-fn an_account_finds_what_it_gets_and_the_limit_follows() {
+fn changing_the_buyer_updates_the_account_index_and_ticket_limit() {
     transcript(
         "
         > hall ......
@@ -74,7 +74,7 @@ fn an_account_finds_what_it_gets_and_the_limit_follows() {
 }
 
 #[test]
-fn who_cancelled_what_costs_nothing_is_kept() {
+fn cancellation_without_a_refund_is_recorded_as_a_remark() {
     transcript(
         "
         > hall ...
@@ -98,7 +98,7 @@ fn who_cancelled_what_costs_nothing_is_kept() {
 }
 
 #[test]
-fn a_refund_says_who_cancelled_and_nothing_else_does() {
+fn cancellation_with_a_refund_adds_no_remark() {
     transcript(
         "
         > hall ..

@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn the_policy_decides_what_a_buyer_gets_back() {
+fn refund_policy_determines_the_buyers_refund() {
     transcript(
         "
         > hall ....
@@ -40,7 +40,7 @@ fn the_policy_decides_what_a_buyer_gets_back() {
 }
 
 #[test]
-fn a_later_start_lets_the_buyer_cancel_for_longer() {
+fn postponing_extends_the_cancellation_deadline() {
     transcript(
         "
         > hall ....
@@ -61,7 +61,7 @@ fn a_later_start_lets_the_buyer_cancel_for_longer() {
 }
 
 #[test]
-fn nobody_gets_more_back_than_they_paid() {
+fn refunds_never_exceed_the_payment() {
     transcript(
         "
         > hall ....
@@ -93,7 +93,7 @@ fn nobody_gets_more_back_than_they_paid() {
 }
 
 #[test]
-fn a_kept_fee_can_be_given_back_later() {
+fn retained_fee_can_be_refunded_later() {
     transcript(
         "
         > hall ....
@@ -113,7 +113,7 @@ fn a_kept_fee_can_be_given_back_later() {
 }
 
 #[test]
-fn a_performance_is_called_off() {
+fn cancelling_a_performance_refunds_all_orders() {
     transcript(
         "
         > hall ...... area:4

@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn what_is_sold_is_counted_by_day_and_by_type() {
+fn sales_are_counted_by_day_and_price_type() {
     transcript(
         "
         > count 5
@@ -55,7 +55,7 @@ fn what_is_sold_is_counted_by_day_and_by_type() {
 }
 
 #[test]
-fn what_was_sold_before_is_counted_a_few_orders_at_a_time_while_more_is_sold() {
+fn existing_orders_are_backfilled_in_batches_while_sales_continue() {
     transcript(
         "
         > hall ......
@@ -104,7 +104,7 @@ fn what_was_sold_before_is_counted_a_few_orders_at_a_time_while_more_is_sold() {
 }
 
 #[test]
-fn another_clock_counts_the_days_again_but_keeps_the_holds() {
+fn changing_the_time_zone_recounts_orders_but_keeps_hold_counts() {
     transcript(
         "
         > hall ......
@@ -129,7 +129,7 @@ fn another_clock_counts_the_days_again_but_keeps_the_holds() {
 }
 
 #[test]
-fn a_payment_that_finds_the_places_gone_is_no_sale() {
+fn unfulfilled_order_is_not_counted_as_a_sale() {
     transcript(
         "
         > hall ..
@@ -154,7 +154,7 @@ fn a_payment_that_finds_the_places_gone_is_no_sale() {
 }
 
 #[test]
-fn what_was_sold_travels_with_its_venue() {
+fn turnover_migrates_with_its_venue() {
     transcript(
         "
         > hall ..
@@ -195,7 +195,7 @@ fn what_was_sold_travels_with_its_venue() {
 }
 
 #[test]
-fn views_add_up_and_outlast_counting_again() {
+fn view_counts_accumulate_and_survive_a_recount() {
     transcript(
         "
         > hall ...,,,

@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn a_guests_order_joins_one_account_and_goes_with_it() {
+fn guest_order_is_linked_to_one_account_and_anonymized_with_it() {
     transcript(
         "
         > hall ..

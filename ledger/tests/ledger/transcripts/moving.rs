@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn a_venue_moves_while_it_sells() {
+fn venue_migrates_while_sales_continue() {
     transcript(
         "
         > hall .... area:2
@@ -55,7 +55,7 @@ fn a_venue_moves_while_it_sells() {
 }
 
 #[test]
-fn a_frozen_hold_lapses_where_the_venue_settles() {
+fn holds_of_a_frozen_venue_expire_at_the_destination() {
     transcript(
         "
         > hall ....
@@ -92,7 +92,7 @@ fn a_frozen_hold_lapses_where_the_venue_settles() {
 }
 
 #[test]
-fn a_move_is_called_off() {
+fn aborted_migration_can_be_retried_at_a_new_epoch() {
     transcript(
         "
         > hall ....
@@ -141,7 +141,7 @@ fn a_move_is_called_off() {
 }
 
 #[test]
-fn a_performance_that_was_called_off_goes_on_being_refunded() {
+fn refunds_of_a_cancelled_performance_continue_after_a_migration() {
     transcript(
         "
         > hall ....

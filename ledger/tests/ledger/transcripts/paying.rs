@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn a_capture_is_told_twice() {
+fn duplicate_and_stale_payment_results_are_ignored() {
     transcript(
         "
         > hall ..
@@ -31,7 +31,7 @@ fn a_capture_is_told_twice() {
 }
 
 #[test]
-fn a_late_payment_takes_the_same_seats_again() {
+fn late_payment_books_the_same_seats() {
     transcript(
         "
         > hall ... area:2
@@ -86,7 +86,7 @@ fn a_late_payment_is_refunded_when_a_seat_is_gone() {
 }
 
 #[test]
-fn a_payment_after_it_was_declined() {
+fn capture_after_a_decline_books_unless_the_hold_was_reordered() {
     transcript(
         "
         > hall ...
@@ -120,7 +120,7 @@ fn a_payment_after_it_was_declined() {
 }
 
 #[test]
-fn a_declined_payment_of_a_lapsed_order_ends_it() {
+fn declining_an_expired_order_removes_its_charge_task() {
     transcript(
         "
         > hall ...
@@ -138,7 +138,7 @@ fn a_declined_payment_of_a_lapsed_order_ends_it() {
 }
 
 #[test]
-fn another_amount_goes_back_whole() {
+fn capture_of_a_wrong_amount_is_refunded_in_full() {
     transcript(
         "
         > hall ...
@@ -166,7 +166,7 @@ fn another_amount_goes_back_whole() {
 }
 
 #[test]
-fn a_refund_fails_comes_back_and_goes_through_after_all() {
+fn settled_refund_can_fail_and_then_succeed() {
     transcript(
         "
         > hall ...

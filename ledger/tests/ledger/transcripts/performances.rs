@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn terms_and_layouts_are_recorded_once() {
+fn layouts_and_terms_are_validated_and_stored_once() {
     transcript(
         "
         > hall ...
@@ -29,7 +29,7 @@ fn terms_and_layouts_are_recorded_once() {
 }
 
 #[test]
-fn seats_are_taken_out_of_sale_and_put_back() {
+fn seats_can_be_killed_and_revived() {
     transcript(
         "
         > hall .....
@@ -62,7 +62,7 @@ fn seats_are_taken_out_of_sale_and_put_back() {
 }
 
 #[test]
-fn another_layout_keeps_the_seats_that_are_in_use() {
+fn new_layout_must_keep_the_seats_in_use() {
     transcript(
         "
         > hall ..... ..... area:4
@@ -87,7 +87,7 @@ fn another_layout_keeps_the_seats_that_are_in_use() {
 }
 
 #[test]
-fn areas_that_are_in_use_do_not_shrink_below_it() {
+fn area_cannot_shrink_below_its_occupancy() {
     transcript(
         "
         > hall area:4
@@ -108,7 +108,7 @@ fn areas_that_are_in_use_do_not_shrink_below_it() {
 }
 
 #[test]
-fn a_performance_without_orders_is_withdrawn() {
+fn only_a_performance_without_orders_can_be_withdrawn() {
     transcript(
         "
         > hall .....

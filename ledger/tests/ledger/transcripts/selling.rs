@@ -39,7 +39,7 @@ fn a_purchase_and_its_cancellation() {
 }
 
 #[test]
-fn what_cannot_be_held() {
+fn invalid_holds_are_rejected() {
     transcript(
         "
         > hall ..,, area:3
@@ -71,7 +71,7 @@ fn what_cannot_be_held() {
 }
 
 #[test]
-fn areas_count_their_places() {
+fn areas_track_their_remaining_capacity() {
     transcript(
         "
         > hall area:5 area:2
@@ -100,7 +100,7 @@ fn areas_count_their_places() {
 }
 
 #[test]
-fn holds_lapse_are_released_and_extended_once() {
+fn holds_expire_can_be_released_and_extend_once() {
     transcript(
         "
         > hall .....
@@ -180,7 +180,7 @@ fn a_hold_is_ordered_once() {
 }
 
 #[test]
-fn an_order_gives_its_hold_time_for_the_payment() {
+fn ordering_extends_the_hold_for_the_payment() {
     transcript(
         "
         > hall ...
@@ -207,7 +207,7 @@ fn an_order_gives_its_hold_time_for_the_payment() {
 }
 
 #[test]
-fn what_costs_nothing_is_booked_at_once() {
+fn free_order_is_booked_immediately() {
     transcript(
         "
         > hall ... area:2
@@ -268,7 +268,7 @@ fn tickets_per_customer_are_limited() {
 }
 
 #[test]
-fn the_limit_follows_who_is_anonymised_and_who_pays_late() {
+fn ticket_limit_counts_survive_anonymization_and_late_payments() {
     transcript(
         "
         > hall ......
@@ -310,7 +310,7 @@ fn the_limit_follows_who_is_anonymised_and_who_pays_late() {
 }
 
 #[test]
-fn an_anonymised_order_that_is_paid_after_all_counts_for_nobody() {
+fn anonymized_order_paid_late_counts_toward_no_limit() {
     transcript(
         "
         > hall ...
@@ -330,7 +330,7 @@ fn an_anonymised_order_that_is_paid_after_all_counts_for_nobody() {
 }
 
 #[test]
-fn a_ticket_changes_hands_when_it_is_accepted() {
+fn ticket_is_transferred_when_the_offer_is_accepted() {
     transcript(
         "
         > hall ...
@@ -390,7 +390,7 @@ fn a_ticket_changes_hands_when_it_is_accepted() {
 }
 
 #[test]
-fn who_accepts_a_ticket_finds_it_and_who_bought_it_can_get_it_back() {
+fn transfer_is_indexed_for_the_recipient_and_can_return_to_the_buyer() {
     transcript(
         "
         > hall ...
@@ -423,7 +423,7 @@ fn who_accepts_a_ticket_finds_it_and_who_bought_it_can_get_it_back() {
 }
 
 #[test]
-fn who_goes_takes_nothing_away_from_others() {
+fn anonymizing_one_account_keeps_other_holders_tickets() {
     transcript(
         "
         > hall ...

@@ -3,7 +3,7 @@
 use super::language::transcript;
 
 #[test]
-fn who_said_in_which_language_is_told_of_everything_once() {
+fn buyer_with_a_language_is_notified_once_per_event() {
     transcript(
         "
         > hall .....
@@ -37,7 +37,7 @@ fn who_said_in_which_language_is_told_of_everything_once() {
 }
 
 #[test]
-fn who_pays_too_late_is_told_that_the_money_comes_back() {
+fn buyer_is_notified_when_a_late_payment_is_refunded() {
     transcript(
         "
         > hall .
@@ -62,7 +62,7 @@ fn who_pays_too_late_is_told_that_the_money_comes_back() {
 }
 
 #[test]
-fn programs_hear_of_everybody_and_of_the_performance() {
+fn webhooks_get_events_for_all_orders_and_the_performance() {
     transcript(
         "
         > hall ...
@@ -99,7 +99,7 @@ fn programs_hear_of_everybody_and_of_the_performance() {
 }
 
 #[test]
-fn whoever_has_a_ticket_hears_of_it_and_whoever_is_offered_one() {
+fn transfer_recipients_are_notified() {
     transcript(
         "
         > hall .....
@@ -137,7 +137,7 @@ fn whoever_has_a_ticket_hears_of_it_and_whoever_is_offered_one() {
 }
 
 #[test]
-fn who_may_not_have_seen_that_the_payment_failed_is_told() {
+fn buyer_is_notified_of_a_late_decline() {
     transcript(
         "
         > hall .....
@@ -179,7 +179,7 @@ fn who_may_not_have_seen_that_the_payment_failed_is_told() {
 }
 
 #[test]
-fn who_comes_to_another_start_is_counted_until_it_is_moved_again() {
+fn attendance_confirmations_are_counted_until_the_next_rescheduling() {
     transcript(
         "
         > hall .....

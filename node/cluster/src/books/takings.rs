@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_the_ledger_counted_is_what_the_orders_say() {
+    async fn ledger_counters_match_a_scan_of_the_orders() {
         let (replica, _store) = Replica::in_memory().await;
         replica.raise(replica.first_limits()).await.unwrap();
         let hall = HallId::from_parts(1, 1, 1);

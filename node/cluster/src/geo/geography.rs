@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_narrowest_range_that_an_address_is_known_to_be_in_counts() {
+    fn narrowest_matching_range_wins() {
         let geography = geography();
         for (address, known_bits, expected, scope) in [
             ("10.1.2.3", 32, "us address", 10),
@@ -225,13 +225,13 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_came_mapped_into_ipv6_is_an_ipv4_address() {
+    fn ipv4_mapped_address_is_treated_as_ipv4() {
         let origin = geography().at_address(Sight::whole("::ffff:10.64.7.1".parse().unwrap()));
         assert_eq!(origin.region.as_deref(), Some("ap"));
     }
 
     #[test]
-    fn whoever_shares_the_scope_is_in_the_same_place() {
+    fn addresses_within_the_scope_have_the_same_origin() {
         let geography = geography();
         let place = |bits: u32| geography.at_address(Sight::whole(IpAddr::from(bits.to_be_bytes())));
         let mut random = 0x2545_f491_u32;
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn without_regions_everybody_is_here() {
+    fn without_regions_the_origin_is_this_node() {
         let geography = Geography::new(&Settings::default());
         let sight = Sight::whole("10.1.2.3".parse().unwrap());
         assert_eq!(geography.at_address(sight), geography.here());

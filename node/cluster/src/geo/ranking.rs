@@ -153,13 +153,13 @@ mod tests {
     }
 
     #[test]
-    fn without_a_map_the_own_region_comes_first_and_then_who_has_less_to_do() {
+    fn without_coordinates_nodes_rank_by_region_then_load() {
         let geography = geography("[node]\nregion = \"b\"");
         assert_eq!(order(&geography, "1 a;2 b load=7;3 b;4 c load=1", "10.2.9.9"), "3 2 1 4");
     }
 
     #[test]
-    fn distances_are_told_where_both_places_are_known() {
+    fn distance_requires_both_locations() {
         let geography = geography(REGIONS);
         let origin = geography.at_address(Sight::whole("10.2.0.1".parse().unwrap()));
         assert_eq!(origin.kind, OriginKind::AddressRange);

@@ -98,7 +98,7 @@ impl Stage {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_home_that_was_just_elected_is_asked_until_it_has_taken_over() {
+async fn newly_elected_leader_is_retried_until_ready() {
     let stage = stage([Does::Names(Some(2), 5), Does::TakesOverAfter(4), Does::Nothing]);
     stage.home_client.hint(GROUP, NodeId(2), 5);
     assert_eq!(stage.send(true).await, Ok((2, 40)), "four pauses of ten milliseconds");
@@ -106,7 +106,7 @@ async fn a_home_that_was_just_elected_is_asked_until_it_has_taken_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_becomes_home_answers_what_it_had_sent_to_the_one_before() {
+async fn node_that_becomes_leader_answers_its_own_pending_request() {
     let stage = Arc::new(stage([Does::Names(None, 4), Does::Nothing, Does::Nothing]));
     stage.home_client.hint(GROUP, NodeId(2), 3);
     let sending = tokio::spawn({
@@ -124,7 +124,7 @@ async fn a_node_that_becomes_home_answers_what_it_had_sent_to_the_one_before() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_home_that_hands_over_is_not_asked_without_a_pause() {
+async fn retries_pause_during_a_leadership_transfer() {
     let stage = Arc::new(stage([Does::HandsOverTo(2), Does::Answers, Does::Nothing]));
     let sending = tokio::spawn({
         let stage = Arc::clone(&stage);
@@ -137,14 +137,14 @@ async fn a_home_that_hands_over_is_not_asked_without_a_pause() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_only_guessed_to_be_home_is_not_waited_for() {
+async fn unresponsive_guess_is_abandoned_early() {
     let stage = stage([Does::Names(None, 3), Does::Nothing, Does::Answers]);
     let (by, after_ms) = stage.send(true).await.unwrap();
     assert!(by == 3 && after_ms <= 320, "{by} after {after_ms} ms");
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_cannot_be_repeated_waits_where_it_was_sent() {
+async fn non_idempotent_request_is_not_retried_elsewhere() {
     let stage = stage([Does::Names(None, 3), Does::Nothing, Does::Answers]);
     assert_eq!(stage.send(false).await, Err(RpcError::Unknown));
     assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "nobody else is asked");

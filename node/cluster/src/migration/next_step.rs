@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn every_standing_has_its_duty() {
+    fn next_step_follows_from_placement_and_stage() {
         let copying = Copying { from: 0, attempt: 3, since: 9 };
         let arrival = Arrival { attempt: 1, pieces: 0, through: 0, digest: Digest::default() };
         let moving = placed(HERE, 4, Some(THERE));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_lost_a_venue_yields_it_and_settles_what_it_sold() {
+    fn group_yields_and_reconciles_after_a_takeover() {
         let base = Departure { counter: 4, link: ChainLink { index: 9, now_ms: 9, hash: [9; 32] } };
         let seizure =
             |from, epoch| Seizure { from, by: NodeId(3), epoch, base: Some(base), is_overtaking: false };

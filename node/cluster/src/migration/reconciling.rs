@@ -303,7 +303,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn money_is_told_to_who_knows_the_order() {
+    fn payment_results_go_to_the_group_that_has_the_order() {
         let (here, there) = (GroupId(3), GroupId(2));
         let base = Departure { counter: 4, link: ChainLink { index: 9, now_ms: 9, hash: [9; 32] } };
         let seizure =

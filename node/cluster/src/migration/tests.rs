@@ -182,7 +182,7 @@ fn pair() -> (Bench, Bench, Created, Created) {
 }
 
 #[test]
-fn the_catalog_goes_where_the_ledger_goes() {
+fn catalog_moves_with_the_ledger() {
     let (mut from, mut to, venue, main) = pair();
     let venue = venue.venue().unwrap();
     let rename = |name: &str| Action::UpdateVenue { venue, version: None, facts: facts(name) };
@@ -244,7 +244,7 @@ fn the_catalog_goes_where_the_ledger_goes() {
 }
 
 #[test]
-fn answers_of_the_catalog_come_along() {
+fn catalog_idempotency_records_move_with_the_venue() {
     let (mut from, mut to, venue, _main) = pair();
     let facts = facts("Fox Theater");
     let rename = Action::UpdateVenue { venue: venue.venue().unwrap(), version: None, facts };
@@ -264,7 +264,7 @@ fn answers_of_the_catalog_come_along() {
 }
 
 #[test]
-fn what_was_taken_over_is_written_and_told_there_no_more() {
+fn yielded_venue_rejects_writes_and_is_not_published() {
     let (mut from, mut to, venue, main) = pair();
     let venue = venue.venue().unwrap();
     let rename = |name: &str| Action::UpdateVenue { venue, version: None, facts: facts(name) };
@@ -303,7 +303,7 @@ fn what_was_taken_over_is_written_and_told_there_no_more() {
 }
 
 #[test]
-fn a_frozen_venue_is_not_told_by_stamps_that_its_next_group_does_not_know() {
+fn frozen_venue_is_not_republished_with_newer_stamps() {
     let (mut from, mut to, venue, _main) = pair();
     let told_anew = |from: &Bench| {
         let (state, mut all) = (from.state.begin_write().unwrap(), Vec::new());

@@ -56,7 +56,7 @@ fn told(
 const WORLD: [&str; 4] = ["us", "eu", "ap", "us"];
 
 #[test]
-fn draining_sends_homes_to_the_next_replica_that_is_there() {
+fn drain_moves_leadership_to_the_next_live_replica() {
     let view = view(&WORLD, &[&[1, 2, 3], &[2, 3, 1], &[3], &[4, 2, 1]]);
     assert_eq!(
         told(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(2))),
@@ -77,7 +77,7 @@ fn draining_sends_homes_to_the_next_replica_that_is_there() {
 }
 
 #[test]
-fn what_should_not_be_done_is_refused() {
+fn unsafe_drain_and_removal_are_rejected() {
     let two = view(&["us", "eu:draining", "ap:removed"], &[&[1, 2], &[2]]);
     let check = |node, expected: &str, force| {
         let decide = |now: &Situation<'_>| match force {
@@ -101,7 +101,7 @@ fn what_should_not_be_done_is_refused() {
 }
 
 #[test]
-fn what_is_so_already_changes_nothing() {
+fn redundant_command_changes_nothing() {
     let view = view(&["us", "eu:draining"], &[&[1, 2]]);
     for decide in [
         (|now| now.drain(NodeId(2))) as fn(&Situation<'_>) -> Result<Plan, Objection>,
@@ -113,7 +113,7 @@ fn what_is_so_already_changes_nothing() {
 }
 
 #[test]
-fn whose_state_is_right_is_said_of_replicas() {
+fn reconcile_copies_the_state_of_the_chosen_replica() {
     let view = view(&WORLD, &[&[1, 2, 3]]);
     let told = |right| told(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
     let words = told(2);
@@ -123,7 +123,7 @@ fn whose_state_is_right_is_said_of_replicas() {
 }
 
 #[test]
-fn a_node_that_rejoins_gets_its_homes_back() {
+fn rejoined_node_gets_leadership_back() {
     let view = view(&["us", "eu:draining", "ap"], &[&[1, 2, 3], &[2, 3, 1]]);
     let expected = ["n2 (eu-2) takes work again.", "The home of g2 goes from n3 (ap-3) to n2 (eu-2)."];
     assert_eq!(told(&view, &[1, 3], &[1, 2, 3], |now| now.rejoin(NodeId(2))), expected);
@@ -132,7 +132,7 @@ fn a_node_that_rejoins_gets_its_homes_back() {
 }
 
 #[test]
-fn a_lost_node_is_replaced_where_the_fewest_replicas_are() {
+fn removed_node_is_replaced_by_the_least_loaded_one() {
     let view = view(&WORLD, &[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2], &[4, 2, 3]]);
     assert_eq!(
         told(&view, &[1, 2, 1, 4], &[1, 2, 4], |now| now.remove(NodeId(3), false)),
@@ -161,7 +161,7 @@ fn a_lost_node_is_replaced_where_the_fewest_replicas_are() {
 }
 
 #[test]
-fn a_venue_moves_between_groups_that_are_there() {
+fn venue_move_checks_venue_and_groups() {
     let mut view = view(&["us", "eu"], &[&[1], &[2], &[2, 1]]);
     for (venue, moving_to) in [(7, None), (8, Some(GroupId(2)))] {
         let placement = Placement { moving_to, ..Placement::first(venue, GroupId(1)) };
@@ -218,7 +218,7 @@ fn counter() -> View {
 }
 
 #[test]
-fn a_box_office_stays_where_it_is() {
+fn solo_group_keeps_its_leader() {
     let view = counter();
     assert_eq!(
         told(&view, &[1, 2, 3], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
@@ -232,7 +232,7 @@ fn a_box_office_stays_where_it_is() {
 }
 
 #[test]
-fn a_venue_is_taken_over_by_the_furthest_copy_while_its_home_is_away() {
+fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
     let view = counter();
     let promote = |view: &View, alive: &[u64], wanted: Option<u64>, copies: &[(u64, u64)]| {
         let copies = copies

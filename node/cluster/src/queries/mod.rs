@@ -247,7 +247,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_of_earlier_versions_find_the_names_that_they_know() {
+    fn query_wire_names_match_earlier_versions() {
         let sent = |query: Query| rmp_serde::encode::to_vec_named(&query).unwrap();
         let email = sent(AccountByEmail("ann@example.org".to_owned()).into());
         let email: BTreeMap<String, String> = rmp_serde::from_slice(&email).unwrap();

@@ -13,7 +13,7 @@ fn group(replicas: &[u64]) -> Public {
 }
 
 #[test]
-fn of_two_changes_in_one_entry_the_last_is_what_all_know() {
+fn last_change_in_an_entry_wins() {
     let views = Arc::<Views>::default();
     let spread = Spread::new(Arc::default(), Arc::clone(&views), Arc::default(), Arc::new(|| 0));
     let replicas = || views.now().replicas(GroupId(3)).to_vec();
@@ -43,7 +43,7 @@ fn venue(id: VenueId, name: &str) -> Public {
 }
 
 #[test]
-fn a_venue_that_left_is_not_gone_however_far_the_log_that_it_left_has_come() {
+fn moved_venue_is_not_treated_as_deleted() {
     let copy = Arc::<CatalogCopy>::default();
     let spread = Spread::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
     let id = VenueId::from_parts(1, 7, 1);
@@ -64,7 +64,7 @@ fn a_venue_that_left_is_not_gone_however_far_the_log_that_it_left_has_come() {
 }
 
 #[test]
-fn a_draft_in_the_feed_is_no_event_to_earlier_versions() {
+fn earlier_versions_cannot_decode_a_draft() {
     use catalog::entity::EventFacts;
     use catalog::programme::{Draft, PreviewKey};
     use catalog::showcase::Showcase;

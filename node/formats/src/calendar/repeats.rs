@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_is_on_each_of_its_dates() {
+    fn recurrence_rule_expands_to_its_occurrences() {
         for (rule, dates) in [
             ("FREQ=WEEKLY;COUNT=3;BYDAY=TH", "04-01 04-08 04-15"),
             ("FREQ=WEEKLY;INTERVAL=2;UNTIL=20270418;BYDAY=TH,SU", "04-01 04-04 04-15 04-18"),

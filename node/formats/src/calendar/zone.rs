@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_s_own_clock_is_the_one_that_it_means() {
+    fn vtimezone_defines_offsets_and_transitions() {
         let change = |kind: &str, start: &str, to: &str, rule: &str| {
             format!("BEGIN:{kind}\nDTSTART:{start}\nTZOFFSETFROM:+0000\nTZOFFSETTO:{to}\n{rule}END:{kind}\n")
         };

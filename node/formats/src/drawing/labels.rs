@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_and_ranges_are_counted() {
+    fn lists_and_ranges_expand() {
         let read = |text| labels(text).unwrap().join(" ");
         assert_eq!(read("A-D"), "A B C D");
         assert_eq!(read("A-C, E,G-H"), "A B C E G H");
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_counted_is_told() {
+    fn invalid_ranges_and_labels_are_rejected() {
         let error = |text| labels(text).unwrap_err();
         assert!(error("A-9").contains("A-9 is no range"));
         assert!(error("A-CC").contains("no range"));

@@ -206,7 +206,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_read_in_the_minor_units_of_their_currency() {
+    fn amounts_parse_to_minor_units() {
         let read = |text: &str, code: &str| minor_units(text, code.parse().unwrap());
         for (text, code, amount) in [
             ("45", "USD", 4_500),
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_currency_is_taken_from_a_sign_that_names_only_one() {
+    fn unambiguous_symbol_determines_currency() {
         for (text, code) in [
             ("45 €", Some("EUR")),
             ("£45.50", Some("GBP")),
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_back() {
+    fn formatted_amounts_round_trip() {
         for (amount, code, text) in [
             (4_500, "USD", "45"),
             (4_550, "USD", "45.50"),

@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_nobody_sees_is_no_title() {
+    fn invisible_characters_are_stripped_from_title() {
         let facts = |title: &str| {
             let form = EventForm {
                 title: title.to_owned(),

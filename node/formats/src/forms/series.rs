@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn days_of_the_week_and_times_make_a_series_without_what_is_left_out() {
+    fn series_expands_weekdays_and_times_minus_exceptions() {
         let form = series("2026-12-04", "2026-12-13", &["sat", "sun"], "19:30 15:00, 19:30", "2026-12-06");
         assert_eq!(
             check(&form, 0).unwrap(),
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_that_the_clock_skips_or_shows_twice_is_refused_until_its_day_is_left_out() {
+    fn dst_gap_or_fold_is_rejected_unless_day_is_excluded() {
         // In 2027, daylight saving time in New York starts on March 14 and ends on November 7.
         let gap = series("2027-03-07", "2027-03-21", &["sun"], "02:30", "");
         let told = check(&gap, 0).unwrap_err();
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_at_its_field() {
+    fn errors_point_to_their_field() {
         let told = |form: &SeriesForm| check(form, 1_900_000_000_000).unwrap_err().join("\n");
         let all = told(&series("tomorrow", "", &[], "8:00, 25:00, 19", "xmas"));
         for words in [

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unicode_is_known_with_and_without_its_mark() {
+    fn unicode_is_detected_with_and_without_bom() {
         for text in ["\nCafé\n", "\u{feff}\r\nCafé\r\n", "\rCafé\r", "```csv\nCafé\n```\n"] {
             let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
             let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn code_pages_are_known_by_their_words() {
+    fn code_pages_are_guessed_from_content() {
         for (name, title) in [
             ("windows-1252", "Café"),
             ("windows-1252", "Die Zauberflöte;Großer Saal;45,00 €"),

@@ -622,7 +622,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn local_times_come_back_even_when_the_clock_shows_them_twice() {
+    fn ambiguous_local_times_round_trip() {
         let york = TimeZone::get("America/New_York").unwrap();
         for (text, written) in [
             ("2026-12-05T19:30", "2026-12-05T19:30"),

@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pointer_is_found_wherever_it_points() {
+    fn pointer_maps_to_line_and_column() {
         let text = "{\n  \"a\": [1, {\"b/c\": \"}]\\\"\", \"é\": true,\n    \"d~\": null}],\n  \"e\": {}\n}";
         serde_json::from_str::<serde_json::Value>(text).unwrap();
         let at = |pointer: &str| {
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn garbage_ends_the_walk() {
+    fn malformed_json_does_not_panic() {
         for text in ["", "{", "{\"a", "{\"a\"", "{\"a\":", "[1,", "{\"a\\", "]", "é"] {
             let _place = locate(text, "/a/0/b");
             let _place = locate(text, "/3/a");

@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_guess_is_told_and_can_be_overruled() {
+    fn guessed_encoding_is_reported_and_can_be_overridden() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let read = |bytes: &[u8], named: &str| {
             fs::write(&file, bytes).unwrap();
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_is_read_in_the_order_of_its_names() {
+    fn folder_is_read_in_name_order() {
         let folder = tempfile::tempdir().unwrap();
         assert!(matches!(Source::read(folder.path()), Err(SourceError::Empty { .. })));
         for name in ["b.json", "a.json", "README.md"] {

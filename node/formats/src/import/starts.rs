@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_start_is_told() {
+    fn invalid_starts_are_rejected() {
         for text in ["", "tomorrow", "+12d", "+12 19:30", "+1w 19:30", "+9999d 19:30", "+-1d 10:00"] {
             assert!(text.parse::<Start>().unwrap_err().contains("must be a time such as"), "{text}");
         }

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_data_of_a_page_stands_where_it_stood() {
+    fn extracted_json_keeps_line_and_column() {
         let page = "<!doctype html><title>É</title>\n<SCRIPT type=\"application/ld+json\">\n {\"a\": 1}</SCRIPT>\n\
                     <script>var x = {};</script> <script type='application/ld+json'>[2]</script><p>";
         let data = data_of(page).unwrap();

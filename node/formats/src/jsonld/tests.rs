@@ -152,7 +152,7 @@ fn performance() -> Performance {
 }
 
 #[test]
-fn everything_that_is_written_is_schema_org_s() {
+fn export_conforms_to_schema_org() {
     let vocabulary = vocabulary();
     let (event, performance) = (event(), performance());
     let copy = CatalogCopy::default();
@@ -199,13 +199,13 @@ fn everything_that_is_written_is_schema_org_s() {
 
 #[test]
 #[should_panic(expected = "has no such property")]
-fn a_property_of_another_class_is_seen() {
+fn check_rejects_property_of_another_class() {
     let thing = serde_json::json!({"@type": "MusicEvent", "name": "x", "videoFormat": "3D"});
     check(&vocabulary(), &thing, "");
 }
 
 #[test]
-fn a_name_calls_a_date_off_unless_the_event_is_called_so() {
+fn status_word_in_name_applies_unless_part_of_event_title() {
     for (name, own, why) in [
         ("CANCELLED: Swan Lake", None, Some(NotSold::Cancelled)),
         ("Swan Lake (postponed)", Some("Swan Lake"), Some(NotSold::Postponed)),
@@ -218,7 +218,7 @@ fn a_name_calls_a_date_off_unless_the_event_is_called_so() {
 }
 
 #[test]
-fn an_entry_of_a_whole_day_has_no_time() {
+fn all_day_entry_has_no_start_time() {
     for (start, end, day) in [
         ("2027-05-08T00:00:00-04:00", "2027-05-08T23:59:59-04:00", Some("2027-05-08")),
         ("2027-05-08T00:00Z", "2027-05-10T23:59Z", Some("2027-05-08")),

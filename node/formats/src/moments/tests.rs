@@ -1,7 +1,7 @@
 use super::*;
 
 #[test]
-fn moments_are_read_as_people_write_them() {
+fn common_formats_are_normalized() {
     let (day, month) = (Some(Order::DayFirst), Some(Order::MonthFirst));
     for (text, order, read) in [
         ("06.02.2027 12:00", None, "2027-02-06T12:00"),
@@ -43,13 +43,13 @@ fn day_of(text: &str, order: Option<Order>) -> String {
 }
 
 #[test]
-fn times_of_one_day_stand_beside_each_other() {
+fn time_lists_are_normalized() {
     assert_eq!(times("3 PM, 7:30 PM;20:00 10:15 a. m."), "15:00, 19:30, 20:00, 10:15");
     assert_eq!(times("7:30, 8pm sharp"), "7:30, 20:00, sharp");
 }
 
 #[test]
-fn the_order_is_that_of_the_hand_or_of_the_country() {
+fn date_order_comes_from_samples_or_country() {
     let order = |days: &[&str]| {
         let mut hand = Hand::default();
         days.iter().for_each(|day| hand.look_at(day));
@@ -69,7 +69,7 @@ fn the_order_is_that_of_the_hand_or_of_the_country() {
 }
 
 #[test]
-fn one_evening_is_written_in_many_ways() {
+fn many_notations_parse_to_the_same_instant() {
     let berlin = TimeZone::get("Europe/Berlin").unwrap();
     for text in [
         "2027-03-09T19:30 ",
@@ -100,7 +100,7 @@ fn one_evening_is_written_in_many_ways() {
 }
 
 #[test]
-fn what_is_unclear_is_named() {
+fn errors_explain_the_ambiguity() {
     let york = TimeZone::get("America/New_York").unwrap();
     for (text, told) in [
         ("1/10/2027 19:30", "1/10/2027 may be 2027-10-01 or 2027-01-10"),
@@ -129,14 +129,14 @@ fn what_is_unclear_is_named() {
 }
 
 #[test]
-fn lists_are_parted_between_their_items_and_not_within() {
+fn lists_split_between_items_only() {
     let listed = days("Dec 24, 2027, 25. Dezember 2027 und 2027-12-26\n1/2/2028; xmas", None);
     assert_eq!(listed, "2027-12-24, 2027-12-25, 2027-12-26, 1/2/2028, xmas");
     assert_eq!(times("9 Uhr und 19.30 Uhr / noon、２１：００"), "09:00, 19:30, 12:00, 21:00");
 }
 
 #[test]
-fn what_was_read_of_any_text_reads_the_same_again() {
+fn normalization_is_idempotent() {
     let text = "İ mié., 9º März 2027年3月9日 à 19時30分 +1é:0 – 99999999999 GMT-";
     let ends: Vec<usize> = text.char_indices().map(|(at, _letter)| at).collect();
     for (nth, from) in ends.iter().enumerate() {

@@ -80,7 +80,7 @@ fn write(name: &str, map: &SeatMap) -> Value {
 }
 
 #[test]
-fn a_plan_comes_back_with_the_same_meaning() {
+fn plan_round_trips() {
     let plan = plan();
     let read_once = read(&plan).unwrap();
     let written = write(&read_once.name, &read_once.map);
@@ -100,7 +100,7 @@ fn a_plan_comes_back_with_the_same_meaning() {
 }
 
 #[test]
-fn rows_are_called_what_the_plan_calls_them() {
+fn row_label_templates_are_applied() {
     let mut plan = plan();
     let rows = plan["zones"][0]["rows"].as_array_mut().unwrap();
     (rows[0]["row_label"], rows[0]["seat_label"]) = (json!("Table %s"), json!("Chair %s"));
@@ -113,7 +113,7 @@ fn rows_are_called_what_the_plan_calls_them() {
 }
 
 #[test]
-fn a_plan_of_another_scale_comes_back_larger_by_one_factor() {
+fn unusual_scale_is_normalized() {
     let mut plan = plan();
     let scale = |value: &mut Value| *value = json!(value.as_f64().unwrap() * 3.0);
     fn each(value: &mut Value, scale: &dyn Fn(&mut Value)) {
@@ -140,7 +140,7 @@ fn a_plan_of_another_scale_comes_back_larger_by_one_factor() {
 }
 
 #[test]
-fn every_hall_of_the_demo_comes_back() {
+fn demo_halls_round_trip() {
     let checked = check(&Source::demo(), &marquee_config::Selling::default()).unwrap();
     let mut count = 0;
     for (name, map) in checked.halls() {
@@ -163,7 +163,7 @@ fn every_hall_of_the_demo_comes_back() {
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_with_its_place() {
+fn errors_have_json_pointers() {
     let seat = "/zones/0/rows/0/seats/1";
     check_fault(&format!("{seat}/position"), "stands on the seat at /zones/0/rows/0/seats/0", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["position"]["x"] = json!(3);
@@ -220,7 +220,7 @@ fn everything_that_is_wrong_is_told_with_its_place() {
 }
 
 #[test]
-fn what_a_plan_leaves_open_is_filled_in_and_told() {
+fn missing_data_gets_defaults_and_notes() {
     let told = |change: &dyn Fn(&mut Value)| {
         let mut plan = plan();
         change(&mut plan);
@@ -255,7 +255,7 @@ fn what_a_plan_leaves_open_is_filled_in_and_told() {
 }
 
 #[test]
-fn what_a_plan_cannot_say_of_a_hall_is_counted() {
+fn features_lost_in_export_are_counted() {
     let mut map = read(&plan()).unwrap().map;
     assert_eq!(Lost::of(&map), Lost::default());
     map.seats.flags[0].0 |= SeatFlags::ACCESSIBLE;
@@ -278,7 +278,7 @@ fn what_a_plan_cannot_say_of_a_hall_is_counted() {
 }
 
 #[test]
-fn what_stands_beyond_the_edge_or_has_the_same_name_is_still_read() {
+fn out_of_bounds_seats_and_duplicate_zone_names_are_accepted() {
     let mut plan = plan();
     plan["size"] = json!({"width": 50, "height": 50});
     plan["zones"][1]["name"] = json!("Ground floor");

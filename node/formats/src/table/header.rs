@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_currency_in_the_name_of_the_prices_is_kept() {
+    fn currency_in_price_header_is_extracted() {
         for (name, unit) in [
             ("Price", None),
             ("Price (EUR)", Some("EUR")),

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_cells_of_a_line_make_one_start_or_are_refused() {
+    fn cells_combine_into_one_start_or_are_rejected() {
         let york = TimeZone::get("America/New_York").unwrap();
         for (start, date, time, other_line, told) in [
             ("20:00", "2027-05-07", Some("19:00"), "", "2027-05-07 20:00"),

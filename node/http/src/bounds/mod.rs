@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bounds_go_to_the_value_that_is_meant() {
+    fn constraints_apply_to_the_non_null_schema() {
         let mut nullable = json!({"type": ["string", "null"]});
         merge(&mut nullable, one_of(["a", "b"]));
         assert_eq!(nullable, json!({"type": ["string", "null"], "enum": ["a", "b", null]}));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_that_is_gone_is_told() {
+    fn missing_field_is_an_error() {
         let told = write(&mut json!({"components": {"schemas": {}}})).unwrap_err();
         assert!(told.starts_with("there is no "), "{told}");
     }

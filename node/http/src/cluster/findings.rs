@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_well_is_not_told() {
+    fn healthy_cluster_has_no_findings() {
         check(|_cluster| {}, &[]);
         check(|cluster| cluster.nodes[1].liveness = "suspect".to_owned(), &[]);
         check(|cluster| cluster.nodes[2].status = "draining".to_owned(), &[]);
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_code() {
+    fn each_problem_is_reported_with_its_code() {
         check(|cluster| cluster.nodes[2].liveness = "down".to_owned(), &["node-down", "one-loss-away"]);
         check(
             |cluster| cluster.nodes[1..].iter_mut().for_each(|node| node.liveness = "left".to_owned()),
@@ -306,13 +306,13 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_differ_are_named() {
+    fn diverged_replicas_are_reported() {
         check(|cluster| cluster.groups[0].replicas[1].parted_since = Some(9), &["replica-parted"]);
         check(|cluster| cluster.groups[0].replicas[0].split_since = Some(9), &["replicas-differ"]);
     }
 
     #[test]
-    fn groups_that_allow_something_else_are_told() {
+    fn groups_with_different_limits_are_reported() {
         let limits = |places_per_hold| Some(LimitsBody { places_per_hold, holds_per_buyer: 5 });
         let with = |second: Option<LimitsBody>| {
             move |cluster: &mut ClusterBody| {
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_box_office_that_is_away_is_told_as_one() {
+    fn offline_box_office_is_reported_as_solo_away() {
         let solo = |cluster: &mut ClusterBody| {
             let group = &mut cluster.groups[0];
             group.kind = "solo".to_owned();
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_taken_over_is_told_until_it_is_settled() {
+    fn takeover_is_reported_until_resolved() {
         let taken = |state: &str, open: Option<u64>| {
             let takeover = TakeoverBody { state: state.to_owned(), open, ..TakeoverBody::default() };
             move |cluster: &mut ClusterBody| cluster.takeovers.push(takeover)
@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn news_of_ones_own_groups_are_never_old() {
+    fn feed_is_never_stale_on_the_leader() {
         check(
             |cluster| {
                 cluster.groups[0].home = Some("n1".to_owned());

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_place() {
+    fn parse_errors_report_their_location() {
         check("", "malformed-json", "1:0");
         check("{\n  \"list\": [,]}", "malformed-json", "2:12");
         check("{\"list\": []} x", "malformed-json", "1:14");

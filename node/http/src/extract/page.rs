@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cursor_brings_its_position_back() {
+    fn cursor_round_trips_its_position() {
         let list = List::new(vec![1], Some((7u64, "b")));
         let after = BASE64URL_NOPAD.decode(list.next.unwrap().as_bytes()).unwrap();
         let page = Page { limit: 1, after: Some(after) };

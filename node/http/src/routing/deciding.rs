@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_name_who_has_them() {
+    fn ids_determine_their_partition() {
         let (venue, shard) = (Some(Partition::Venue(7)), Some(Partition::Shard(7)));
         let id = |kind: &str| VenueId::from_parts(1, 7, 3).to_string().replacen(VenueId::PREFIX, kind, 1);
         for (id, owner) in [

@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_route_is_found_by_what_it_serves() {
+    fn every_route_matches_its_own_path() {
         for route in routes::ALL {
             let path = route.path.replace("{*name}", "a/b.js").replace(['{', '}'], "");
             let found = find(&route.method, &path).unwrap_or_else(|| panic!("{route:?}"));

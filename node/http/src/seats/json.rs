@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn the_document_is_json_with_every_seat_in_its_place() {
+    fn document_is_valid_json_with_every_seat() {
         let mut map = small_map();
         map.rows[1].label = "B\"\n".to_owned();
         map.seats.flags[4] = map.seats.flags[4].with_view(true);
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_what_event_source_reads() {
+    fn events_use_the_server_sent_events_format() {
         let seats = vec![(3, SeatStatus::Booked), (11, SeatStatus::Free)];
         let event = SeatEvent::new(8..=9, seats, vec![(0, 41)]);
         assert_eq!(

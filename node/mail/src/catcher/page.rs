@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_stays_text() {
+    fn message_text_is_escaped_and_linked() {
         let shown = with_links("See http://127.0.0.1/?a=1&b=\"x\"\n<script>");
         assert_eq!(
             shown,

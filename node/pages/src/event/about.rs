@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_strong_words_and_links_are_marked() {
+    fn only_bold_text_and_links_are_formatted() {
         for (typed, expected) in [
             ("The **Bar** is open.\n\nCome!", "The {Bar} is open.\n\nCome!"),
             ("See [the menü](https://a.example/m).", "See {the menü → https://a.example/m}."),

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_typed_is_what_programs_write() {
+    fn form_fields_round_trip_through_the_api_document() {
         let field = |name| Field::text(name, String::new());
         let groups = [
             Group::new(String::new(), vec![field("title").required(), field("host"), field("key")]),
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_is_said_at_its_field() {
+    fn invalid_number_is_reported_at_its_field() {
         let groups = [Group::new(
             String::new(),
             vec![

@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shapes_are_matched_from_end_to_end() {
+    fn patterns_must_match_the_whole_message() {
         assert_eq!(matched("must be at most *", "must be at most 50"), Some(vec!["50"]));
         assert_eq!(matched("must be between * and *", "must be between 1 and 9"), Some(vec!["1", "9"]));
         assert_eq!(matched("* is not a day: *", "xmas is not a day: write"), Some(vec!["xmas", "write"]));
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_check_says_is_told_in_the_language_and_anything_else_as_it_is() {
+    fn known_messages_are_translated_and_others_pass_through() {
         let (english, german) = (Texts::of(Language::English), Texts::of(Language::German));
         let gap = "there is no 2027-03-14T02:30:00 in America/New_York: the clocks go forward by 60 minutes \
                    then; choose another time";
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn every_text_of_a_shape_is_there() {
+    fn every_pattern_has_a_translation() {
         for (_shape, key, _names) in KNOWN {
             assert!(Texts::of(Language::German).known(key).is_some(), "{key}");
         }

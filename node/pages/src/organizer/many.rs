@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_action_of_a_form_has_a_key_of_its_own() {
+    fn every_action_gets_a_distinct_key() {
         let key = Key { id: 7, body: 9 };
         let keys: BTreeSet<u128> = (0..5_000).map(|nth| nth_key(key, nth).id).collect();
         assert_eq!(keys.len(), 5_000);

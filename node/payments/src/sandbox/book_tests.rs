@@ -62,7 +62,7 @@ fn news(book: &mut Book) -> Vec<String> {
 type Story = (&'static str, Status, &'static [&'static str], i64, &'static [&'static str], Status);
 
 #[test]
-fn each_card_tells_its_story() {
+fn each_test_card_behaves_as_documented() {
     let (slow, late) = (3_000, 1_200_000);
     let stories: &[Story] = &[
         ("card_ok", Status::Succeeded, &["succeeded"], late, &[], Status::Succeeded),
@@ -87,7 +87,7 @@ fn each_card_tells_its_story() {
 }
 
 #[test]
-fn an_event_that_comes_twice_has_one_id() {
+fn redelivered_event_keeps_its_id() {
     let mut book = book();
     charge(&mut book, 0, "o", "card_twice");
     let first = book.take_batch();
@@ -97,7 +97,7 @@ fn an_event_that_comes_twice_has_one_id() {
 }
 
 #[test]
-fn a_lost_payment_is_not_told_to_whoever_repeats_the_charge() {
+fn card_lost_reports_processing_on_retry() {
     let mut book = book();
     charge(&mut book, 0, "o", "card_lost");
     let again = charge(&mut book, 1, "o", "card_lost");
@@ -106,7 +106,7 @@ fn a_lost_payment_is_not_told_to_whoever_repeats_the_charge() {
 }
 
 #[test]
-fn a_cancelled_intent_stays_cancelled_when_its_time_comes() {
+fn canceled_intent_stays_canceled_when_its_timer_fires() {
     let mut book = book();
     let slow = charge(&mut book, 0, "o", "card_slow");
     assert_eq!(book.cancel(10, &slow.id).unwrap().status, Status::Canceled);
@@ -118,7 +118,7 @@ fn a_cancelled_intent_stays_cancelled_when_its_time_comes() {
 }
 
 #[test]
-fn manual_capture_takes_some_of_what_was_authorised() {
+fn manual_capture_can_be_partial() {
     let mut book = book();
     let view = book.charge(0, "k", new_intent("o", "card_ok", Capture::Manual)).unwrap();
     assert_eq!((view.status, view.captured_minor), (Status::RequiresCapture, 0));
@@ -168,7 +168,7 @@ fn several_attempts_of_an_order_are_listed_latest_first() {
 }
 
 #[test]
-fn the_oldest_intent_leaves_and_an_open_one_is_cancelled_first() {
+fn oldest_intent_is_evicted_and_canceled_if_open() {
     let mut book = book_with(Limits { intents: 2, ..Limits::default() });
     let open = charge(&mut book, 0, "o1", "card_two_step");
     charge(&mut book, 1, "o2", "card_ok");
@@ -182,7 +182,7 @@ fn the_oldest_intent_leaves_and_an_open_one_is_cancelled_first() {
 }
 
 #[test]
-fn a_timer_leaves_with_its_record() {
+fn timer_is_evicted_with_its_record() {
     let mut book = book_with(Limits { intents: 2, ..Limits::default() });
     for number in 0..10 {
         charge(&mut book, number, &format!("late{number}"), "card_late");
@@ -196,7 +196,7 @@ fn a_timer_leaves_with_its_record() {
 }
 
 #[test]
-fn events_that_nobody_takes_are_bounded() {
+fn undelivered_events_are_bounded() {
     let mut book =
         book_with(Limits { undelivered_events: 3, events: 2, batch_events: 2, ..Limits::default() });
     for number in 0..5 {

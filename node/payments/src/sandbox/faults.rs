@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counters_run_out_from_top_to_bottom() {
+    fn counters_are_consumed_in_field_order() {
         let mut faults = Faults { unavailable_next: 1, answer_lost_next: 2, ..Faults::default() };
         let taken: Vec<_> = (0..4).map(|_| faults.take()).collect();
         assert_eq!(taken, [Fault::Unavailable, Fault::AnswerLost, Fault::AnswerLost, Fault::None]);

@@ -96,7 +96,7 @@ mod tests {
     use crate::sandbox::records::Card;
 
     #[test]
-    fn each_card_has_a_number_that_could_be_one_and_is_known() {
+    fn each_card_passes_luhn_check_and_is_known() {
         for card in CARDS {
             let sum: u32 = (card.number.bytes().rev().enumerate())
                 .map(|(place, digit)| u32::from(digit - b'0') * if place % 2 == 1 { 2 } else { 1 })

@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_is_taken_from_its_own_origin_only() {
+    fn form_is_accepted_only_from_same_origin() {
         let taken = |pairs: &[(&'static str, &str)]| {
             let headers = pairs
                 .iter()

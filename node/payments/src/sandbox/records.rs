@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_plain_web_addresses_have_an_origin() {
+    fn only_safe_http_urls_have_an_origin() {
         for (url, expected) in [
             ("https://shop.example/orders/1?x=y", Some("https://shop.example")),
             ("http://127.0.0.1:8080/a", Some("http://127.0.0.1:8080")),

@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_leaves_with_its_key_and_numbers_go_on() {
+    fn eviction_frees_key_and_numbers_are_not_reused() {
         let mut shelf = Shelf::new(2);
         for (number, key) in ["a", "b", "c"].into_iter().enumerate() {
             shelf.crowded_out().and_then(|_| shelf.remove_oldest());

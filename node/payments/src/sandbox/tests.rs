@@ -151,7 +151,7 @@ impl Bench for Rig {
 }
 
 #[tokio::test]
-async fn the_contract_holds() {
+async fn passes_gateway_contract() {
     contract::holds(&Rig::start(|_| {}).await).await;
 }
 
@@ -176,7 +176,7 @@ async fn the_webhook_of_card_twice_comes_twice_under_one_id() {
 }
 
 #[tokio::test]
-async fn a_lost_payment_is_found_by_asking() {
+async fn card_lost_is_found_by_polling() {
     let rig = Rig::start(|_| {}).await;
     let intent = rig.client.charge(charge("o", "card_lost")).await.unwrap();
     assert_eq!(intent.status, IntentStatus::Processing);
@@ -185,7 +185,7 @@ async fn a_lost_payment_is_found_by_asking() {
 }
 
 #[tokio::test]
-async fn a_late_card_waits_for_the_test_to_say_so() {
+async fn card_late_is_completed_by_control_endpoint() {
     let rig = Rig::start(|_| {}).await;
     let intent = rig.client.charge(charge("o", "card_late")).await.unwrap();
     let path = format!("/control/intents/{}/complete", intent.id);
@@ -195,7 +195,7 @@ async fn a_late_card_waits_for_the_test_to_say_so() {
 }
 
 #[tokio::test]
-async fn a_refund_that_fails_says_so_later_under_its_key() {
+async fn refund_failure_arrives_by_webhook_with_its_key() {
     let rig = Rig::start(|_| {}).await;
     let intent = rig.client.charge(charge("ord_paid", "card_refund_fails")).await.unwrap();
     rig.events().await;
@@ -210,7 +210,7 @@ async fn a_refund_that_fails_says_so_later_under_its_key() {
 }
 
 #[tokio::test]
-async fn a_delivery_is_repeated_until_it_is_taken_and_what_waits_follows() {
+async fn delivery_is_retried_until_accepted_then_queue_drains() {
     let rig = Rig::start(|options| options.limits.deliveries_in_flight = 1).await;
     for _ in 0..3 {
         rig.answers.send(StatusCode::SERVICE_UNAVAILABLE).unwrap();
@@ -231,7 +231,7 @@ async fn a_delivery_is_repeated_until_it_is_taken_and_what_waits_follows() {
 }
 
 #[tokio::test]
-async fn a_delivery_that_nobody_takes_is_given_up() {
+async fn delivery_is_dropped_after_last_attempt() {
     let rig = Rig::start(|options| options.limits.attempts = 2).await;
     for _ in 0..2 {
         rig.answers.send(StatusCode::INTERNAL_SERVER_ERROR).unwrap();
@@ -245,7 +245,7 @@ async fn a_delivery_that_nobody_takes_is_given_up() {
 }
 
 #[tokio::test]
-async fn faults_leave_the_fate_that_they_should() {
+async fn injected_faults_map_to_expected_outcomes() {
     let rig =
         Rig::start(|options| options.faults = Faults { unavailable_next: 1, ..Faults::default() }).await;
     let charge_it = || rig.client.charge(charge("o", "card_ok"));
@@ -267,7 +267,7 @@ async fn faults_leave_the_fate_that_they_should() {
 }
 
 #[tokio::test]
-async fn a_wrong_key_opens_nothing() {
+async fn wrong_api_key_is_unauthorized() {
     let rig = Rig::start(|_| {}).await;
     let stranger = Client::new(&ClientOptions {
         base_url: rig.server.base_url(),
@@ -286,7 +286,7 @@ async fn a_wrong_key_opens_nothing() {
 }
 
 #[tokio::test]
-async fn bad_bodies_are_refused_by_name() {
+async fn invalid_bodies_are_rejected_with_specific_codes() {
     let rig = Rig::start(|_| {}).await;
     let good = json!({"order": "o", "amount_minor": 1, "currency": "EUR", "method": "card_ok",
         "email": "a@b.c", "return_url": "https://shop.example/"});
@@ -349,7 +349,7 @@ impl<'a> Visit<'a> {
 }
 
 #[tokio::test]
-async fn the_customer_approves_or_declines_on_the_page_and_goes_back() {
+async fn approval_page_settles_payment_and_redirects() {
     for (decision, expected) in [
         ("approve", IntentStatus::Succeeded),
         (
@@ -375,7 +375,7 @@ async fn the_customer_approves_or_declines_on_the_page_and_goes_back() {
 }
 
 #[tokio::test]
-async fn the_page_takes_no_form_from_elsewhere() {
+async fn approval_page_rejects_cross_site_and_forged_forms() {
     let rig = Rig::start(|_| {}).await;
     let visit = Visit::open(&rig).await;
     let page_token = visit.url.rsplit('/').next().unwrap();
@@ -390,7 +390,7 @@ async fn the_page_takes_no_form_from_elsewhere() {
 }
 
 #[tokio::test]
-async fn stopping_ends_everything_even_what_hangs() {
+async fn stop_does_not_wait_for_hanging_calls() {
     let mut rig = Rig::start(|options| options.faults = Faults { hang_next: 1, ..Faults::default() }).await;
     let address: SocketAddr = rig.server.address();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -415,7 +415,7 @@ async fn stopping_ends_everything_even_what_hangs() {
 }
 
 #[tokio::test]
-async fn what_is_done_by_hand_and_what_a_bank_says_is_told_and_listed() {
+async fn manual_refunds_and_disputes_are_delivered_and_listed() {
     let rig = Rig::start(|_| {}).await;
     let paid = rig.client.charge(charge("ord_1", "card_ok")).await.unwrap();
     rig.events().await;

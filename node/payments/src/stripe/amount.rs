@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stripe_would_refuse_is_no_price() {
+    fn prices_outside_stripe_limits_are_rejected() {
         for (minor, currency, told) in [
             (0, "EUR", ""),
             (50, "EUR", ""),
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn amounts_go_over_exactly_or_not_at_all() {
+    fn amounts_convert_exactly_or_fail() {
         for (minor, currency, number) in [
             (2_500, "EUR", Some(2_500)),
             (500, "JPY", Some(500)),

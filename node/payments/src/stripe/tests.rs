@@ -293,7 +293,7 @@ impl Bench for Replay {
 }
 
 #[tokio::test]
-async fn the_contract_holds() {
+async fn passes_gateway_contract() {
     contract::holds(&Replay::start().await).await;
 }
 
@@ -308,7 +308,7 @@ async fn statuses_are_mapped_as_documented() {
 }
 
 #[tokio::test]
-async fn errors_tell_the_fate_of_the_charge() {
+async fn errors_map_to_expected_outcomes() {
     let replay = Replay::start().await;
     let rush = replay.charge("pm_rush").await.unwrap_err();
     assert_eq!(rush, GatewayError::Busy { retry_after: Some(Duration::from_secs(7)) });
@@ -325,7 +325,7 @@ async fn errors_tell_the_fate_of_the_charge() {
 }
 
 #[tokio::test]
-async fn what_was_typed_into_the_form_is_charged_and_a_bank_asks_on_its_own_page() {
+async fn confirmation_token_is_charged_and_redirects_to_bank() {
     let replay = Replay::start().await;
     let asked = replay.charge("ctoken_1").await.unwrap().status;
     assert!(
@@ -336,7 +336,7 @@ async fn what_was_typed_into_the_form_is_charged_and_a_bank_asks_on_its_own_page
 }
 
 #[test]
-fn the_form_asks_for_what_will_be_charged() {
+fn form_amount_matches_charge_amount() {
     let mut options = StripeOptions::new(Secret::new("sk_test_1"), Secret::new(SECRET));
     options.publishable_key = Some("pk_test_1".to_owned());
     let stripe = Stripe::new(&options).unwrap();
@@ -348,7 +348,7 @@ fn the_form_asks_for_what_will_be_charged() {
 }
 
 #[tokio::test]
-async fn a_page_of_stripes_is_the_intent_until_it_is_paid() {
+async fn checkout_session_is_the_intent_until_paid() {
     let replay = Replay::start().await;
     let open = replay.charge(HOSTED).await.unwrap();
     let url = "https://checkout.stripe.com/c/pay/cs_test_a1Hosted#fid".to_owned();
@@ -367,7 +367,7 @@ async fn a_page_of_stripes_is_the_intent_until_it_is_paid() {
 }
 
 #[tokio::test]
-async fn what_happened_is_told_page_by_page() {
+async fn events_are_paginated() {
     let replay = Replay::start().await;
     let since = Timestamp::from_second(1_764_000_000).unwrap();
     let first = replay.stripe.events(since, None).await.unwrap();
@@ -381,7 +381,7 @@ async fn what_happened_is_told_page_by_page() {
 }
 
 #[tokio::test]
-async fn a_domain_is_registered_and_says_which_wallets_lack_what() {
+async fn domain_registration_reports_wallet_status() {
     let replay = Replay::start().await;
     let told = replay.stripe.register_domain("tickets.example.com".to_owned()).await.unwrap();
     let missing = "The domain association file was not found.".to_owned();
@@ -390,7 +390,7 @@ async fn a_domain_is_registered_and_says_which_wallets_lack_what() {
 }
 
 #[tokio::test]
-async fn refunds_go_from_pending_to_their_end() {
+async fn refund_statuses_are_mapped() {
     let replay = Replay::start().await;
     let pending = replay.stripe.refund(refund("refund_pending", &IntentId::new(PAID), 1_000)).await.unwrap();
     assert_eq!(pending.status, RefundStatus::Pending);
@@ -399,7 +399,7 @@ async fn refunds_go_from_pending_to_their_end() {
 }
 
 #[tokio::test]
-async fn events_are_read_and_strangers_left_out() {
+async fn events_are_parsed_and_unrelated_ones_ignored() {
     let replay = Replay::start().await;
     let read = |body: &str| {
         let now = Timestamp::now();

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_subject_has_one_picture_and_shares_it_with_none() {
+    fn artwork_is_deterministic_and_unique_per_subject() {
         let mut seen = BTreeSet::new();
         for kind in ["movie", "concert", "opera", "musical", "dance", "sport", "comedy", "talk"] {
             for title in ["Hamlet", "Aida", "Up", "Swan Lake", "The Planets", "Dust", "Winter", "Pipes"] {

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dots_do_not_spell_a_real_time_command() {
+    fn raster_data_never_forms_a_real_time_command() {
         let mut mask = Mask::new(24, 1).unwrap();
         for dot in [3, 11, 13, 19] {
             mask.data_mut()[dot] = 255;

@@ -75,7 +75,7 @@ fn the_drawer_opens_without_paper() {
 }
 
 #[test]
-fn texts_give_no_commands() {
+fn text_cannot_inject_printer_commands() {
     assert_eq!(
         printed(Line::Text("a\x1bp\x0022\x1dVA\0\x10\x14\x01\x7f\u{9b}\nb".into())).lines[0],
         "ap22VA b"
@@ -85,7 +85,7 @@ fn texts_give_no_commands() {
 }
 
 #[test]
-fn no_letter_is_lost_at_the_edge_but_an_endless_text_is_cut() {
+fn long_text_wraps_without_loss_up_to_the_line_limit() {
     for left in [0, 1, 20, 41, 42, 43, 90] {
         for right in [0, 1, 21, 22, 42, 43] {
             let (words, value) = ("ä".repeat(left), "9".repeat(right));
@@ -98,7 +98,7 @@ fn no_letter_is_lost_at_the_edge_but_an_endless_text_is_cut() {
 }
 
 #[test]
-fn names_in_other_scripts_are_pictures_at_the_right_edge() {
+fn non_latin_names_are_rasterized_and_right_aligned() {
     let mut seen = Vec::new();
     for name in NAMES {
         let Piece { rows, lines, .. } = printed(Line::Pair("Name".into(), name.into()));
@@ -126,7 +126,7 @@ fn a_code_is_printed_as_it_is_or_refused() {
 }
 
 #[test]
-fn a_status_is_read_and_other_answers_are_not() {
+fn only_valid_status_responses_are_parsed() {
     let (well, offline) = (Status::default(), Status { is_offline: true, ..Status::default() });
     for (by_request, expected) in [
         ([0x12, 0x12, 0x12, 0x1e], well),
@@ -156,7 +156,7 @@ fn read(name: &str, pdf: &[u8], command: &str) -> String {
 }
 
 #[test]
-fn the_codes_of_the_pdf_are_read_at_a_printers_resolution() {
+fn pdf_codes_scan_at_printer_resolution() {
     let (sheet, mut receipt) = (sheet(), receipt());
     receipt.lines.extend(NAMES.map(|name| Line::Pair("Name".into(), name.into())));
     let pdf = slip::pdf(Some(&sheet), Some(&receipt)).unwrap();
@@ -167,7 +167,7 @@ fn the_codes_of_the_pdf_are_read_at_a_printers_resolution() {
 }
 
 #[test]
-fn a_long_closing_goes_on_on_another_page() {
+fn long_closing_report_continues_on_another_page() {
     let lines = (0..500).map(|nth| Line::Pair("Sale".into(), nth.to_string()));
     let text = read(
         "closing",

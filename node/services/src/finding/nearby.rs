@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cell_sees_the_whole_radius_of_everyone_in_it() {
+    fn cell_covers_full_radius_of_every_point_in_it() {
         for lat in [-89.9, -61.3, 0.0, 40.7, 89.9] {
             for lon in [-180.0, -74.0, 0.0, 179.9] {
                 for radius_km in [1.0, 20.0, 100.0, 20_000.0] {
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_found_is_remembered_until_something_near_is_put() {
+    async fn cache_is_invalidated_only_by_nearby_changes() {
         let nearby = Nearby::default();
         let found = AtomicU32::new(0);
         let ask = async |spot: Spot, commits: u64| {

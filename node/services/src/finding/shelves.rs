@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn occasions_go_by_the_clock_of_the_venue() {
+    fn occasions_use_the_venue_time_zone() {
         let zone = TimeZone::get("America/New_York").unwrap();
         let ms = |day_and_time: &str| {
             let local: DateTime = format!("2027-03-{day_and_time}").parse().unwrap();

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_terminal_that_says_nothing_is_not_waited_for_and_a_repetition_is_the_same_payment() {
+    async fn silent_terminal_times_out_and_retry_is_idempotent() {
         let pay =
             |amount| ask(TerminalKind::Simulated, "1/7", Money { amount, currency: "USD".parse().unwrap() });
         assert_eq!((pay(1_051).await, pay(1_052).await), (CardResult::Declined, CardResult::Silent));

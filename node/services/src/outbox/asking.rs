@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_is_known_while_it_lasts() {
+    fn webhook_is_skipped_only_while_call_is_in_flight() {
         let asking = Asking::default();
         let (one, two) = (OrderId(1 << 8), OrderId(2 << 8));
         let call = asking.begin(one);

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_the_door_has_no_room_for_is_announced_to_be_in_the_table() {
+    async fn overflow_is_reported_as_in_table() {
         let door = Door::default();
         let (mut tasks, expiries) = door.attach().split();
         assert!(matches!(tasks.next().await, Next::InTable), "what was there before");

@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refunds_key_names_its_order_and_number() {
+    fn refund_key_round_trips() {
         let order = OrderId::from_parts(1_764_000_000_000, 7, 41);
         assert_eq!(read_key(&key(order, RefundId(3))), Some((order, RefundId(3))));
         assert_eq!(read_key("re_of_somebody_else"), None);

@@ -30,7 +30,7 @@ const PRICE: i64 = 5_000;
 const LAG: Duration = Duration::from_secs(300);
 
 #[tokio::test(start_paused = true)]
-async fn an_outbox_that_cannot_report_comes_to_rest() {
+async fn outbox_stops_while_ledger_is_unavailable() {
     let (replica, store) = Replica::in_memory().await;
     let outbox = Outbox::new(replica.clone(), Gateways::new(), Arc::default());
     replica.close().await;
@@ -285,7 +285,7 @@ impl<G: PaymentGateway + Default> Stage<G> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_refund_that_waited_for_a_day_is_not_paid_again() {
+async fn refund_pending_for_a_day_is_not_paid_twice() {
     let stage = Stage::<Forgetful>::new().await;
     let order = stage.buy_both_seats().await;
     stage.outbox.begin();
@@ -361,7 +361,7 @@ async fn a_notice_that_panics_does_not_block_its_batch() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_order_that_lapsed_is_not_charged_late() {
+async fn expired_order_is_not_charged_late() {
     let stage = Stage::<Forgetful>::new().await;
     stage.gateway.0.lock().is_broken = true;
     let order = stage.buy_both_seats().await;
@@ -380,7 +380,7 @@ async fn an_order_that_lapsed_is_not_charged_late() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_order_keeps_its_seats_while_its_payment_waits_for_its_turn() {
+async fn hold_is_extended_while_gateway_is_rate_limiting() {
     let stage = Stage::<Forgetful>::new().await;
     stage.gateway.0.lock().is_busy = true;
     let order = stage.buy_both_seats().await;
@@ -400,7 +400,7 @@ async fn an_order_keeps_its_seats_while_its_payment_waits_for_its_turn() {
 }
 
 #[tokio::test]
-async fn it_keeps_them_for_half_an_hour_at_most() {
+async fn hold_is_extended_to_at_most_half_an_hour() {
     let stage = Stage::<Forgetful>::new().await;
     let command = Command::AwaitTurn { order: stage.buy_both_seats().await };
     let mut ends = Vec::new();

@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_is_good_until_a_day_after_the_start() {
+    fn code_is_valid_until_a_day_after_the_start() {
         let folder = tempfile::tempdir().unwrap();
         let keys = TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
         let code = keys.code(&claims());
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_and_every_other_text_is_refused() {
+    fn altered_or_truncated_code_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let keys = TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
         let code = keys.code(&claims());
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replaced_key_signs_and_the_earlier_one_still_verifies() {
+    fn rotated_key_signs_and_old_key_still_verifies() {
         let folder = tempfile::tempdir().unwrap();
         let folder = KeyFolder::open(folder.path()).unwrap();
         let first = TicketKeys::open(&folder).unwrap();

@@ -244,7 +244,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_name_seats_and_areas_of_their_own_hall_only() {
+    fn ids_match_only_their_own_seat_map() {
         let here = HallMap::new(HallId::from_parts(1, 1, 1), 1, small_map()).unwrap();
         let other_hall = HallMap::new(HallId::from_parts(1, 1, 2), 1, small_map()).unwrap();
         let other_version = HallMap::new(HallId::from_parts(1, 1, 1), 2, small_map()).unwrap();
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_exactly_an_id_names_nothing() {
+    fn malformed_ids_match_nothing() {
         let here = HallMap::new(HallId::from_parts(1, 1, 1), 1, small_map()).unwrap();
         let tag = here.tag().as_str().to_owned();
         for wrong in ["-5", "-05", "-+1", "-", "", "-a1", "-a", "1", "- 1", "-1 ", "-4294967296", "-99999"] {

@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn all_seats_after_others_are_told_as_what_is_different() {
+    fn new_snapshot_is_forwarded_as_a_difference() {
         use SeatStatus::{Booked, Free, Held};
         let relay = Relay { performance: PerformanceId(1), known: watch::Sender::default() };
         assert_eq!(relay.take_all(seats(7, &[Free, Free, Held], &[9])), Taken::NoNews);
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_with_a_gap_before_it_or_of_seats_that_are_not_there_is_not_taken() {
+    fn change_after_gap_or_for_unknown_seats_is_rejected() {
         use SeatStatus::{Free, Held};
         let relay = Relay { performance: PerformanceId(1), known: watch::Sender::default() };
         assert_eq!(relay.take_change(1, change(1, &[], &[])), Taken::Gap, "nothing is known yet");

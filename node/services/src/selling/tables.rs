@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tables_are_known_by_their_label_or_their_chairs() {
+    fn tables_are_detected_by_label_or_chair_layout() {
         let line = ([0, 100, 200, 300], [0, 0, 0, 0]);
         let ring = ([130, 260, 130, 0], [0, 130, 260, 130]);
         let loge = ([0, 100, 100, 0], [0, 0, 100, 100]);

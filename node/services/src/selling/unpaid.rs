@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_keeps_a_part_of_a_hall_and_what_it_pays_does_not_count() {
+    fn network_is_limited_to_share_of_hall_excluding_paid_seats() {
         for (capacity, kept) in [(30, 10), (100, 50), (490, 60), (50_000, 1_000)] {
             assert_eq!(Hall::of(capacity).all("192.0.2.1", 0), kept, "of {capacity}");
         }
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn who_repeats_a_request_that_was_paid_hears_its_answer() {
+    fn retry_of_paid_request_is_allowed_at_the_limit() {
         let hall = Hall::of(20);
         let network = Network::of("192.0.2.1".parse().unwrap());
         let wish = Wish { network, performance: SHOWN, capacity: 20, places: 4, until_ms: 10 * MINUTE };
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn giving_back_and_waiting_for_the_lapse_gain_nothing() {
+    fn releasing_or_expiring_does_not_bypass_limit() {
         let hall = Hall::of(490);
         let holds: Vec<_> = (0..6).map(|_hold| hall.hold("192.0.2.1", 10, 0).unwrap()).collect();
         for hold in holds {
@@ -429,7 +429,7 @@ mod tests {
     }
 
     #[test]
-    fn prolonging_and_ordering_keep_longer_until_the_money_comes() {
+    fn extended_and_ordered_holds_count_until_paid() {
         let hall = Hall::of(490);
         let order = OrderId::from_parts(9, 7, 9);
         let hold = hall.hold("192.0.2.1", 60, 0).unwrap();
@@ -446,7 +446,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_a_whole_site_of_ipv6_does_not_have_the_hall() {
+    fn ipv6_48_has_a_combined_limit() {
         let hall = Hall::of(10_000);
         assert_eq!((hall.all("2001:db8:1::1", 0), hall.all("2001:db8:1::2", 0)), (200, 0));
         let others = (1..99).map(|net| hall.all(&format!("2001:db8:1:{net}::1"), 0)).sum::<u32>();
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_in_one_network_of_ipv6_are_one() {
+    fn addresses_in_one_ipv6_64_are_one_network() {
         let network = |text: &str| Network::of(text.parse().unwrap());
         assert_eq!(network("2001:db8::1"), network("2001:db8::ffff:1"));
         assert_ne!(network("2001:db8::1"), network("2001:db8:0:1::1"));
@@ -463,7 +463,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repetition_is_no_second_wish_and_a_refusal_none_at_all() {
+    fn retry_counts_once_and_rejection_not_at_all() {
         let unpaid = Unpaid::new(60);
         let network = Network::of("192.0.2.1".parse().unwrap());
         let wish = Wish { network, performance: SHOWN, capacity: 490, places: 50, until_ms: 10 * MINUTE };
@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn the_book_is_bounded_and_who_keeps_longest_is_not_forgotten() {
+    fn table_is_bounded_and_keeps_longest_grants() {
         let hall = Hall::of(490);
         assert_eq!(hall.all("192.0.2.1", 9 * MINUTE), 60);
         for address in 0..GRANTS_MAX as u32 * 2 {

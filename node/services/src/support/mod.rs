@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn organizers_read_what_is_not_noted_about_them() {
+    fn organizers_cannot_read_other_agents_notes() {
         let [organizer, helper] = [AccountId(1), AccountId(2)];
         for (by, is_read) in [
             (Author::Requester, true),
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn queues_of_several_groups_are_one() {
+    fn queues_of_several_groups_are_merged_in_order() {
         let open = |limit, found| times(&merged(State::Open, limit, found));
         assert_eq!(open(9, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3, 4], None));
         assert_eq!(open(3, vec![group(&[1, 4], false), group(&[2, 3], false)]), (vec![1, 2, 3], Some(3)));

@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_is_asked_again_for_three_days() {
+    fn delivery_is_retried_for_three_days() {
         let (mut delivery, mut now_ms) = (delivery(), 0);
         while let State::Waiting(next_ms) = later(&delivery, now_ms) {
             assert!(next_ms > now_ms);
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_program_reads_is_thin() {
+    fn payload_contains_ids_and_amount() {
         let delivery = delivery();
         let Notice { id, r#type, timestamp, data } = notice(delivery.id, &delivery.happening);
         assert_eq!((id.as_str(), r#type), ("whd_00000000000000000000000000000001", "booking.paid"));

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_is_told_as_one() {
+    fn output_distinguishes_planned_from_accepted_changes() {
         let mut told = ChangeBody {
             decided: false,
             steps: vec![step("The home of g2 goes from n2 to n3.")],
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_comes_with_what_to_do_with_it() {
+    fn token_output_includes_the_join_command() {
         let made = TokenBody {
             token: Some("mqt1abc".to_owned()),
             expires_at: "2026-12-05T19:30:00Z".to_owned(),

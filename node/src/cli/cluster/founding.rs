@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_says_where_it_is_reached() {
+    fn peer_address_comes_from_advertise_or_listen() {
         let member = "127.0.0.1:7400".parse().unwrap();
         for (listen, advertise, expected) in [
             ("0.0.0.0:7400", None, "127.0.0.1:7400"),

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_that_was_not_reached_is_told_with_what_to_do() {
+    fn unreachable_group_is_reported_with_advice() {
         let limits = Some(LimitsBody { places_per_hold: 20, holds_per_buyer: 5 });
         let one = GroupLimitsBody { group: "g1".to_owned(), limits, unchanged_because: None };
         let because = Some("it has no home".to_owned());

@@ -467,7 +467,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promotion_says_what_and_may_say_to_whom() {
+    fn promote_requires_a_target_and_accepts_a_successor() {
         let Ok(Command::Promote { of, to, accept_loss, change }) = parsed("promote n3 --accept-loss") else {
             panic!()
         };
@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn conflicts_are_listed_and_decided_order_by_order() {
+    fn conflicts_accepts_verdicts_per_order() {
         let Ok(Command::Conflicts { venue: None, keep, refund, leave, .. }) = parsed("conflicts") else {
             panic!()
         };
@@ -497,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_named_with_their_numbers() {
+    fn set_parses_name_and_number_pairs() {
         let Ok(Command::Set { settings, change }) = parsed("set places_per_hold=20 holds_per_buyer=0 --plan")
         else {
             panic!()
@@ -516,7 +516,7 @@ mod tests {
     }
 
     #[test]
-    fn a_box_office_joins_as_one() {
+    fn join_accepts_the_solo_flag() {
         let line = "join london:7400 --token t --config node.toml";
         assert!(matches!(parsed(line), Ok(Command::Join { solo: false, .. })));
         assert!(matches!(parsed(&format!("{line} --solo")), Ok(Command::Join { solo: true, .. })));

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_move_is_told_from_beginning_to_end() {
+    fn progress_is_reported_for_each_phase() {
         let mut look = VenueMoveBody {
             group: "g1".to_owned(),
             moving_to: Some("g2".to_owned()),

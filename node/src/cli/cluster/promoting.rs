@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_called_by_its_number_or_name_and_a_bare_number_is_a_venue() {
+    fn bare_number_means_a_venue_not_a_node() {
         let node = NodeBody { id: "n3".to_owned(), name: "counter".to_owned(), ..NodeBody::default() };
         let cluster = ClusterBody { nodes: vec![node], ..ClusterBody::default() };
         let called: Vec<_> = ["n3", "counter", "3", "Globe"].map(|called| is_node(&cluster, called)).into();
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn takeovers_are_a_table() {
+    fn takeovers_render_as_a_table() {
         assert_eq!(
             takeovers_words(&[takeover("listed", Some(2)), takeover("unheard", None)]),
             "VENUE  NAME   FROM  TO  COPY OF  AS OF                 STATE    IN CONFLICT\n    \
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn conflicts_are_told_with_who_has_the_seats() {
+    fn conflict_output_shows_who_holds_the_seats() {
         let unheard = ConflictsBody { takeover: Some(takeover("unheard", None)), ..ConflictsBody::default() };
         assert_eq!(
             conflicts_words(&unheard),

@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_tells_what_is_wrong_and_fails() {
+    fn status_lists_problems_and_fails() {
         let mut cluster = cluster();
         let told = status(&cluster);
         assert!(!told.is_well);
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_are_a_table() {
+    fn nodes_render_as_a_table() {
         assert_eq!(
             nodes(&cluster()).words,
             "NODE  NAME      REGION    ZONE  STATE         RTT  LOAD  HOME OF  REPLICAS  VERSION  ADDRESS\n\
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_are_a_table() {
+    fn groups_render_as_a_table() {
         assert_eq!(
             groups(&cluster()).words,
             "GROUP  HOME        TERM  REPLICAS (ENTRIES BEHIND)   LOG  APPLIED  WAITING  VENUES  NEWS HERE\n\
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn venues_and_placements_are_tables() {
+    fn venues_and_placements_render_as_tables() {
         let cluster = cluster();
         assert_eq!(
             venues(&cluster, None).words,

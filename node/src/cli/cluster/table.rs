@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_aligned_and_numbers_stand_on_the_right() {
+    fn columns_are_aligned_and_numbers_are_right_aligned() {
         let mut table = Table::new(&["node", "lag#", "home of"]);
         assert_eq!(table.text(), "", "nothing to tell");
         table.row(["n1".to_owned(), "7".to_owned(), "g1, g4".to_owned()]);

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_does_not_answer_is_told_above_what_was_seen_last() {
+    fn error_is_shown_above_the_last_known_status() {
         let once = behind("seen\n", "gone");
         assert_eq!(once, "! gone\n! This was seen last:\n\nseen\n");
         assert_eq!(behind(&once, "still gone"), "! still gone\n! This was seen last:\n\nseen\n");

@@ -46,7 +46,7 @@ fn right(findings: &[Finding]) -> Vec<(&str, bool)> {
 }
 
 #[tokio::test]
-async fn a_check_compares_what_the_dns_says_with_what_the_node_does() {
+async fn check_compares_dns_records_with_the_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("dkim.pem");
     write_key(&file, KeyKind::Ed25519).unwrap();
@@ -95,7 +95,7 @@ async fn a_check_compares_what_the_dns_says_with_what_the_node_does() {
 }
 
 #[test]
-fn a_key_that_is_missing_in_the_settings_is_told_with_what_to_write() {
+fn missing_dkim_setting_is_reported_with_an_example() {
     let refused = key(&Mail::default(), false).unwrap_err();
     assert!(refused.status == 2 && refused.words.contains("dkim = {"), "{}", refused.words);
 }

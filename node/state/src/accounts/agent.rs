@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn programs_and_systems_are_told_apart() {
+    fn browser_and_operating_system_are_detected() {
         for (said, program, system) in [
             ("Mozilla/5.0 (X11; Linux x86_64; rv:130.0) Gecko/20100101 Firefox/130.0", "Firefox", "Linux"),
             (
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_it_runs_away() {
+    fn user_agent_is_sanitized_truncated_and_redacted() {
         let agent = UserAgent::new(&[b" a\n\x1b[31m\xff<b>".as_slice(), &[b'x'; 4_000]].concat());
         assert!(agent.as_str().starts_with("a[31m<b>xx"));
         assert_eq!(agent.as_str().len() + 1, BYTES_MAX, "a space was cut off at its start");

@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_people_have_is_taken_and_kept_as_written() {
+    fn valid_addresses_are_stored_as_typed() {
         for address in [
             "a@b.co",
             "Ann.O'Neill+tickets@mail.example.com",
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_address_is_refused() {
+    fn invalid_addresses_are_rejected() {
         let long_local = format!("{}@b.co", "a".repeat(65));
         let long = format!("a@{}.co", "b.".repeat(150));
         for text in [
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_along_unseen_is_left_out() {
+    fn invisible_characters_are_removed() {
         for text in
             ["lea@example.org\u{200b}", "\u{202a}lea@example.org\u{202c}", "\u{feff}lea@exam\u{ad}ple.org"]
         {
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_domain_has_one_form_and_is_found_in_all() {
+    fn international_domain_is_stored_as_ascii_and_found_in_every_form() {
         let (read, plain) = ("Jan@bücher.example", "Jan@xn--bcher-kva.example");
         let forms = |text: &str| {
             let forms = EmailAddress::known_as(text).unwrap();
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_that_people_take_for_the_same_are_the_same() {
+    fn folding_ignores_case_and_unicode_composition() {
         let folded = |text: &str| text.parse::<EmailAddress>().unwrap().folded();
         assert_eq!(folded("Ann@Example.COM"), folded("ann@example.com"));
         assert_eq!(folded("ZOË@example.com"), folded("zoe\u{308}@example.com"));

@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn performers_are_one_whatever_their_case_and_accents() {
+    fn performer_names_ignore_case_and_accents() {
         let name = |text: &str| text.parse::<Performer>();
         assert_eq!(name("Beyoncé"), name("BEYONCE"));
         assert_ne!(name("Beyoncé"), name("Beyond"));

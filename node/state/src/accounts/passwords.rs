@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_password_itself_is_right() {
+    async fn only_the_correct_password_matches() {
         let passwords = Passwords::new(&cheap(1), 8).unwrap();
         let hash = passwords.hash(password("correct horse")).await.unwrap();
         let again = passwords.hash(password("correct horse")).await.unwrap();
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_hash_of_another_cost_is_made_anew() {
+    async fn hash_with_outdated_cost_is_rehashed() {
         let hash = Passwords::new(&cheap(1), 8).unwrap().hash(password("correct horse")).await.unwrap();
         let dearer = Passwords::new(&cheap(3), 8).unwrap();
         let checked = dearer.check(password("correct horse"), Some(hash)).await.unwrap();
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn more_than_may_wait_are_refused_at_once() {
+    async fn full_queue_rejects_immediately() {
         let passwords = Passwords::new(&cheap(1), 2).unwrap();
         let busy = passwords.0.hashing.available_permits();
         let all = u32::try_from(busy).unwrap();
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn short_long_and_obvious_passwords_are_unfit() {
+    fn short_long_and_common_passwords_are_rejected() {
         let email: EmailAddress = "Ann@Example.com".parse().unwrap();
         let fits = |text: &str| password(text).fits(&email).is_ok();
         assert!(
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_shows_a_password() {
+    fn debug_output_hides_the_password() {
         assert!(!format!("{:?}", password("correct horse")).contains("horse"));
     }
 }

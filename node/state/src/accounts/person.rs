@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_lines_of_any_script() {
+    fn names_are_single_lines_in_any_script() {
         for name in ["Ann", "O'Neill-Müller III.", "李小龍", "x"] {
             assert_eq!(name.parse::<PersonName>().unwrap().as_str(), name);
         }
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn zip_codes_are_short_and_plain() {
+    fn zip_codes_are_normalized_and_validated() {
         for (text, code) in [("94612", "94612"), ("94612-1234", "94612-1234"), (" sw1a 1aa ", "SW1A 1AA")] {
             assert_eq!(text.parse::<ZipCode>().unwrap().as_str(), code);
         }

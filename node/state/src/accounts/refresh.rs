@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn an_exchange_that_is_repeated_gives_the_same_token() {
+    fn repeated_exchange_yields_the_same_token() {
         let (ours, theirs) = (SecretKey::new([1; 32]), SecretKey::new([2; 32]));
         let first = RefreshToken::new(AccountId(7), SessionId(9), [3; 32]);
         let second = first.next(&ours);

@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn ends_are_followed() {
+    fn session_ended_change_revokes_the_session() {
         let revocations = Revocations::default();
         let ended = Change::SessionEnded { session: SessionId(1), until_ms: 10 };
         revocations.follow(&[Change::Account(marquee_ledger::AccountId(1)), ended], 0);

@@ -182,7 +182,7 @@ fn nothing(account: AccountId) -> Update {
 const ABSENT: AccountId = AccountId(99);
 
 #[test]
-fn an_address_has_one_account_whatever_its_case() {
+fn email_address_is_unique_ignoring_case() {
     let mut bench = Bench::new();
     let ann = bench.create("Ann@Example.com");
     assert_eq!((ann.millis(), ann.partition()), (NOW_MS, 0));
@@ -213,7 +213,7 @@ fn an_address_has_one_account_whatever_its_case() {
 }
 
 #[test]
-fn a_change_names_the_version_and_touches_what_it_says() {
+fn update_checks_version_and_changes_only_given_fields() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.now_ms += 5;
@@ -230,7 +230,7 @@ fn a_change_names_the_version_and_touches_what_it_says() {
 }
 
 #[test]
-fn a_session_says_what_it_was_begun_with() {
+fn session_records_its_user_agent() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 1, 1).unwrap();
@@ -270,7 +270,7 @@ fn a_changed_password_ends_the_other_sessions() {
 }
 
 #[test]
-fn a_rehash_leaves_the_password_what_it_is() {
+fn rehash_keeps_the_credential_number() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let before = bench.read(|accounts| accounts.credential(ann).unwrap()).unwrap();
@@ -283,7 +283,7 @@ fn a_rehash_leaves_the_password_what_it_is() {
 }
 
 #[test]
-fn a_refresh_token_is_good_for_one_exchange() {
+fn refresh_token_is_single_use_after_the_grace_period() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let opened = bench.open(ann, 7, 1).unwrap();
@@ -308,7 +308,7 @@ fn a_refresh_token_is_good_for_one_exchange() {
 }
 
 #[test]
-fn a_token_before_the_last_ends_the_session_even_at_once() {
+fn older_refresh_token_ends_the_session_within_the_grace_period() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 7, 1).unwrap();
@@ -335,7 +335,7 @@ fn sessions_belong_to_their_account() {
 }
 
 #[test]
-fn one_session_too_many_ends_the_one_least_recently_used() {
+fn session_limit_ends_the_least_recently_used() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     for session in 0..SESSIONS_MAX as u128 {
@@ -358,7 +358,7 @@ fn one_session_too_many_ends_the_one_least_recently_used() {
 }
 
 #[test]
-fn sessions_end_with_their_time_and_are_cleared_away() {
+fn expired_sessions_are_rejected_and_cleaned_up() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     for session in 0..10 {
@@ -373,7 +373,7 @@ fn sessions_end_with_their_time_and_are_cleared_away() {
 }
 
 #[test]
-fn revocations_outlive_a_start_of_the_node() {
+fn revocations_survive_a_restart() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 7, 1).unwrap();
@@ -387,7 +387,7 @@ fn revocations_outlive_a_start_of_the_node() {
 }
 
 #[test]
-fn who_loses_a_role_is_signed_out() {
+fn losing_a_role_ends_all_sessions() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 7, 1).unwrap();
@@ -420,7 +420,7 @@ fn orders_are_listed_latest_first_page_by_page() {
 }
 
 #[test]
-fn a_deletion_leaves_nothing_of_the_person_but_orders_to_finish() {
+fn deletion_removes_personal_data_and_queues_orders_for_anonymization() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 7, 1).unwrap();
@@ -460,7 +460,7 @@ fn a_deletion_leaves_nothing_of_the_person_but_orders_to_finish() {
 }
 
 #[test]
-fn orders_of_an_account_that_is_there_are_not_struck_off() {
+fn finish_deletion_keeps_the_orders_of_an_existing_account() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.ask(Command::IndexOrder { account: ann, order: OrderId(1) }).unwrap();
@@ -471,7 +471,7 @@ fn orders_of_an_account_that_is_there_are_not_struck_off() {
 }
 
 #[test]
-fn what_is_followed_is_listed_once_and_goes_with_the_account() {
+fn follows_are_deduplicated_and_deleted_with_the_account() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let performer = |name: &str| Followed::Performer(name.parse().unwrap());
@@ -501,7 +501,7 @@ fn what_is_followed_is_listed_once_and_goes_with_the_account() {
 }
 
 #[test]
-fn a_deletion_waits_for_reviews_as_well() {
+fn deletion_is_unfinished_until_reviews_are_removed() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let note = |event| Command::NoteReview { account: ann, event: EventId(event) };
@@ -537,7 +537,7 @@ fn asked_for(account: AccountId, email: &str) -> Command {
 }
 
 #[test]
-fn an_address_is_proved_once_and_another_one_is_not_by_that() {
+fn verification_is_idempotent_and_applies_to_one_address() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     assert!(!bench.account(ann).unwrap().address.is_proved);
@@ -555,7 +555,7 @@ fn an_address_is_proved_once_and_another_one_is_not_by_that() {
 }
 
 #[test]
-fn the_next_address_comes_when_it_is_proved_and_the_last_one_stays_for_a_week() {
+fn new_address_applies_once_verified_and_old_one_is_reserved_for_a_week() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let bob = bench.create("bob@example.com");
@@ -581,7 +581,7 @@ fn the_next_address_comes_when_it_is_proved_and_the_last_one_stays_for_a_week() 
 }
 
 #[test]
-fn whoever_is_at_the_address_keeps_it_from_who_took_the_account_over() {
+fn owner_of_the_original_address_can_undo_a_takeover() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     bench.open(ann, 1, 1).unwrap();
@@ -613,7 +613,7 @@ fn whoever_is_at_the_address_keeps_it_from_who_took_the_account_over() {
 }
 
 #[test]
-fn an_account_that_has_done_nothing_with_its_address_is_kept_as_before() {
+fn default_address_state_keeps_the_old_encoding() {
     let mut bench = Bench::new();
     let ann = bench.create("ann@example.com");
     let account = bench.account(ann).unwrap();
@@ -634,7 +634,7 @@ fn an_account_that_has_done_nothing_with_its_address_is_kept_as_before() {
 }
 
 #[test]
-fn refusals_have_numbers_of_their_own() {
+fn refusal_codes_are_unique() {
     let all = [
         Refusal::UnknownAccount,
         Refusal::UnknownSession,

@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_says_who_and_what_until_its_time_is_over() {
+    fn token_yields_its_claims_until_it_expires() {
         let dir = tempfile::tempdir().unwrap();
         let tokens = tokens(dir.path());
         let roles = Roles::default().with(Role::Support);
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_is_noticed() {
+    fn any_flipped_bit_invalidates_the_token() {
         let dir = tempfile::tempdir().unwrap();
         let tokens = tokens(dir.path());
         let (token, _claims) = tokens.issue(ACCOUNT, SessionId(7), Roles::default(), NOW_MS);
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn another_nodes_token_is_refused_and_an_older_keys_is_not() {
+    fn foreign_key_is_rejected_and_rotated_key_is_accepted() {
         let (dir, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let (stranger, _claims) = tokens(other.path()).issue(ACCOUNT, SessionId(1), Roles::default(), NOW_MS);
         assert_eq!(tokens(dir.path()).check(&stranger, NOW_MS), Err(TokenError::Invalid));

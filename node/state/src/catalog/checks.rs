@@ -313,7 +313,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_read_with_an_offset_or_by_the_clock_of_the_place() {
+    fn times_parse_with_an_offset_or_as_local_time() {
         let york = TimeZone::get("America/New_York").unwrap();
         let at = instant("2026-12-01T19:30:00-05:00", &york);
         assert_eq!(at, Ok(1_796_171_400_000));
@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn all_faults_are_told_at_once() {
+    fn all_validation_errors_are_reported_together() {
         let mut faults = Faults::default();
         let mut facts = VenueFacts {
             name: " \u{200b}".to_owned(),

@@ -564,7 +564,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_event_does_not_say_is_not_written_and_nothing_moves_to_its_place() {
+    fn trailing_default_fields_are_omitted_without_shifting_others() {
         let subtitles = || vec!["de".to_owned()];
         for (subtitle_languages, reminder_hours, fields, level) in [
             (Vec::new(), None, 9, Level::FIRST),
@@ -582,7 +582,7 @@ mod tests {
     }
 
     #[test]
-    fn words_read_back_and_others_are_told_what_is_allowed() {
+    fn names_round_trip_and_error_lists_allowed_values() {
         for kind in EventKind::ALL {
             assert_eq!(kind.word().parse(), Ok(*kind));
         }

@@ -267,7 +267,7 @@ mod tests {
     use crate::catalog::example::small_map;
 
     #[test]
-    fn the_ledger_counts_the_same_seats() {
+    fn layout_has_the_same_seats_in_the_same_order() {
         let map = small_map();
         assert!(map.is_consistent());
         let layout = layout_of(&map);
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_without_a_drawing_reads_and_one_with_it_too() {
+    fn optional_fields_round_trip_in_every_combination() {
         let (drawing, best) = (Some("{}"), Some(BestSeats::Around(100, 300)));
         for (drawing, best, fields) in
             [(None, None, 8), (drawing, None, 9), (None, best, 10), (drawing, best, 10)]
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_section_with_a_color_reads_and_records_from_before_there_were_any_do_too() {
+    fn section_color_is_backward_compatible() {
         #[derive(serde::Serialize)]
         struct Before<'a>(&'a str, &'a str, u32);
         let old = marquee_ledger::record::encode(&Before("stalls", "Stalls", 3));
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn an_index_without_its_target_is_seen() {
+    fn inconsistent_map_is_detected() {
         let broken = |change: fn(&mut SeatMap)| {
             let mut map = small_map();
             change(&mut map);

@@ -178,7 +178,7 @@ fn oakland() -> (Bench, VenueId, HallId, EventId, PerformanceId) {
 }
 
 #[test]
-fn what_is_made_routes_itself_and_is_on_sale_in_the_same_step() {
+fn ids_contain_the_venue_and_creation_also_updates_the_ledger() {
     let (mut bench, venue, hall, event, performance) = oakland();
     assert_eq!(
         (hall.partition(), performance.partition(), event.partition()),
@@ -202,7 +202,7 @@ fn what_is_made_routes_itself_and_is_on_sale_in_the_same_step() {
 }
 
 #[test]
-fn a_refusal_of_the_ledger_leaves_the_catalog_as_it_was() {
+fn ledger_refusal_leaves_the_catalog_unchanged() {
     let (mut bench, _, hall, event, performance) = oakland();
     let before = bench.copy.read().performance(performance).cloned().unwrap();
     let in_use = marquee_ledger::Refusal::SeatsInUse { first: 3, count: 1 };
@@ -232,7 +232,7 @@ fn a_refusal_of_the_ledger_leaves_the_catalog_as_it_was() {
 }
 
 #[test]
-fn an_update_names_the_version_that_it_changes() {
+fn update_with_stale_version_is_refused() {
     let (mut bench, _, _, id, _) = oakland();
     let write = |version| Action::UpdateEvent { event: id, version, facts: event(EventKind::Talk, "Second") };
     assert_eq!(bench.ask(OWNER, write(Some(1))), Ok(Outcome::Updated { version: 2 }));
@@ -242,7 +242,7 @@ fn an_update_names_the_version_that_it_changes() {
 }
 
 #[test]
-fn only_the_owner_or_an_operator_writes() {
+fn only_the_owner_or_an_operator_can_modify() {
     let (mut bench, venue, hall, id, performance) = oakland();
     let actions = || {
         [
@@ -264,7 +264,7 @@ fn only_the_owner_or_an_operator_writes() {
 }
 
 #[test]
-fn nothing_is_removed_from_under_a_performance() {
+fn entities_with_performances_cannot_be_deleted() {
     let (mut bench, venue, hall, event, performance) = oakland();
     let remove_venue = || Action::DeleteVenue { venue, version: None };
     for action in [
@@ -285,7 +285,7 @@ fn nothing_is_removed_from_under_a_performance() {
 }
 
 #[test]
-fn a_key_names_one_thing_and_is_free_again_when_that_is_gone() {
+fn external_key_is_unique_per_owner_and_freed_on_delete() {
     let mut bench = Bench::new();
     let keyed = |key: &str| (Some(key.to_owned()), event(EventKind::Movie, key));
     let create = |keys: &[&str]| Action::CreateEvents { events: keys.iter().map(|key| keyed(key)).collect() };
@@ -300,7 +300,7 @@ fn a_key_names_one_thing_and_is_free_again_when_that_is_gone() {
 }
 
 #[test]
-fn a_seat_map_is_never_rewritten_but_followed_by_another() {
+fn seat_map_versions_are_immutable() {
     let (mut bench, _, hall, _, performance) = oakland();
     let mut wider = small_map();
     wider.width += 500;
@@ -324,7 +324,7 @@ fn a_seat_map_is_never_rewritten_but_followed_by_another() {
 }
 
 #[test]
-fn a_price_names_what_the_seat_map_and_the_offer_have() {
+fn price_must_refer_to_a_known_category_and_concession() {
     let (mut bench, _, hall, event, _) = oakland();
     let mut priced = |category: &str, concession: &str| {
         let mut offer = offer(20);
@@ -357,7 +357,7 @@ fn a_cancelled_performance_is_shown_as_such_and_not_offered() {
 }
 
 #[test]
-fn the_copy_is_the_same_after_opening_again() {
+fn in_memory_copy_is_identical_after_reopening() {
     let (mut bench, venue, hall, event, performance) = oakland();
     assert!(bench.ask(OWNER, Action::RenameHall { hall, version: None, name: "Big".to_owned() }).is_ok());
     let copy = Arc::new(CatalogCopy::default());
@@ -377,7 +377,7 @@ fn the_copy_is_the_same_after_opening_again() {
 }
 
 #[test]
-fn events_are_found_by_kind_words_place_and_time() {
+fn events_are_filtered_by_kind_words_location_and_time() {
     let (mut bench, _, hall, concert, _) = oakland();
     bench.performance(concert, hall, 80);
     let york = bench.venue("Radio Hall", "New York", "10020", (40.76, -73.98), "America/New_York");
@@ -440,7 +440,7 @@ fn venues_near_a_postal_code_come_nearest_first() {
 }
 
 #[test]
-fn pages_cover_a_list_once_whatever_their_size() {
+fn pagination_returns_each_event_once_for_any_page_size() {
     let (mut bench, _, hall, ..) = oakland();
     for nth in 0..7 {
         let event = bench.event(EventKind::Talk, &format!("Talk {nth}"));
@@ -468,7 +468,7 @@ fn pages_cover_a_list_once_whatever_their_size() {
 }
 
 #[test]
-fn performances_of_an_event_come_by_their_start_page_by_page() {
+fn performances_are_paginated_by_start_time() {
     let (mut bench, _, hall, event, first) = oakland();
     let third = bench.performance(event, hall, 40);
     let second = bench.performance(event, hall, 30);
@@ -484,7 +484,7 @@ fn performances_of_an_event_come_by_their_start_page_by_page() {
 }
 
 #[test]
-fn ids_that_never_were_are_turned_away_and_what_changed_is_marked_once() {
+fn unknown_ids_are_filtered_and_changes_are_drained_once() {
     let mut bench = Bench::new();
     let venue = bench.venue("Fox", "Oakland", "94612", (37.8, -122.3), "America/Los_Angeles");
     let hall = bench.hall(venue);

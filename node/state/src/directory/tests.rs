@@ -110,7 +110,7 @@ fn facts(name: &str) -> NodeFacts {
 }
 
 #[test]
-fn a_lone_node_owns_everything_without_a_record() {
+fn empty_directory_maps_everything_to_the_first_group() {
     let view = View::default();
     assert_eq!(
         (view.group_of_venue(0), view.group_of_venue(9), view.group_of_shard(63)),
@@ -128,7 +128,7 @@ fn a_cluster_is_founded_once() {
 }
 
 #[test]
-fn a_node_gets_a_group_and_accounts_when_it_starts_and_not_before() {
+fn node_gets_its_group_and_shards_on_first_start() {
     let mut office = Office::founded();
     assert_eq!(office.let_in("west", GroupKind::Shared), Ok(Outcome::Joined(NodeId(2))));
     let view = office.views.now();
@@ -148,7 +148,7 @@ fn a_node_gets_a_group_and_accounts_when_it_starts_and_not_before() {
 }
 
 #[test]
-fn a_token_lets_one_node_join_once_and_for_a_while() {
+fn join_token_is_single_use_and_expires() {
     let mut office = Office::founded();
     let token = [7; 32];
     assert_eq!(office.ask(join(token, "west")), Err(Refusal::UnknownToken));
@@ -168,7 +168,7 @@ fn a_token_lets_one_node_join_once_and_for_a_while() {
 }
 
 #[test]
-fn who_joined_is_answered_again_by_its_key_for_a_minute_and_until_it_starts() {
+fn join_can_be_retried_with_the_same_key_for_a_minute_until_the_node_starts() {
     const LATER_MS: u64 = 1_000 + 60_000;
     let (token, own, strange) = ([7; 32], [1; 32], [2; 32]);
     let removed = Command::SetStatus { node: NodeId(2), status: NodeStatus::Removed };
@@ -197,7 +197,7 @@ fn who_joined_is_answered_again_by_its_key_for_a_minute_and_until_it_starts() {
 }
 
 #[test]
-fn newcomers_get_shards_that_nobody_lives_in() {
+fn new_nodes_get_only_empty_shards() {
     let mut office = Office::founded();
     office.town.0 = BTreeSet::from([0, 2]);
     office.join("west").unwrap();
@@ -212,7 +212,7 @@ fn newcomers_get_shards_that_nobody_lives_in() {
 }
 
 #[test]
-fn numbers_of_nodes_are_never_used_again() {
+fn node_ids_are_never_reused() {
     let mut office = Office::founded();
     office.join("west").unwrap();
     let removed = Command::SetStatus { node: NodeId(2), status: NodeStatus::Removed };
@@ -223,7 +223,7 @@ fn numbers_of_nodes_are_never_used_again() {
 }
 
 #[test]
-fn replicas_stand_on_different_nodes_that_are_there() {
+fn replicas_must_be_distinct_existing_nodes() {
     let mut office = Office::founded();
     office.join("west").unwrap();
     let set = |replicas: &[u64]| Command::SetReplicas {
@@ -239,7 +239,7 @@ fn replicas_stand_on_different_nodes_that_are_there() {
 }
 
 #[test]
-fn a_venue_moves_once_at_a_time_and_its_epoch_grows() {
+fn venue_has_one_move_at_a_time_and_its_epoch_increases() {
     let mut office = Office::founded();
     office.join("west").unwrap();
     let west = GroupId(2);
@@ -261,7 +261,7 @@ fn a_venue_moves_once_at_a_time_and_its_epoch_grows() {
 }
 
 #[test]
-fn an_epoch_that_was_called_off_is_given_to_no_other_move() {
+fn epoch_of_an_aborted_move_is_not_reused() {
     let mut office = Office::founded();
     office.join("west").unwrap();
     let (venue, west) = (1, GroupId(2));
@@ -305,7 +305,7 @@ fn placement(office: &Office) -> Placement {
 }
 
 #[test]
-fn a_box_office_has_one_home_for_ever_and_no_accounts() {
+fn box_office_has_a_fixed_leader_and_no_account_shards() {
     let mut office = box_office();
     let view = office.views.now();
     assert_eq!(view.groups()[&COUNTER].kind, GroupKind::Solo);
@@ -324,7 +324,7 @@ fn a_box_office_has_one_home_for_ever_and_no_accounts() {
 }
 
 #[test]
-fn only_a_solo_groups_venue_is_seized_and_only_by_who_has_a_copy() {
+fn takeover_needs_a_solo_group_and_one_of_its_replicas() {
     let mut office = box_office();
     office.ask(Command::PlaceVenue { group: WEST }).unwrap();
     let seize = |venue, to, by| Command::Seize { venue, to: GroupId(to), by: NodeId(by) };
@@ -341,7 +341,7 @@ fn only_a_solo_groups_venue_is_seized_and_only_by_who_has_a_copy() {
 }
 
 #[test]
-fn a_venue_is_seized_from_one_copy_and_is_in_conflict_until_that_is_settled() {
+fn takeover_has_one_base_state_and_stays_in_conflict_until_reconciled() {
     let mut office = box_office();
     assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))));
     assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))), "a repetition");
@@ -374,7 +374,7 @@ fn a_venue_is_seized_from_one_copy_and_is_in_conflict_until_that_is_settled() {
 }
 
 #[test]
-fn what_an_earlier_attempt_may_have_brought_counts_first() {
+fn takeover_respects_an_earlier_move_or_takeover() {
     // A regular move to the same group is in progress, and may already have completed.
     let mut office = box_office();
     office.ask(Command::BeginMove { venue: 1, to: WEST }).unwrap();
@@ -406,7 +406,7 @@ fn what_an_earlier_attempt_may_have_brought_counts_first() {
 }
 
 #[test]
-fn what_is_usual_is_written_as_by_earlier_versions() {
+fn placement_without_takeover_keeps_the_old_encoding() {
     #[derive(serde::Serialize)]
     struct Earlier(u32, GroupId, u64, Option<GroupId>);
     let earlier = rmp_serde::to_vec(&Earlier(1, WEST, 4, None)).unwrap();

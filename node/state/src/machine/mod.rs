@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn the_directorys_group_does_not_call_a_venue_unknown_that_it_placed_elsewhere() {
+    fn directory_group_answers_elsewhere_for_venue_in_another_group() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
         let mut machine = opened(&state);
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newcomer_is_answered_once_also_at_the_first_level() {
+    fn join_is_idempotent_at_the_first_feature_level() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
         let mut machine = opened(&state);
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_skipped_at_the_first_level_only() {
+    fn unreadable_command_is_skipped_only_at_the_first_feature_level() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
         let mut machine = opened(&state);

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_state_that_is_open_says_where_accounts_are() {
+    fn shard_map_applies_only_in_directory_group_until_cleared() {
         let given = ShardMap { groups: vec![GroupId(2)] };
         for (group, is_given_away) in [(DIRECTORY, true), (GroupId(2), false)] {
             let mut placed = Placed::of(group);

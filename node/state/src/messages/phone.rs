@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_as_people_write_them() {
+    fn common_number_formats_are_parsed() {
         for (typed, read) in [
             ("+1 (202) 555-0143", Some("+12025550143")),
             ("\u{202a}+1\u{a0}202\u{2011}555\u{2011}0143\u{202c}", Some("+12025550143")),
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_is_good_for_ten_minutes_and_five_guesses() {
+    fn code_is_valid_for_ten_minutes_and_five_attempts() {
         for (wrong, at_ms, is_proved) in
             [(0, 0, true), (4, CODE_MS - 1, true), (5, 0, false), (0, CODE_MS, false)]
         {

@@ -98,7 +98,7 @@ impl Bench {
 }
 
 #[test]
-fn a_message_is_written_once_and_waits_until_it_is_sent() {
+fn message_is_stored_once_and_pending_until_sent() {
     let mut bench = Bench::new();
     assert_eq!((bench.due(), bench.shards()), ((vec![], None), 0), "there is no table yet");
     let (ann, bob) = (draft("ann", 1), draft("bob", 2));
@@ -118,7 +118,7 @@ fn a_message_is_written_once_and_waits_until_it_is_sent() {
 }
 
 #[test]
-fn what_was_booked_with_an_address_is_known_longer_than_its_messages_and_forgotten_with_the_person() {
+fn order_index_outlives_messages_and_is_deleted_with_the_account() {
     let mut bench = Bench::new();
     for order in [3, 7] {
         bench.write(&draft("ann", order));
@@ -145,7 +145,7 @@ fn what_was_booked_with_an_address_is_known_longer_than_its_messages_and_forgott
 }
 
 #[test]
-fn nobody_fills_a_mailbox_by_asking() {
+fn messages_that_anyone_can_trigger_are_rate_limited() {
     let mut bench = Bench::new();
     let asks = |nth: u8| {
         let id = MessageId::of(&address("ann"), &[b"bookings", &[nth]]);
@@ -182,7 +182,7 @@ fn reminder(name: &str, order: u128) -> Draft {
 }
 
 #[test]
-fn an_account_reads_what_it_was_told_and_nobody_else_does() {
+fn notifications_belong_only_to_their_account() {
     let mut bench = Bench::new();
     let ann = account_of("ann");
     for order in [3, 4] {
@@ -214,7 +214,7 @@ fn an_account_reads_what_it_was_told_and_nobody_else_does() {
 }
 
 #[test]
-fn below_the_level_there_is_no_table_that_earlier_nodes_do_not_know() {
+fn tables_and_commands_respect_the_feature_level() {
     let mut bench = Bench { level: levels::MESSAGES, ..Bench::new() };
     let ann = account_of("ann");
     bench.write(&Draft { account: Some(ann), ..draft("ann", 3) });
@@ -251,7 +251,7 @@ fn below_the_level_there_is_no_table_that_earlier_nodes_do_not_know() {
 }
 
 #[test]
-fn people_are_written_about_what_they_want_and_about_their_purchases() {
+fn opt_outs_apply_to_topics_but_not_to_purchases() {
     let mut bench = Bench::new();
     let (ann, at) = (account_of("ann"), Mailbox::of(&address("ann")));
     assert_eq!(at, Mailbox::of(&address("ANN")));
@@ -286,7 +286,7 @@ fn people_are_written_about_what_they_want_and_about_their_purchases() {
 }
 
 #[test]
-fn an_address_that_letters_come_back_from_is_left_alone_except_by_what_is_asked_for() {
+fn hard_bounce_suppresses_all_but_expected_emails() {
     let mut bench = Bench::new();
     let comes_back = |draft: &Draft, is_lasting| Command::Return {
         shard: shard_of(&draft.to),
@@ -344,7 +344,7 @@ fn an_address_that_letters_come_back_from_is_left_alone_except_by_what_is_asked_
 }
 
 #[test]
-fn who_complains_is_written_to_no_more_about_what_can_be_refused() {
+fn complaint_opts_out_of_all_topics() {
     let mut bench = Bench::new();
     bench.write(&reminder("ann", 1));
     let complaint =
@@ -364,7 +364,7 @@ fn who_complains_is_written_to_no_more_about_what_can_be_refused() {
 }
 
 #[test]
-fn an_organizer_says_so_much_a_day() {
+fn announcements_have_daily_limits() {
     let mut bench = Bench::new();
     let by = account_of("ann");
     let say = |id: u128, performance: u128, text: &str| {
@@ -414,7 +414,7 @@ fn timed(event: u128, days: i16) -> Timed {
 }
 
 #[test]
-fn a_message_with_a_set_time_is_noted_once_for_a_date_and_changed_without_being_made_up_for() {
+fn scheduled_message_counts_once_per_performance_and_is_not_sent_retroactively() {
     let mut bench = Bench::new();
     let by = account_of("ann");
     let put = |id, timed| Command::PutTimed { by, id, timed };
@@ -462,7 +462,7 @@ fn a_message_with_a_set_time_is_noted_once_for_a_date_and_changed_without_being_
 }
 
 #[test]
-fn who_waits_for_tickets_stands_in_line_once_and_leaves_it_by_themselves() {
+fn waitlist_keeps_order_without_duplicates_and_allows_leaving() {
     let mut bench = Bench::new();
     let (one, other) = (PerformanceId(1), PerformanceId(2));
     let guest = |name: &str| Wisher::Guest(address(name));
@@ -497,7 +497,7 @@ fn who_waits_for_tickets_stands_in_line_once_and_leaves_it_by_themselves() {
 }
 
 #[test]
-fn who_bought_is_known_by_address_and_account() {
+fn booking_is_found_by_email_address_or_account() {
     let mut bench = Bench::new();
     let (ann, one) = (account_of("ann"), PerformanceId(1));
     bench.write(&Draft { performance: Some(one), ..draft("bob", 3) });
@@ -513,7 +513,7 @@ fn who_bought_is_known_by_address_and_account() {
 }
 
 #[test]
-fn what_goes_to_many_waits_behind_all_else() {
+fn bulk_email_is_queued_behind_other_messages() {
     let mut bench = Bench::new();
     for order in 0..12 {
         bench.write(&reminder("ann", order));
@@ -535,7 +535,7 @@ fn what_goes_to_many_waits_behind_all_else() {
 }
 
 #[test]
-fn people_are_known_by_their_address_however_it_is_written() {
+fn email_address_matches_in_any_case_or_domain_form() {
     for (email, other, is_same) in [
         ("Ann@Example.org", "ann@example.org", true),
         ("ann@bücher.example", "ann@xn--bcher-kva.example", true),
@@ -555,7 +555,7 @@ fn offer(name: &str, order: u128) -> Draft {
 }
 
 #[test]
-fn anybody_can_have_a_few_offers_written_a_day_and_they_keep_no_other_letter_back() {
+fn transfer_offers_have_their_own_daily_limit() {
     let mut bench = Bench::new();
     let written: u32 = (0..9).map(|order| bench.write(&offer("ann", order))).sum();
     assert_eq!(written, 5);
@@ -567,7 +567,7 @@ fn anybody_can_have_a_few_offers_written_a_day_and_they_keep_no_other_letter_bac
 }
 
 #[test]
-fn short_messages_are_written_once_a_few_a_day_and_go_with_their_account() {
+fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
     let (mut bench, account) = (Bench::new(), AccountId(7));
     let wanted = [(Channel::Push, Kind::Bookings), (Channel::Push, Kind::Returns)].into();
     let change = ProfileChange::Prefer(Preferences { wanted, ..Preferences::default() });

@@ -54,7 +54,7 @@ impl Bench {
 }
 
 #[test]
-fn a_person_has_one_review_and_may_write_it_anew() {
+fn account_has_one_editable_review_per_event() {
     let mut bench = Bench::new();
     assert_eq!(bench.write(ANN, 5, "Grand"), Ok(Outcome::Written { number: 1 }));
     assert_eq!(bench.told(), [[0, 0, 0, 0, 1]]);
@@ -77,7 +77,7 @@ fn a_person_has_one_review_and_may_write_it_anew() {
 }
 
 #[test]
-fn what_is_hidden_does_not_count_until_it_is_shown_again() {
+fn hidden_review_does_not_count_until_unhidden() {
     let mut bench = Bench::new();
     bench.write(ANN, 1, "Rude words").unwrap();
     let hide = |because: Option<&str>| Command::Hide {
@@ -98,7 +98,7 @@ fn what_is_hidden_does_not_count_until_it_is_shown_again() {
 }
 
 #[test]
-fn an_answer_stays_when_a_review_is_written_anew() {
+fn reply_is_kept_when_the_review_is_edited() {
     let mut bench = Bench::new();
     bench.write(ANN, 3, "Cold").unwrap();
     let answer =
@@ -116,7 +116,7 @@ fn an_answer_stays_when_a_review_is_written_anew() {
 }
 
 #[test]
-fn few_reviews_say_little() {
+fn score_gives_little_weight_to_few_reviews() {
     let of = |counts| Summary { counts };
     let everybody = of([10, 10, 20, 60, 50]);
     let (one, many) = (of([0, 0, 0, 0, 1]), of([0, 0, 0, 60, 40]));

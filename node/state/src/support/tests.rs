@@ -88,7 +88,7 @@ impl Bench {
 }
 
 #[test]
-fn who_asks_waits_until_the_last_question_is_answered() {
+fn conversation_stays_open_until_the_last_question_is_answered() {
     let mut bench = Bench::new();
     assert_eq!((bench.queue(State::Open, None), bench.part_shards()), (vec![], 0), "there is no table yet");
     let first = bench.open(asks("ann", None));
@@ -126,7 +126,7 @@ fn who_asks_waits_until_the_last_question_is_answered() {
 }
 
 #[test]
-fn a_letter_is_due_until_it_is_posted() {
+fn email_stays_queued_until_dequeued() {
     let mut bench = Bench::new();
     let id = bench.open(asks("ann", Some(BEN)));
     bench.say(id, Author::Requester, 0).unwrap();
@@ -144,7 +144,7 @@ fn a_letter_is_due_until_it_is_posted() {
 }
 
 #[test]
-fn who_can_help_is_told_when_somebody_asks_on() {
+fn agent_is_notified_of_follow_up_questions() {
     let mut bench = Bench::new();
     let letters = |bench: &Bench| {
         let due = bench.read(|state| state.letters(9).unwrap());
@@ -169,7 +169,7 @@ fn who_can_help_is_told_when_somebody_asks_on() {
 }
 
 #[test]
-fn an_account_finds_its_own_and_takes_them_along() {
+fn conversations_are_listed_by_account_and_deleted_with_it() {
     let mut bench = Bench::new();
     let own: Vec<_> = (0..3).map(|_nth| bench.open(asks("ann", Some(BEN)))).collect();
     let guests = bench.open(asks("ann", None));
@@ -184,7 +184,7 @@ fn an_account_finds_its_own_and_takes_them_along() {
 }
 
 #[test]
-fn what_is_too_long_too_much_or_too_old_is_not_kept() {
+fn length_count_and_retention_limits_are_enforced() {
     let mut bench = Bench::new();
     let id = bench.open(asks("ann", None));
     for opening in [
@@ -218,7 +218,7 @@ fn what_is_too_long_too_much_or_too_old_is_not_kept() {
 }
 
 #[test]
-fn somebody_writes_so_much_a_day_in_all_conversations() {
+fn daily_message_limit_spans_all_conversations() {
     let mut bench = Bench::new();
     let both = [bench.open(asks("ann", None)), bench.open(asks("ann", None))];
     for id in both.into_iter().cycle().take(usize::from(ASKED_PER_DAY_MAX) - both.len()) {
@@ -235,7 +235,7 @@ fn somebody_writes_so_much_a_day_in_all_conversations() {
 }
 
 #[test]
-fn a_guests_conversation_can_be_removed_by_itself() {
+fn single_guest_conversation_can_be_deleted() {
     let mut bench = Bench::new();
     let (first, second) = (bench.open(asks("ann", None)), bench.open(asks("ann", None)));
     let remove = Command::Remove { conversation: first };

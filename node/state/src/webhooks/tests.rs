@@ -98,7 +98,7 @@ impl Bench {
 }
 
 #[test]
-fn each_endpoint_hears_once_of_what_it_wants_and_of_nobody_elses() {
+fn endpoint_gets_each_subscribed_event_of_its_account_once() {
     let mut bench = Bench::new();
     bench.tell(ANN, vec![paid(1)]);
     bench.add(ANN, 1, &[Kind::BookingPaid]).unwrap();
@@ -115,7 +115,7 @@ fn each_endpoint_hears_once_of_what_it_wants_and_of_nobody_elses() {
 }
 
 #[test]
-fn an_attempt_is_noted_once_and_says_when_the_next_is() {
+fn attempt_is_recorded_once_and_schedules_the_retry() {
     let mut bench = Bench::new();
     bench.add(ANN, 1, &Kind::ALL).unwrap();
     bench.tell(ANN, vec![paid(1), paid(2)]);
@@ -143,7 +143,7 @@ fn an_attempt_is_noted_once_and_says_when_the_next_is() {
 }
 
 #[test]
-fn one_that_is_gone_hears_nothing_until_it_is_switched_on_again() {
+fn gone_endpoint_is_paused_until_reenabled() {
     let mut bench = Bench::new();
     bench.add(ANN, 1, &Kind::ALL).unwrap();
     bench.tell(ANN, vec![paid(1)]);
@@ -165,7 +165,7 @@ fn one_that_is_gone_hears_nothing_until_it_is_switched_on_again() {
 }
 
 #[test]
-fn what_was_told_since_an_instant_is_sent_again_some_at_a_time() {
+fn replay_after_a_cursor_works_in_batches() {
     let mut bench = Bench::new();
     bench.add(ANN, 1, &Kind::ALL).unwrap();
     bench.tell(ANN, vec![paid(9_999)]);
@@ -185,7 +185,7 @@ fn what_was_told_since_an_instant_is_sent_again_some_at_a_time() {
 }
 
 #[test]
-fn old_deliveries_go_by_the_time_of_the_log() {
+fn old_deliveries_expire_by_log_time() {
     let mut bench = Bench::new();
     bench.add(ANN, 1, &Kind::ALL).unwrap();
     bench.tell(ANN, vec![paid(1)]);
@@ -198,7 +198,7 @@ fn old_deliveries_go_by_the_time_of_the_log() {
 }
 
 #[test]
-fn a_replaced_secret_signs_for_a_day() {
+fn replaced_secret_stays_valid_for_a_day() {
     let mut bench = Bench::new();
     bench.add(ANN, 1, &Kind::ALL).unwrap();
     let roll = Command::Roll { account: ANN, id: EndpointId(1), secret: Secret([2; 32]) };
@@ -211,7 +211,7 @@ fn a_replaced_secret_signs_for_a_day() {
 }
 
 #[test]
-fn endpoints_are_bounded_and_belong_to_their_account() {
+fn endpoints_are_limited_and_scoped_to_their_account() {
     let mut bench = Bench::new();
     let count = ENDPOINTS_MAX as u128;
     for id in 0..count {
@@ -235,7 +235,7 @@ fn endpoints_are_bounded_and_belong_to_their_account() {
 }
 
 #[test]
-fn ids_read_back() {
+fn ids_round_trip_through_text() {
     let (endpoint, delivery) = (EndpointId(u128::MAX - 1), DeliveryId::of(&[b"a", b"b"]));
     assert_eq!(endpoint.to_string().parse(), Ok(endpoint));
     assert_eq!(delivery.to_string().parse(), Ok(delivery));

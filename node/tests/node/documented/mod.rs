@@ -150,7 +150,7 @@ fn mistake(edge: &Edge, answer: &Answer) -> Option<&'static str> {
 }
 
 #[tokio::test]
-async fn what_the_document_allows_is_taken_and_what_it_excludes_is_refused() {
+async fn validation_matches_the_openapi_document() {
     let world = World::open().await;
     let document = world.show.get("/openapi.json", &[]).await.json();
     let mut maker = Maker::new(&document, &world);

@@ -51,7 +51,7 @@ async fn a_reseller_sells_its_share_and_gives_back_the_rest() {
 }
 
 #[tokio::test]
-async fn a_recalled_branch_sells_no_more_and_can_void_what_its_card_did_not_pay() {
+async fn recalled_branch_stops_selling_but_can_void_a_declined_card_sale() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let venue = clerk.reads(&format!("offices/{office}")).await["venue"]["id"].take();
     let named = json!({"name": "Foyer", "rule": {"share": {"percent": 100, "rows": "B"}}});
@@ -79,7 +79,7 @@ fn operator(trio: &Trio, node: u64) -> Person {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_confined_counter_sells_its_allotment_alone_and_the_venue_hears_of_it() {
+async fn confined_counter_sells_offline_and_reports_to_the_venue() {
     let mut trio = Trio::with_confined().await;
     let on_sale = trio.sell(2).await;
     let allotments = format!("performances/{}/allotments", on_sale.performance);
@@ -104,7 +104,7 @@ async fn a_confined_counter_sells_its_allotment_alone_and_the_venue_hears_of_it(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_venue_whose_node_is_away_is_box_office_only_and_its_branch_sells_on() {
+async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_selling() {
     let mut trio = Trio::with_confined().await;
     let on_sale = trio.sell_in(3, 2).await;
     let (region, performance) = (operator(&trio, 1), on_sale.performance);

@@ -32,7 +32,7 @@ async fn printer(listener: TcpListener, roll: Roll) {
 }
 
 #[tokio::test]
-async fn the_sale_stands_and_its_paper_comes_when_the_devices_are_back() {
+async fn sale_stands_and_prints_when_the_devices_recover() {
     let (folder, listener, roll) =
         (tempfile::tempdir().unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap(), Roll::default());
     let signer = folder.path().join("sign");
@@ -73,7 +73,7 @@ async fn the_sale_stands_and_its_paper_comes_when_the_devices_are_back() {
 }
 
 #[tokio::test]
-async fn a_ticket_waits_for_its_card_when_a_return_has_moved_the_debt() {
+async fn ticket_waits_for_card_payment_after_a_partial_return() {
     let (listener, roll) =
         (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Mutex::new(Some(Vec::new()))));
     let devices = TillDevices {

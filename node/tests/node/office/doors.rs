@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::{counter, text, till};
 
 #[tokio::test]
-async fn of_many_gates_at_once_one_admits() {
+async fn concurrent_scans_admit_a_ticket_once() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let booking = clerk.sells(office, show.performance, 1).await;
     let code = text(&booking["tickets"][0]["code"]);
@@ -39,7 +39,7 @@ async fn of_many_gates_at_once_one_admits() {
 }
 
 #[tokio::test]
-async fn a_device_is_set_up_once_reports_what_it_did_alone_and_is_revoked() {
+async fn scanner_is_set_up_once_uploads_offline_scans_and_is_revoked() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let (keys, door) = (format!("offices/{office}/keys"), format!("performances/{}/door", show.performance));
     let member = organizer
@@ -97,7 +97,7 @@ async fn a_device_is_set_up_once_reports_what_it_did_alone_and_is_revoked() {
 }
 
 #[tokio::test]
-async fn what_was_sold_is_admitted_where_its_publication_was_missed() {
+async fn sold_ticket_is_admitted_even_if_the_node_missed_the_publication() {
     let (show, office, _organizer, clerk) = counter(Settings::default()).await;
     let sold = clerk.sells(office, show.performance, 1).await;
     let copy = show.house.app.replica.catalog_copy();
@@ -112,7 +112,7 @@ async fn what_was_sold_is_admitted_where_its_publication_was_missed() {
 }
 
 #[tokio::test]
-async fn the_camera_is_for_the_door_alone() {
+async fn only_the_door_page_may_use_the_camera() {
     let (show, ..) = counter(Settings::default()).await;
     for (page, camera) in [("/door", "camera=(self)"), ("/till", "camera=()"), ("/", "camera=()")] {
         assert!(show.house.get(page).await.header("permissions-policy").contains(camera), "{page}");

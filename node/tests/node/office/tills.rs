@@ -10,7 +10,7 @@ use super::{Person, best, counter, text, till};
 use crate::show::STRANGER;
 
 #[tokio::test]
-async fn an_evening_is_sold_counted_and_exported() {
+async fn till_session_sells_closes_and_exports() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let (performance, trades) = (show.performance, till(office, "/trades"));
     let dates = clerk.reads(&format!("offices/{office}/performances?limit=1")).await;
@@ -67,7 +67,7 @@ async fn an_evening_is_sold_counted_and_exported() {
 }
 
 #[tokio::test]
-async fn a_till_is_for_those_who_work_at_its_office() {
+async fn till_is_restricted_to_its_offices_staff() {
     let (show, office, organizer, clerk) = counter(Settings::default()).await;
     let rival = Person { bearer: show.bearer(STRANGER, &[Role::Organizer, Role::BoxOffice]), ..clerk };
     // The fixture used the first venue number without registering it in the directory, so use that number up.

@@ -26,7 +26,7 @@ async fn counted<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) 
 }
 
 #[tokio::test]
-async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
+async fn sales_are_reported_immediately_by_day_event_and_type() {
     let show = Show::open().await;
     let token = show.bearer(ORGANIZER, &[Role::Organizer]);
     let own = [("authorization", token.as_str())];
@@ -108,7 +108,7 @@ async fn what_is_sold_is_told_by_day_event_and_type_as_soon_as_it_is_sold() {
 }
 
 #[tokio::test]
-async fn the_page_shows_it_with_a_table_beside_each_picture() {
+async fn analytics_page_shows_charts_and_exports_csv() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     let empty = browser.get("/organizer/analytics").await;
@@ -160,7 +160,7 @@ async fn the_page_shows_it_with_a_table_beside_each_picture() {
 }
 
 #[tokio::test]
-async fn every_node_tells_the_same_also_after_the_venue_has_moved() {
+async fn all_nodes_report_the_same_sales_after_a_venue_move() {
     let trio = Trio::open().await;
     let on_sale = trio.sell_in(3, 2).await;
     let buy = async |seat: usize| {

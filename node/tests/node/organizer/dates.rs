@@ -44,7 +44,7 @@ async fn make_dates(show: &Show) -> Duration {
 }
 
 #[tokio::test]
-async fn thirteen_thousand_dates_are_listed_at_once() {
+async fn thirteen_thousand_performances_are_listed_quickly() {
     let show = Show::open().await;
     println!("{DATES} performances were made in {:?}", make_dates(&show).await);
     let house = &show.house;

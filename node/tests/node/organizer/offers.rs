@@ -29,7 +29,7 @@ fn terms(starts_at: &str) -> Vec<(&str, &str)> {
 }
 
 #[tokio::test]
-async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fields() {
+async fn performance_form_validates_amounts_and_times_per_field() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     let path = format!("/organizer/events/{}/performances/new", show.event);
@@ -143,7 +143,7 @@ async fn a_performance_is_offered_and_amounts_and_times_are_checked_at_their_fie
 }
 
 #[tokio::test]
-async fn a_series_is_seen_before_it_is_made_and_made_once() {
+async fn series_is_previewed_and_created_once() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     let path = format!("/organizer/events/{}/series", show.event);

@@ -8,7 +8,7 @@ use crate::pages::{Browser, text};
 use crate::show::Show;
 
 #[tokio::test]
-async fn orders_come_a_page_at_a_time_and_all_of_them_are_looked_through() {
+async fn orders_are_paginated_and_search_covers_all_pages() {
     const ORDERS: usize = 63;
     let show = Show::open().await;
     let event = show.event;
@@ -77,7 +77,7 @@ fn tickets(table: &Answer) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn an_order_is_found_by_the_number_that_its_buyer_reads_out() {
+async fn order_is_found_by_its_booking_number() {
     let show = Show::open().await;
     let booked = show.book(&show.hold(&[2]).await, "card_ok").await.json();
     let number = booked["number"].as_str().unwrap();

@@ -9,7 +9,7 @@ use crate::pages::{Browser, check_page, text};
 use crate::show::{STRANGER, Show};
 
 #[tokio::test]
-async fn only_organizers_come_in_and_only_to_what_is_theirs() {
+async fn organizers_can_access_only_their_own_pages() {
     let show = Show::open().await;
     let (event, performance) = (show.event, show.performance);
     let booked = show.book(&show.hold(&[0]).await, "card_ok").await.json();

@@ -12,7 +12,7 @@ use crate::show::Show;
 use crate::trio::Trio;
 
 #[tokio::test]
-async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown() {
+async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     let live = format!("/organizer/performances/{}", show.performance);
@@ -148,7 +148,7 @@ async fn sales_are_seen_orders_are_found_and_money_goes_back_after_it_was_shown(
 }
 
 #[tokio::test]
-async fn every_node_shows_what_another_one_sells() {
+async fn every_node_shows_sales_made_at_another() {
     let trio = Trio::open().await;
     let on_sale = trio.sell_in(3, 2).await;
     let wish = json!({"seats": [on_sale.seats[12]]});

@@ -20,7 +20,7 @@ const VENUE: [(&str, &str); 9] = [
 ];
 
 #[tokio::test]
-async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
+async fn venue_form_creates_edits_and_reports_field_errors() {
     let house = House::open().await;
     let mut browser = organizer(&house);
     let first = browser.get("/organizer").await;
@@ -89,7 +89,7 @@ async fn a_venue_is_made_and_changed_and_what_is_wrong_stands_at_its_field() {
 }
 
 #[tokio::test]
-async fn an_event_is_made_changed_and_removed_with_its_dates_while_nothing_is_sold() {
+async fn event_is_created_edited_and_deleted_unless_tickets_are_sold() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     let form = browser.get("/organizer/events/new").await;

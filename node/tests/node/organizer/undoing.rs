@@ -5,7 +5,7 @@ use crate::pages::{Browser, check_page, field, text};
 use crate::show::Show;
 
 #[tokio::test]
-async fn who_is_affected_is_shown_before_a_performance_is_moved_or_called_off() {
+async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
     let show = Show::open().await;
     let mut browser = organizer(&show.house);
     show.book(&show.hold(&[0, 1]).await, "card_ok").await;

@@ -59,7 +59,7 @@ async fn import(house: &House, name: &str, text: &str, update: bool) -> PictureR
 }
 
 #[tokio::test]
-async fn an_address_inside_the_network_is_asked_only_where_the_settings_allow_it() {
+async fn private_urls_are_fetched_only_if_the_settings_allow_it() {
     let (site, connections) = site().await;
     for (receivers, expected) in [(Receivers::Public, (422, 0)), (Receivers::Any, (201, 2))] {
         let (house, olga) = open(reaching(receivers)).await;
@@ -86,7 +86,7 @@ async fn a_download_is_bounded_in_time_size_and_redirects() {
 }
 
 #[tokio::test]
-async fn imports_bring_each_picture_once_and_outlive_one_that_fails() {
+async fn imports_add_each_image_once_and_survive_a_failed_one() {
     let (site, _connections) = site().await;
     let (house, olga) = open(reaching(Receivers::Any)).await;
     let seat_map = json!({

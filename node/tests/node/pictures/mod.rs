@@ -88,7 +88,7 @@ fn small(hash: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_picture_is_served_to_anybody_in_every_width_beside_the_limit_of_pages() {
+async fn images_are_served_in_every_width_outside_the_page_rate_limit() {
     let mut settings = Settings::default();
     settings.limits.per_address = RateLimit { per_minute: 1, burst: 4 };
     let (house, olga) = open(settings).await;
@@ -115,7 +115,7 @@ async fn a_picture_is_served_to_anybody_in_every_width_beside_the_limit_of_pages
 }
 
 #[tokio::test]
-async fn pictures_are_described_ordered_and_removed_by_their_owner_and_swept_late() {
+async fn owner_edits_orders_and_removes_images_and_files_are_deleted_later() {
     let (house, olga) = open(Settings::default()).await;
     let event = olga.event().await;
     let [one, two, three] =
@@ -160,7 +160,7 @@ async fn pictures_are_described_ordered_and_removed_by_their_owner_and_swept_lat
 }
 
 #[tokio::test]
-async fn a_backup_brings_pictures_to_a_node_that_encrypts_them() {
+async fn images_are_restored_from_backup_to_an_encrypted_node() {
     let (house, olga) = open(Settings::default()).await;
     let hash = olga.add(&olga.event().await, 20, 30).await;
     let is_plain = |app: &App| std::fs::read(masters(app).join(&hash)).unwrap().starts_with(b"RIFF");

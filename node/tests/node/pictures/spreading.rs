@@ -39,7 +39,7 @@ async fn assert_serves(town: &Town, node: u64, hash: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_picture_needs_a_majority_and_reaches_replicas_that_missed_or_lost_it() {
+async fn upload_needs_a_majority_and_missing_or_corrupt_copies_are_repaired() {
     let town = Town::of(3, 3).await;
     until_settled(&town, 3).await;
     let (olga, event) = (at(&town, 2), at(&town, 1).event().await);
@@ -68,7 +68,7 @@ async fn a_picture_needs_a_majority_and_reaches_replicas_that_missed_or_lost_it(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pictures_follow_their_venue_and_are_cached_elsewhere_also_by_a_confined_box_office() {
+async fn images_move_with_their_venue_and_are_cached_by_other_nodes() {
     let mut town = Town::of(2, 1).await;
     town.join_confined(3, 1).await;
     until_settled(&town, 1).await;

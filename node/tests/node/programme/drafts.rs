@@ -41,7 +41,7 @@ async fn telling(show: &Show, event: &str, date: &str) -> BTreeSet<&'static str>
 }
 
 #[tokio::test]
-async fn no_route_tells_of_a_draft_and_nothing_of_it_is_sold_until_it_is_published() {
+async fn draft_is_hidden_and_not_on_sale_until_published() {
     let show = Show::open().await;
     let event = make(&show, "/v1/drafts", film()).await;
     let date = make(&show, "/v1/performances", date(&show, &event)).await;

@@ -35,7 +35,7 @@ async fn an_organizer_promotes_three_events_at_a_time() {
 }
 
 #[tokio::test]
-async fn a_trailer_is_a_web_address_and_stays_unless_it_is_said() {
+async fn trailer_must_be_a_web_url_and_is_kept_if_omitted() {
     let show = Show::open().await;
     let path = format!("/v1/events/{}", show.event);
     let kept = json!("https://example.com/Watch?v=1");
@@ -56,7 +56,7 @@ async fn a_trailer_is_a_web_address_and_stays_unless_it_is_said() {
 }
 
 #[tokio::test]
-async fn versions_come_by_every_door_and_stay_unless_they_are_said() {
+async fn formats_are_set_by_api_and_imports_and_kept_if_omitted() {
     let show = Show::open().await;
     let event = make(&show, "/v1/events", film()).await;
     let mut form = date(&show, &event);

@@ -19,7 +19,7 @@ fn draft() -> Action {
 }
 
 #[tokio::test]
-async fn followers_hear_of_a_draft_when_its_time_has_come_however_old_its_dates_are() {
+async fn followers_are_notified_at_publication_even_of_older_performances() {
     let mut stage = Stage::at("2026-06-01T12:00:00-07:00").await;
     let event = create(&stage.replica, draft()).await.event().unwrap();
     stage.event = event;
@@ -57,7 +57,7 @@ async fn followers_hear_of_a_draft_when_its_time_has_come_however_old_its_dates_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_home_publishes_what_the_last_one_was_told_to() {
+async fn new_leader_publishes_a_draft_scheduled_under_the_old_one() {
     let mut trio = Trio::open().await;
     let event = trio.town.create(2, draft()).await.event().unwrap();
     let at_ms = trio.town.app(1).now_ms() + 1_500;

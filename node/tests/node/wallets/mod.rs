@@ -142,7 +142,7 @@ impl Sale {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn passes_follow_their_date_through_an_outage_until_it_is_called_off() {
+async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     // The periodic recheck never runs in this test, so only catalog changes trigger updates.
     let providers = Providers::start("1h").await;
     let sale = Sale::with(providers.settings()).await;
@@ -242,7 +242,7 @@ async fn a_pass_never_shows_the_code_of_the_next_holder() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn registrations_are_checked_bounded_and_settled_only_by_their_own_update() {
+async fn registrations_are_validated_limited_and_settled_per_revision() {
     let providers = Providers::start("1s").await;
     let sale = Sale::with(providers.settings()).await;
     let (pass, _object) = sale.passes(&providers, &sale.ada()).await;
@@ -279,7 +279,7 @@ async fn registrations_are_checked_bounded_and_settled_only_by_their_own_update(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_home_sends_what_is_owed_also_after_the_venue_moved() {
+async fn new_leader_sends_pending_pass_updates_after_a_venue_move() {
     let (providers, mut trio) = (Providers::start("2s").await, Trio::open().await);
     for node in 1..=3 {
         trio.town.stop(node).await;
@@ -323,7 +323,7 @@ async fn another_home_sends_what_is_owed_also_after_the_venue_moved() {
 }
 
 #[tokio::test]
-async fn nothing_is_offered_without_settings_or_by_a_certificate_that_has_ended() {
+async fn wallets_are_not_offered_without_settings_or_with_an_expired_certificate() {
     let providers = Providers::start("1h").await;
     let renew = "openssl x509 -x509toreq -copy_extensions copy -in pass.pem -key pass.key \
                  | openssl x509 -req -copy_extensions copy -CA between.pem -CAkey between.key -days 0 -out ended.pem";
@@ -339,7 +339,7 @@ async fn nothing_is_offered_without_settings_or_by_a_certificate_that_has_ended(
 }
 
 #[tokio::test]
-async fn a_wrong_setting_is_named() {
+async fn invalid_wallet_settings_are_explained() {
     let providers = Providers::start("1h").await;
     for (right, wrong, expected) in [
         ("'1h'", "'0s'", "from 1s"),

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_peer_that_ends_when_all_is_answered_is_no_failure() {
+    async fn peer_closing_after_the_last_response_is_not_an_error() {
         let (sender, receiver) = mpsc::unbounded_channel();
         let stream = Duplex { sender: Box::new(Caller(Some(sender))), receiver: Box::new(Prompt(receiver)) };
         let request = || AppendEntriesRequest::<Consensus> {

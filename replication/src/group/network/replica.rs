@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_home_that_nobody_answers_is_silent_for_longer_than_it_speaks() {
+    fn leader_without_quorum_pauses_its_heartbeats() {
         let lease = Duration::from_millis(250);
         let heard = |ms| is_heard(Duration::from_millis(ms), lease);
         let at: Vec<_> = (0..=2_400).step_by(125).filter(|ms| heard(*ms)).collect();

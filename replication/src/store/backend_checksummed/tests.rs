@@ -92,7 +92,7 @@ proptest! {
 }
 
 #[test]
-fn lengths_go_both_ways() {
+fn length_conversion_round_trips() {
     for pages in (0..5).chain(GROUP - 2..GROUP + 5).chain(2 * GROUP..2 * GROUP + 5) {
         assert_eq!(length_without_sums(pages_with_sums(pages) * PAGE_U64), pages * PAGE_U64, "{pages}");
     }
@@ -115,7 +115,7 @@ fn read(disk: &Disk, length: usize) -> io::Result<Vec<u8>> {
 }
 
 #[test]
-fn a_bit_that_rots_anywhere_is_mended_on_the_disk_too() {
+fn any_flipped_bit_is_repaired_on_disk() {
     let (file, pages) = written();
     let sectors = |page| (place_in_place(page), SECTORS * SECTOR);
     let header = (0, MAGIC.len() + VERSIONS);
@@ -139,7 +139,7 @@ fn a_bit_that_rots_anywhere_is_mended_on_the_disk_too() {
 }
 
 #[test]
-fn what_rots_more_is_never_given_out() {
+fn multi_bit_corruption_is_never_returned() {
     let (file, _pages) = written();
     for begin in [place_in_place(0), place_in_place(1), place(0, 0), place(0, 1), place_of_sums(0)] {
         let mut rotten = file.clone();
@@ -214,7 +214,7 @@ fn written_with_parity(folder: &Path) -> (Vec<u8>, Vec<u8>) {
 }
 
 #[test]
-fn pages_that_are_lost_beside_each_other_are_mended_by_their_parity() {
+fn adjacent_lost_pages_are_rebuilt_from_parity() {
     let folder = tempfile::tempdir().unwrap();
     let (file, plain) = written_with_parity(folder.path());
     for (group, page) in [(0, 0), (0, 77), (0, GROUP - 8), (1, 300), (2, 30)] {
@@ -235,7 +235,7 @@ fn pages_that_are_lost_beside_each_other_are_mended_by_their_parity() {
 }
 
 #[test]
-fn rot_that_nobody_reads_is_found_in_time() {
+fn scrubbing_repairs_corruption_in_unread_pages() {
     let folder = tempfile::tempdir().unwrap();
     let (file, _plain) = written_with_parity(folder.path());
     let mut rotten = file.clone();
@@ -248,7 +248,7 @@ fn rot_that_nobody_reads_is_found_in_time() {
 }
 
 #[test]
-fn parity_that_is_not_of_these_pages_gives_nothing_out() {
+fn page_that_parity_cannot_rebuild_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let (file, _plain) = written_with_parity(folder.path());
     for spoiled in [place(0, 5), place(0, 13)] {
@@ -269,7 +269,7 @@ fn parity_that_is_not_of_these_pages_gives_nothing_out() {
 }
 
 #[test]
-fn an_older_file_is_read_and_written_as_it_is() {
+fn file_without_checksums_is_passed_through() {
     let old = disk(Vec::new());
     drop(Database::builder().create_with_backend(old.clone()).unwrap());
     let database = Database::builder().create_with_backend(ChecksummedBackend::new(old.clone())).unwrap();
@@ -283,7 +283,7 @@ fn an_older_file_is_read_and_written_as_it_is() {
 }
 
 #[test]
-fn a_database_gives_no_wrong_answer_whatever_rots() {
+fn database_reads_stay_correct_after_bit_flips() {
     let disk = disk(Vec::new());
     let open = |disk: &Disk| Database::builder().create_with_backend(ChecksummedBackend::new(disk.clone()));
     let database = open(&disk).unwrap();
@@ -317,7 +317,7 @@ fn a_database_gives_no_wrong_answer_whatever_rots() {
 }
 
 #[test]
-fn a_bit_that_nobody_reads_is_mended_without_parity_too() {
+fn scrubbing_repairs_a_flipped_bit_without_parity() {
     let (file, _plain) = written_with_parity(tempfile::tempdir().unwrap().path());
     let mut rotten = file.clone();
     let written = (place(0, 0) as usize..).find(|at| file[*at] != 0).unwrap();
@@ -330,7 +330,7 @@ fn a_bit_that_nobody_reads_is_mended_without_parity_too() {
 }
 
 #[test]
-fn parity_outlasts_two_damaged_pages_of_which_one_comes_back() {
+fn parity_rebuilds_one_of_two_damaged_pages_once_the_other_recovers() {
     let folder = tempfile::tempdir().unwrap();
     let (file, plain) = written_with_parity(folder.path());
     let disk = disk(file.clone());
@@ -347,7 +347,7 @@ fn parity_outlasts_two_damaged_pages_of_which_one_comes_back() {
 }
 
 #[test]
-fn checksums_that_the_disk_cannot_read_are_rot() {
+fn unreadable_checksums_count_as_corruption() {
     let (file, plain) = written_with_parity(tempfile::tempdir().unwrap().path());
     for lost in [place_in_place(0), place_of_sums(1)] {
         let rot = RotFound::default();

@@ -83,7 +83,7 @@ fn act() -> impl Strategy<Value = Act> {
 
 proptest! {
     #[test]
-    fn the_plain_view_behaves_like_plain_storage(acts in vec(act(), 1..40)) {
+    fn encrypted_backend_behaves_like_plain_storage(acts in vec(act(), 1..40)) {
         let file = File::new();
         let mut backend = open(&file);
         let mut plain: Vec<u8> = Vec::new();
@@ -121,7 +121,7 @@ proptest! {
     }
 
     #[test]
-    fn a_torn_sector_holds_old_and_new_at_their_places(
+    fn torn_sector_decrypts_to_old_and_new_plaintext(
         old in any::<[u8; 32]>(), new in any::<[u8; 32]>(), survived in any::<u8>(),
     ) {
         const PIECE: usize = SECTOR / 8;
@@ -147,7 +147,7 @@ proptest! {
 }
 
 #[test]
-fn equal_sectors_differ_by_place_and_by_volume() {
+fn equal_sectors_encrypt_differently_by_offset_and_volume() {
     let sector = vec![5; SECTOR];
     let mut seen = std::collections::BTreeSet::new();
     for volume in [Volume::Log, Volume::State] {
@@ -164,7 +164,7 @@ fn equal_sectors_differ_by_place_and_by_volume() {
 }
 
 #[test]
-fn the_header_tells_keys_volumes_and_versions_apart() {
+fn header_detects_wrong_key_volume_and_version() {
     let refused = |backend: EncryptedBackend<File>| {
         let error = backend.len().unwrap_err();
         *error.get_ref().unwrap().downcast_ref::<FileRefusal>().unwrap()
@@ -186,7 +186,7 @@ fn the_header_tells_keys_volumes_and_versions_apart() {
 }
 
 #[test]
-fn a_header_that_a_power_cut_tore_is_written_again() {
+fn torn_header_is_rewritten() {
     for torn in [0, 1, 11, 12, 20, 4095] {
         let file = File::new();
         open(&file).set_len(0).unwrap();

@@ -156,7 +156,7 @@ mod tests {
     const THERE: NodeId = NodeId(2);
 
     #[test]
-    fn the_same_seed_gives_the_same_weather() {
+    fn same_seed_gives_the_same_link_behavior() {
         let link = Link {
             delay: Duration::from_millis(5),
             jitter: Duration::from_millis(3),
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_link_sends_one_after_the_other() {
+    fn bandwidth_limit_queues_frames() {
         let mut weather = Weather::new(1, Link { bytes_per_second: 1_000, ..Link::default() });
         let arrivals = [(); 3].map(|()| weather.frame(HERE, THERE, 500, Duration::ZERO).as_millis());
         assert_eq!(arrivals, [500, 1_000, 1_500]);

@@ -180,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_places() {
+    fn refusal_numbers_are_contiguous_from_one() {
         for (place, refusal) in Refusal::ALL.into_iter().enumerate() {
             assert_eq!(usize::from(refusal.number()), place + 1, "{}", refusal.name());
         }

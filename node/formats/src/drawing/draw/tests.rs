@@ -53,7 +53,7 @@ fn picture(map: &SeatMap) -> Vec<String> {
 }
 
 #[test]
-fn a_block_has_rows_aisles_and_particular_seats() {
+fn block_has_rows_aisles_and_marked_seats() {
     let map = drawn(&block(
         r#""rows": "A-C", "seats": 4, "growth": 1, "aisle_after": [2, -1], "row_gap": 2,
            "accessible": [{"rows": "C", "seats": "1,6"}], "companion": [{"rows": "C", "seats": "2"}],
@@ -68,7 +68,7 @@ fn a_block_has_rows_aisles_and_particular_seats() {
 }
 
 #[test]
-fn a_restricted_view_is_beside_what_a_seat_is_and_sections_have_a_tint() {
+fn restricted_view_is_independent_of_kind_and_sections_have_colors() {
     let json = block(
         r#""rows": "A-B", "seats": 3, "accessible": [{"rows": "B", "seats": "1"}],
            "restricted_view": [{"rows": "A-B", "seats": "1"}]"#,
@@ -90,7 +90,7 @@ fn a_restricted_view_is_beside_what_a_seat_is_and_sections_have_a_tint() {
 }
 
 #[test]
-fn seats_that_stand_on_one_another_are_told() {
+fn overlapping_seats_are_reported() {
     let two = |at: &str| {
         let one = block(r#""rows": "A-B", "seats": 4"#);
         let second = format!(
@@ -107,7 +107,7 @@ fn seats_that_stand_on_one_another_are_told() {
 }
 
 #[test]
-fn a_theatre_is_numbered_from_its_middle() {
+fn seat_numbering_schemes() {
     let of =
         |fields: &str| picture(&drawn(&block(&format!(r#""rows": "A", "seats": 3, {fields}"#)))).join("");
     assert_eq!(of(r#""numbering": "left""#), "A: 1 2 3");
@@ -120,7 +120,7 @@ fn a_theatre_is_numbered_from_its_middle() {
 }
 
 #[test]
-fn a_curved_block_has_all_seats_of_a_row_equally_far_from_its_focus() {
+fn curved_row_is_equidistant_from_its_focus() {
     let map = drawn(&block(r#""rows": "1-2", "wedge": 90, "curve": 20, "facing": 180, "aisle": 0"#));
     // A quarter circle is 31.4 long at radius 20, and 33.3 long at radius 21.2.
     assert_eq!(map.rows.iter().map(|row| row.seats).collect::<Vec<_>>(), [31, 33]);
@@ -138,7 +138,7 @@ fn a_curved_block_has_all_seats_of_a_row_equally_far_from_its_focus() {
 }
 
 #[test]
-fn a_bowl_goes_around_the_field_without_two_seats_in_one_place() {
+fn bowl_surrounds_field_without_overlapping_seats() {
     let map = drawn(
         r##"{"price_categories": [{"key": "a", "name": "A", "color": "#000000"}],
             "stage": {"shape": "pitch", "outline": [[-100, -60], [100, -60], [100, 60], [-100, 60]]},
@@ -170,7 +170,7 @@ fn a_bowl_goes_around_the_field_without_two_seats_in_one_place() {
 }
 
 #[test]
-fn tables_are_rows_and_areas_have_their_place() {
+fn tables_become_rows_and_areas_are_positioned() {
     let map = drawn(
         r##"{"price_categories": [{"key": "a", "name": "A", "color": "#000000"}],
             "sections": [{"key": "s", "name": "Floor", "price_category": "a",
@@ -185,7 +185,7 @@ fn tables_are_rows_and_areas_have_their_place() {
 }
 
 #[test]
-fn single_seats_have_prices_of_their_own() {
+fn single_seats_override_price_category() {
     let map = drawn(&block(
         r#""rows": "A-B", "seats": 3, "price_rows": [{"rows": "B", "price_category": "blue"}],
            "price_seats": [{"rows": "A-B", "seats": "2", "price_category": "gold"},
@@ -195,7 +195,7 @@ fn single_seats_have_prices_of_their_own() {
 }
 
 #[test]
-fn the_drawing_of_blocks_is_kept_and_gives_the_same_seats() {
+fn stored_drawing_rebuilds_the_same_map() {
     let json = block(r#""rows": "A-F", "seats": 9, "curve": 14"#);
     let map = drawn(&json);
     let kept = map.drawing.clone().unwrap();
@@ -204,7 +204,7 @@ fn the_drawing_of_blocks_is_kept_and_gives_the_same_seats() {
 }
 
 #[test]
-fn what_was_traced_is_drawn_again_as_it_was() {
+fn traced_map_round_trips() {
     let small = marquee_state::catalog::example::small_map();
     let curved = drawn(&block(
         r#""rows": "A-F", "seats": 9, "growth": 0.5, "curve": 14, "turn": -20, "aisle_after": [3],
@@ -217,7 +217,7 @@ fn what_was_traced_is_drawn_again_as_it_was() {
 }
 
 #[test]
-fn what_is_wrong_is_told_with_its_place() {
+fn errors_have_json_pointers() {
     let one = |fields: &str| {
         let mut all = faults_of(&block(fields));
         assert_eq!(all.len(), 1, "{all:?}");
@@ -249,7 +249,7 @@ fn what_is_wrong_is_told_with_its_place() {
 }
 
 #[test]
-fn names_are_unique_and_a_hall_has_something_to_sell() {
+fn duplicate_names_and_empty_halls_are_rejected() {
     let empty = r##"{"price_categories": [{"key": "a", "name": "A", "color": "red"}], "sections": []}"##;
     let pointers: Vec<_> = faults_of(empty).into_iter().map(|(pointer, _)| pointer).collect();
     assert_eq!(pointers, ["/m/price_categories/0/color", "/m"]);

@@ -56,7 +56,7 @@ fn a_catalog_may_be_spread_over_documents_in_any_order() {
 }
 
 #[test]
-fn what_is_no_catalog_is_told() {
+fn non_catalog_documents_are_rejected() {
     assert_eq!(
         mistakes(&["{\n  \"marquee_catalog\": 1,\n  x}"]),
         ["0.json:3:3: this is no JSON: key must be a string"]
@@ -73,7 +73,7 @@ fn what_is_no_catalog_is_told() {
 }
 
 #[test]
-fn every_mistake_has_its_line_and_field() {
+fn every_error_has_its_line_and_field() {
     // Each case: old text, new text, then the expected line, text at the reported column, pointer and
     // message.
     let cases = [
@@ -145,7 +145,7 @@ fn every_mistake_has_its_line_and_field() {
 }
 
 #[test]
-fn all_mistakes_are_told_at_once_and_their_number_is_bounded() {
+fn errors_are_reported_together_up_to_a_limit() {
     let two = HALL.replace("\"US\"", "\"Atlantis\"").replace("\"Hamlet\"", "\"\"");
     let told = mistakes(&[&two]);
     assert_eq!(told.len(), 2, "{told:#?}");
@@ -160,7 +160,7 @@ fn all_mistakes_are_told_at_once_and_their_number_is_bounded() {
 }
 
 #[test]
-fn a_run_is_bounded_and_a_time_stands_once() {
+fn series_size_is_limited_and_duplicate_starts_are_rejected() {
     let daily = |days: u64| {
         format!("\"daily\": {{\"from_day\": 1, \"days\": {days}, \"times\": [\"14:00\", \"19:30\"]}}")
     };
@@ -176,7 +176,7 @@ fn a_run_is_bounded_and_a_time_stands_once() {
 }
 
 #[test]
-fn the_demo_catalog_is_whole_and_as_large_as_it_is_said_to_be() {
+fn demo_catalog_is_valid_and_has_the_documented_size() {
     let sources = Source::demo();
     let checked = check(&sources, &Selling::default());
     let checked = checked.unwrap_or_else(|mistakes| {

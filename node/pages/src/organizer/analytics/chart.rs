@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_top_of_a_chart_is_a_round_number() {
+    fn axis_maximum_is_a_round_number() {
         for (most, top) in [(0, 1), (1, 1), (3, 4), (10, 10), (11, 20), (4_100, 5_000), (99_999, 100_000)] {
             assert_eq!(round_up(most), top, "{most}");
         }

@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_sold_once_is_not_white_and_only_what_was_sold_most_is_dark() {
+    fn shades_scale_from_unsold_to_best_selling() {
         let shades = [(0, 12), (1, 12), (3, 12), (4, 12), (11, 12), (12, 12), (0, 0)];
         assert_eq!(shades.map(|(sold, of)| shade(sold, of)), [0, 1, 1, 2, 4, 4, 0]);
     }

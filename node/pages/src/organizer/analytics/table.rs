@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_table_is_written_as_excel_reads_it_there() {
+    fn csv_uses_the_separators_of_the_locale() {
         let sold = DaySales { tickets: 3, cancelled: 1, sold: 123_450, refunded: 200_000 };
         let euro = "EUR".parse().unwrap();
         let line = |language| Habits::of(language).day(20_833, euro, &sold);

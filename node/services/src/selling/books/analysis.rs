@@ -240,7 +240,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_dates() {
+    fn day_numbers_convert_to_and_from_dates() {
         for (day, date) in [(0, "1970-01-01"), (20_833, "2027-01-15"), (59, "1970-03-01")] {
             assert_eq!((date_of(day).to_string(), day_of(date.parse().unwrap())), (date.to_owned(), day));
         }

@@ -116,7 +116,7 @@ mod tests {
     const EVENT: Of = Of::Event(EventId(1));
 
     #[tokio::test(start_paused = true)]
-    async fn one_count_is_under_way_and_who_cannot_wait_is_told_the_one_before() {
+    async fn one_computation_runs_and_stale_total_is_served_meanwhile() {
         let counts = Counts::default();
         let slow = |tickets, ms| async move {
             tokio::time::sleep(Duration::from_millis(ms)).await;
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_count_that_failed_is_made_again() {
+    async fn failed_computation_is_retried() {
         let counts = Counts::default();
         let wait = Duration::from_millis(250);
         assert_eq!(counts.get(EVENT, wait, async { Err(Failure::Stopping) }).await, None);

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_does_not_fit_is_told() {
+    async fn overflow_is_reported() {
         let door = Door::new(3);
         door.leave([("a", 1), ("b", 2), ("c", 1)].into_iter());
         let taken = door.take().await;
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_bell_that_rings_before_anyone_waits_is_heard() {
+    async fn wakeup_before_waiting_is_not_lost() {
         let door = std::sync::Arc::new(Door::new(10));
         for round in 0..100 {
             let other = std::sync::Arc::clone(&door);

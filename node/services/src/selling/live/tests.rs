@@ -50,7 +50,7 @@ async fn is_reset(watch: &mut SeatWatch) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn changes_arrive_in_order_and_a_rush_becomes_one_event() {
+async fn changes_arrive_in_order_and_bursts_are_merged() {
     let live = Live::default();
     let mut watch = watching(&live, 4).await;
     live.publish(&[seat(OTHER, 1, 1, SeatStatus::Held), seat(SHOWN, 5, 1, SeatStatus::Held)]);
@@ -66,7 +66,7 @@ async fn changes_arrive_in_order_and_a_rush_becomes_one_event() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_that_is_younger_than_an_event_passes_it_over() {
+async fn event_older_than_snapshot_is_skipped() {
     let live = Live::default();
     let mut watch = live.watch_seats(SHOWN, 10).unwrap();
     live.publish(&[seat(SHOWN, 5, 1, SeatStatus::Held)]);
@@ -77,7 +77,7 @@ async fn a_snapshot_that_is_younger_than_an_event_passes_it_over() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_comes_back_goes_on_where_they_were() {
+async fn reconnecting_watcher_resumes() {
     let live = Live::default();
     let mut watch = watching(&live, 4).await;
     for seq in 5..=7 {
@@ -101,7 +101,7 @@ async fn who_comes_back_goes_on_where_they_were() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn events_that_are_forgotten_cannot_be_gone_on_from() {
+async fn cannot_resume_from_evicted_events() {
     let live = Live::default();
     let mut watch = watching(&live, 0).await;
     for seq in 1..=300 {
@@ -117,7 +117,7 @@ async fn events_that_are_forgotten_cannot_be_gone_on_from() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_slow_watch_is_told_to_begin_anew_and_others_are_not() {
+async fn only_the_slow_watcher_is_reset() {
     let live = Live::default();
     let (mut slow, mut quick) = (watching(&live, 0).await, watching(&live, 0).await);
     for seq in 1..=BEHIND_EVENTS_MAX as u64 + 1 {
@@ -128,7 +128,7 @@ async fn a_slow_watch_is_told_to_begin_anew_and_others_are_not() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn other_terms_and_too_much_at_once_make_everyone_begin_anew() {
+async fn changed_terms_or_overflow_reset_all_watchers() {
     let live = Live::default();
     let mut watch = watching(&live, 4).await;
     live.publish(&[seat(SHOWN, 5, 1, SeatStatus::Held), Change::Performance(SHOWN)]);
@@ -149,7 +149,7 @@ async fn other_terms_and_too_much_at_once_make_everyone_begin_anew() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn there_are_so_many_watches_and_what_nobody_watches_is_forgotten() {
+async fn watchers_are_limited_and_idle_channels_removed() {
     let live = Live::default();
     let watches: Vec<_> = (0..3).map(|_watch| live.watch_seats(SHOWN, 3).unwrap()).collect();
     assert!(live.watch_seats(OTHER, 3).is_none());
@@ -175,7 +175,7 @@ fn order(order: OrderId) -> Change {
 }
 
 #[tokio::test]
-async fn everyone_who_waits_for_an_order_is_told_once() {
+async fn every_order_watcher_is_woken_once() {
     let live = Live::default();
     let (one, two) = (live.watch_order(ORDER), live.watch_order(ORDER));
     let other = live.watch_order(OrderId(1));
@@ -204,7 +204,7 @@ async fn no_change_between_watching_and_waiting_is_lost() {
 }
 
 #[tokio::test]
-async fn when_more_orders_change_than_can_be_told_everyone_looks() {
+async fn overflow_wakes_all_order_watchers() {
     let live = Live::default();
     let watch = live.watch_order(ORDER);
     let changes: Vec<_> = (0..70_000).map(|number| order(OrderId(number << 8))).collect();
@@ -218,7 +218,7 @@ fn venue(number: u32, stage: Stage) -> Change {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_watches_a_venue_that_departs_is_sent_to_where_it_is_sold() {
+async fn watchers_are_reset_when_venue_moves() {
     let live = Live::default();
     let mut watch = watching(&live, 4).await;
     let order = live.watch_order(ORDER);

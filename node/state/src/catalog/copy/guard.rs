@@ -60,7 +60,7 @@ mod tests {
     use crate::catalog::copy::CatalogCopy;
 
     #[test]
-    fn a_second_read_sees_what_the_first_does_and_waits_for_nobody() {
+    fn nested_read_sees_the_same_state_and_does_not_block() {
         let (tell, told) = mpsc::channel();
         std::thread::spawn(move || {
             let copy = CatalogCopy::default();
