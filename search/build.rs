@@ -57,7 +57,7 @@ fn main() {
             n => (format!("{:.4}", city.lat_sum / n), format!("{:.4}", city.lon_sum / n)),
         };
         writeln!(cities_tsv, "{folded}\t{name}\t{state}\t{lat}\t{lon}\t{}\t{}", city.zips, city.zone)
-            .expect("a string grows");
+            .expect("writing to a String cannot fail");
     }
 
     let lines: BTreeMap<_, usize> =
@@ -69,7 +69,8 @@ fn main() {
             Some((lat, lon)) => (lat.to_string(), lon.to_string()),
             None => (String::new(), String::new()),
         };
-        writeln!(zips_tsv, "{}\t{line}\t{lat}\t{lon}", zip.zip_code).expect("a string grows");
+        writeln!(zips_tsv, "{}\t{line}\t{lat}\t{lon}", zip.zip_code)
+            .expect("writing to a String cannot fail");
     }
 
     // Cargo always sets the variable for a build script.

@@ -149,7 +149,7 @@ mod tests {
         }
         let long = ["a"; 128].join(".");
         for text in ["", ".", "a..b", "-a.b", "a-.b", "a_b.c", "é.com", "a b", &"x".repeat(64), &long] {
-            assert!(DomainName::try_from(text.to_owned()).is_err(), "{text:?} is refused");
+            assert!(DomainName::try_from(text.to_owned()).is_err(), "{text:?} should be rejected");
         }
     }
 

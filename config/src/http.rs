@@ -52,7 +52,7 @@ impl Http {
             rule(
                 "http.public_addresses",
                 !self.public_addresses.iter().any(pointless),
-                "must be addresses that customers can reach",
+                "must be IP addresses that customers can reach",
             ),
         ]
     }
@@ -153,7 +153,8 @@ pub struct PublicUrl(String);
 /// Error returned when a string is not a valid public URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0:?} is not a public address; write http:// or https:// and a host, such as https://tickets.example.com"
+    "{0:?} is not a public URL; write http:// or https:// and a host, such as \
+     https://tickets.example.com"
 )]
 pub struct NotAPublicUrl(String);
 
@@ -312,7 +313,7 @@ mod tests {
             "https://a:0",
             "http://a//",
         ] {
-            assert!(PublicUrl::try_from(text.to_owned()).is_err(), "{text:?} is refused");
+            assert!(PublicUrl::try_from(text.to_owned()).is_err(), "{text:?} should be rejected");
         }
     }
 

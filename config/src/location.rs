@@ -12,7 +12,7 @@ pub struct Location {
 
 /// Error returned when the latitude or longitude is out of range.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
-#[error("there is no such place; lat goes from -90 to 90 and lon from -180 to 180, in degrees")]
+#[error("invalid coordinates; lat must be from -90 to 90 and lon from -180 to 180 degrees")]
 pub struct NotALocation;
 
 /// The TOML form of a location, before validation.
@@ -66,17 +66,18 @@ mod tests {
         for (location, expected) in [
             (
                 "{ lat = 90.1, lon = 0 }",
-                "x.toml:2:12: node.location: there is no such place; lat goes from -90 to 90 and lon from -180 \
-                 to 180, in degrees",
+                "x.toml:2:12: node.location: invalid coordinates; lat must be from -90 to 90 and lon \
+                 from -180 to 180 degrees",
             ),
             (
                 "{ lat = nan, lon = 0 }",
-                "x.toml:2:12: node.location: there is no such place; lat goes from -90 to 90 and lon from -180 to 180, in degrees",
+                "x.toml:2:12: node.location: invalid coordinates; lat must be from -90 to 90 and lon \
+                 from -180 to 180 degrees",
             ),
             ("{ lat = 1.0 }", "x.toml:2:12: node.location: missing field `lon`"),
             (
                 "{ lat = 1.0, lon = 2.0, alt = 3 }",
-                "x.toml:2:36: node.location.alt: there is no such setting; known are: lat, lon",
+                "x.toml:2:36: node.location.alt: unknown setting; expected one of: lat, lon",
             ),
         ] {
             assert_eq!(parse(location).unwrap_err().to_string(), expected, "for {location}");

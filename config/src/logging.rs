@@ -35,7 +35,7 @@ impl Logging {
         [rule(
             "logging.filter",
             !self.filter.trim().is_empty(),
-            "must name a level: error, warn, info, debug or trace",
+            "must specify a log level: error, warn, info, debug or trace",
         )]
     }
 }

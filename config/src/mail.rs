@@ -96,7 +96,7 @@ impl Mail {
                 rule(
                     format!("cluster.mail.servers[{nth}]"),
                     has_both,
-                    "user and password are given both, or neither of them",
+                    "user and password must be set together",
                 ),
                 rule(
                     format!("cluster.mail.servers[{nth}]"),
@@ -111,16 +111,17 @@ impl Mail {
             rule(
                 "cluster.mail.from",
                 !self.is_sent() || self.from.contains('@'),
-                "must say from whom mail comes, such as \"Marquee <tickets@example.com>\"",
+                "must specify the sender, such as \"Marquee <tickets@example.com>\"",
             ),
             rule("cluster.mail.timeout", timeout.contains(&self.timeout), "must be from 1s to 5m"),
             rule("cluster.mail.connections", (1..=100).contains(&self.connections), "must be from 1 to 100"),
             rule(
                 "cluster.mail.returns",
                 returns,
-                "must be an address such as \"bounces@example.com\", without a + and with at most 23 characters before the @",
+                "must be an e-mail address such as \"bounces@example.com\", without a + and with at most \
+                 23 characters before the @",
             ),
-            rule("cluster.mail.dkim", selector, "selector must be a name of letters, digits and hyphens"),
+            rule("cluster.mail.dkim", selector, "selector must consist of letters, digits and hyphens"),
         ]
         .into_iter()
         .chain(servers)

@@ -20,7 +20,10 @@ pub enum LoadError {
         source: std::io::Error,
     },
     /// The file is empty.
-    #[error("{file} is empty: perhaps the disk was full when it was saved; `marquee demo` needs no settings")]
+    #[error(
+        "{file} is empty; the disk may have been full when it was saved (`marquee demo` needs no \
+     configuration file)"
+    )]
     Empty {
         /// Path of the file.
         file: String,
@@ -88,7 +91,7 @@ impl<'a> Document<'a> {
                 // Parse as much as possible to find the setting that contains the error.
                 let (readable, _errors) = DeTable::parse_recoverable(text);
                 let key = key_at(readable.get_ref(), offset).unwrap_or_default();
-                let detail = format!("this is not TOML ({}); text stands in quotes", error.message());
+                let detail = format!("invalid TOML ({}); strings must be quoted", error.message());
                 Err(Mistake { file: file.to_owned(), line, column, key, detail })
             }
         }
@@ -213,5 +216,5 @@ fn reworded(message: &str) -> String {
     let Some(rest) = message.strip_prefix("unknown field `") else { return message.to_owned() };
     let Some((_, known)) = rest.split_once("`, expected ") else { return message.to_owned() };
     let known = known.trim_start_matches("one of ").replace('`', "").replace(" or ", ", ");
-    format!("there is no such setting; known are: {known}")
+    format!("unknown setting; expected one of: {known}")
 }

@@ -46,7 +46,7 @@ impl NodeNetwork {
         let mut rules = vec![rule(
             "network.advertise",
             self.advertise.is_none_or(reachable),
-            "must be an address and a port that other nodes can reach, such as 203.0.113.7:7400",
+            "must be an IP address and a port that other nodes can reach, such as 203.0.113.7:7400",
         )];
         rules.extend(self.delay.iter().map(|(region, delay)| {
             rule(
@@ -75,8 +75,8 @@ mod tests {
         let cases = [
             (
                 "[network]\nadvertise = \"0.0.0.0:7400\"",
-                "x.toml:2:13: network.advertise: must be an address and a port that other nodes can reach, such as \
-                 203.0.113.7:7400",
+                "x.toml:2:13: network.advertise: must be an IP address and a port that other nodes can \
+                 reach, such as 203.0.113.7:7400",
             ),
             (
                 "[network.delay]\neu-west = \"40ms\"\nap-south = \"3s\"",

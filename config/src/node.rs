@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn names_follow_host_name_syntax() {
         for text in ["a", "node-1", "us-east", &"x".repeat(63)] {
-            assert!(NodeName::try_from(text.to_owned()).is_ok(), "{text:?} is a name");
+            assert!(NodeName::try_from(text.to_owned()).is_ok(), "{text:?} should be accepted");
         }
         for text in ["", "1a", "-a", "a-", "A", "a_b", "é", &"x".repeat(64)] {
             assert_eq!(NodeName::try_from(text.to_owned()), Err(NameRefused(text.to_owned())));

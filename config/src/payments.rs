@@ -79,7 +79,7 @@ impl Payments {
             rule(
                 "cluster.payments.publishable_key",
                 self.publishable_key.as_ref().is_none_or(|key| key.starts_with("pk_")),
-                "must begin with pk_: it is shown to everybody who pays",
+                "must begin with pk_, because this key is sent to every buyer's browser",
             ),
             rule(
                 "cluster.payments.url",
@@ -117,7 +117,7 @@ mod tests {
     fn remote_gateway_requires_https() {
         let parse = |url: &str| Settings::parse(&format!("cluster.payments.url = {url:?}"), "x");
         for url in ["http://127.0.0.1:8081", "http://localhost", "http://[::1]:1", "https://api.stripe.com"] {
-            assert!(parse(url).is_ok(), "{url} is fine");
+            assert!(parse(url).is_ok(), "{url} should be accepted");
         }
         for url in ["http://api.stripe.com", "http://127.0.0.1.example.com"] {
             assert_eq!(parse(url).unwrap_err().key, "cluster.payments.url");

@@ -31,7 +31,7 @@ pub(crate) fn rules(regions: &BTreeMap<RegionName, Region>, own: &RegionName) ->
             rules.push(rule(
                 format!("cluster.regions.{name}.addresses[{index}]"),
                 !seen.iter().any(|other| other.is_same_range(*range)),
-                "must stand in one region only, once",
+                "this IP range is already listed; each range may appear only once, in one region",
             ));
             seen.push(*range);
         }
@@ -54,7 +54,8 @@ mod tests {
             let found = Settings::parse(&format!("{text}\"{again}\"]"), "x.toml").unwrap_err();
             assert_eq!(
                 found.to_string(),
-                "x.toml:10:29: cluster.regions.b.addresses[1]: must stand in one region only, once"
+                "x.toml:10:29: cluster.regions.b.addresses[1]: this IP range is already listed; each \
+                 range may appear only once, in one region"
             );
         }
     }

@@ -53,23 +53,23 @@ impl Relay {
         };
         let url = "cluster.relay.url";
         [
-            rule(url, is_named || !has_channel, "must say who delivers sms and push"),
+            rule(url, is_named || !has_channel, "is required when sms or push is set"),
             rule(
                 url,
                 self.url.as_deref().is_none_or(is_safe),
                 "must begin with https:// unless it is on this machine",
             ),
-            rule(url, !is_named || has_channel, "needs sms = [\"+1\", …] or push = true beside it"),
-            rule(url, !is_named || self.secret.is_some(), "needs a secret beside it"),
+            rule(url, !is_named || has_channel, "also requires sms = [\"+1\", …] or push = true"),
+            rule(url, !is_named || self.secret.is_some(), "also requires a secret"),
             rule(
                 url,
                 !is_named || mail.is_sent(),
-                "needs cluster.mail.servers: short messages go with e-mails",
+                "requires cluster.mail.servers, because SMS and push messages are sent along with e-mails",
             ),
             rule(
                 "cluster.relay.sms",
                 self.sms.iter().all(is_prefix),
-                "must be beginnings of numbers, such as \"+49\"",
+                "must be phone number prefixes, such as \"+49\"",
             ),
             rule("cluster.relay.timeout", timeout.contains(&self.timeout), "must be from 100ms to 60s"),
         ]
@@ -87,12 +87,12 @@ mod tests {
         let relay = Settings::parse(whole, "x").unwrap().cluster.relay;
         assert!(relay.reaches("+491713920012") && !relay.reaches("+12025550143"));
         for (right, wrong, told) in [
-            ("\nurl", "\n#", "who delivers"),
+            ("\nurl", "\n#", "is required when"),
             ("https:", "http:", "https://"),
             ("secret", "#", "a secret"),
             ("sms", "#", "push = true"),
             ("servers", "#", "cluster.mail.servers"),
-            ("+49", "DE", "beginnings of numbers"),
+            ("+49", "DE", "phone number prefixes"),
         ] {
             let mistake = Settings::parse(&whole.replace(right, wrong), "x").unwrap_err();
             assert!(mistake.detail.contains(told), "{mistake}");

@@ -29,7 +29,7 @@ impl Replication {
         [rule(
             "cluster.replication.replicas",
             matches!(self.replicas, 1 | 3 | 5 | 7),
-            "must be 1, 3, 5 or 7: an even number lives through no more losses than the odd one below it",
+            "must be 1, 3, 5 or 7; an even number does not improve fault tolerance",
         )]
     }
 }

@@ -31,7 +31,7 @@ impl Seller {
             rule(
                 "cluster.seller.name",
                 is_line,
-                "must be one line of at most 100 characters: it stands on every order",
+                "must be one line of at most 100 characters, because it is stored with every order",
             ),
             rule(
                 "cluster.seller.email",

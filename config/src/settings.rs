@@ -134,7 +134,7 @@ mod tests {
 
     /// Returns the error message for the invalid configuration `text`.
     fn mistake(text: &str) -> String {
-        Settings::parse(text, "x.toml").expect_err("a mistake").to_string()
+        Settings::parse(text, "x.toml").expect_err("the configuration should be rejected").to_string()
     }
 
     #[test]
@@ -160,23 +160,25 @@ mod tests {
     #[test]
     fn errors_describe_the_accepted_values() {
         let cases = [
-            ("[http", "x.toml:1:6: this is not TOML (unclosed table, expected `]`); text stands in quotes"),
+            ("[http", "x.toml:1:6: invalid TOML (unclosed table, expected `]`); strings must be quoted"),
             (
                 "[http]\nlisten = 0.0.0.0:80",
-                "x.toml:2:13: http.listen: this is not TOML (invalid float, expected nothing); text stands in quotes",
+                "x.toml:2:13: http.listen: invalid TOML (invalid float, expected nothing); strings must \
+                 be quoted",
             ),
             (
                 "[http]\n[node]\nname = 'a",
-                "x.toml:3:10: node.name: this is not TOML (invalid literal string, expected `'`); text stands in quotes",
+                "x.toml:3:10: node.name: invalid TOML (invalid literal string, expected `'`); strings \
+                 must be quoted",
             ),
             (
                 "[htp]",
-                "x.toml:1:2: htp: there is no such setting; known are: node, http, network, dns, storage, limits, \
-                 logging, tills, cluster",
+                "x.toml:1:2: htp: unknown setting; expected one of: node, http, network, dns, storage, \
+                 limits, logging, tills, cluster",
             ),
             (
                 "[cluster.accounts]\naccess_tokens = \"15m\"",
-                "x.toml:2:1: cluster.accounts.access_tokens: there is no such setting; known are: \
+                "x.toml:2:1: cluster.accounts.access_tokens: unknown setting; expected one of: \
                  access_token_lifetime, refresh_token_lifetime, cookie_domain, password",
             ),
             (
@@ -205,8 +207,8 @@ mod tests {
             ),
             (
                 "[cluster.replication]\nreplicas = 4",
-                "x.toml:2:12: cluster.replication.replicas: must be 1, 3, 5 or 7: an even number lives through no \
-                 more losses than the odd one below it",
+                "x.toml:2:12: cluster.replication.replicas: must be 1, 3, 5 or 7; an even number does \
+                 not improve fault tolerance",
             ),
             (
                 "[cluster.trust]\ntoken_lifetime = \"31d\"",

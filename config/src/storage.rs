@@ -44,7 +44,7 @@ impl Storage {
     pub(crate) fn rules(&self) -> [Rule; 3] {
         let interval = Duration::from_millis(10)..=Duration::from_secs(60);
         [
-            rule("storage.data_dir", !self.data_dir.as_os_str().is_empty(), "must name a folder"),
+            rule("storage.data_dir", !self.data_dir.as_os_str().is_empty(), "must specify a directory"),
             rule("storage.sync_interval", interval.contains(&self.sync_interval), "must be from 10ms to 60s"),
             rule("storage.cache", self.cache >= ByteSize::mib(16), "must be at least 16MiB"),
         ]
@@ -90,7 +90,7 @@ pub enum KeyError {
     #[error("cannot read the storage key")]
     Unreadable(#[from] SecretError),
     /// The key is not 128 hexadecimal digits.
-    #[error("the storage key must be 128 hexadecimal digits; make one with: openssl rand -hex 64")]
+    #[error("the storage key must be 128 hexadecimal digits; generate one with: openssl rand -hex 64")]
     NotAKey,
 }
 

@@ -53,12 +53,12 @@ pub(crate) fn rules(tills: &[TillDevices]) -> impl Iterator<Item = Rule> {
             rule(
                 format!("tills[{nth}].id"),
                 is_id && is_first,
-                "must be the id that a till's page shows (til_…), each one once",
+                "must be the id shown on the till's page (til_…), and each till may be listed only once",
             ),
             rule(
                 format!("tills[{nth}].drawer"),
                 till.drawer == Drawer::None || till.printer.is_some(),
-                "needs a printer, which opens it",
+                "requires a printer, which opens the drawer",
             ),
         ]
     })

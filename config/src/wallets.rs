@@ -80,7 +80,7 @@ impl Wallets {
             rule(
                 "cluster.wallets.apple.service_url",
                 apple.is_none_or(|apple| apple.service_url.is_https()),
-                "must begin with https://, or phones refuse the passes",
+                "must begin with https://; phones reject the passes otherwise",
             ),
             rule(
                 "cluster.wallets.apple.push_url",
@@ -90,7 +90,7 @@ impl Wallets {
             rule(
                 "cluster.wallets.google.issuer",
                 google.is_none_or(|google| is_number(&google.issuer)),
-                "must be the issuer's number, not the merchant's id",
+                "must be the numeric issuer id, not the merchant id",
             ),
             rule(
                 "cluster.wallets.google.url",

@@ -8,7 +8,7 @@ use marquee_config::Settings;
 const SAMPLES: [&str; 2] = ["node.toml", "demo.toml"];
 
 fn sample(name: &str) -> String {
-    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).expect("the sample is there")
+    std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).expect("the sample file exists")
 }
 
 /// Returns the sample with its commented-out defaults uncommented.
@@ -31,7 +31,7 @@ fn defaults_shown_in_samples_are_correct() {
     for name in SAMPLES {
         let text = sample(name);
         let told = with_defaults_set(&text);
-        assert!(name != "node.toml" || told.len() < text.len(), "{name} tells no default");
+        assert!(name != "node.toml" || told.len() < text.len(), "{name} shows no defaults");
         assert_eq!(Settings::parse(&told, name), Settings::parse(&text, name), "{name}");
     }
 }
@@ -67,14 +67,14 @@ fn production_sample_lists_every_setting() {
     for table in tables {
         // The error for an unknown key lists the valid keys.
         let probe = format!("[{table}]\nno_such_setting = 1");
-        let answer = Settings::parse(&probe, "probe").expect_err("it is unknown").detail;
-        let (_, known) = answer.split_once("known are: ").expect("the list of known settings");
-        let (_, rest) = told.split_once(&format!("\n[{table}]\n")).expect("the table");
+        let answer = Settings::parse(&probe, "probe").expect_err("an unknown key should be rejected").detail;
+        let (_, known) = answer.split_once("expected one of: ").expect("the list of known settings");
+        let (_, rest) = told.split_once(&format!("\n[{table}]\n")).expect("the sample has the table");
         let section = rest.split("\n[").next().unwrap_or_default();
         for key in known.split(", ").filter(|key| !tables.contains(&format!("{table}.{key}").as_str())) {
             assert!(
                 section.lines().any(|line| line.starts_with(&format!("{key} = "))),
-                "{table}.{key} is not told"
+                "{table}.{key} is missing from the sample"
             );
         }
     }

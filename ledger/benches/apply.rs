@@ -61,18 +61,19 @@ impl Stadium {
 
     /// Creates a ledger with no venue.
     fn empty() -> Self {
-        let state =
-            Database::builder().create_with_backend(InMemoryBackend::new()).expect("memory is a database");
+        let state = Database::builder()
+            .create_with_backend(InMemoryBackend::new())
+            .expect("the in-memory database opens");
         let mut ledger = Ledger::new("g1", Options::default());
-        let transaction = state.begin_write().expect("nobody else writes");
+        let transaction = state.begin_write().expect("a write transaction starts");
         ledger.open(&transaction).expect("an empty database opens");
-        transaction.commit().expect("memory takes it");
+        transaction.commit().expect("the transaction commits");
         Self { commands_per_entry: COMMANDS_PER_ENTRY, state, ledger, index: 0, keys: 0 }
     }
 
     fn read<T>(&self, question: impl FnOnce(&Reader<'_>) -> Result<T, Broken>) -> T {
-        let snapshot = self.state.begin_read().expect("memory gives a snapshot");
-        question(&Reader::open(&snapshot, "g1").expect("the ledger is sound")).expect("the ledger is sound")
+        let snapshot = self.state.begin_read().expect("a read transaction starts");
+        question(&Reader::open(&snapshot, "g1").expect("the reader opens")).expect("the query succeeds")
     }
 
     fn step(&mut self, act: Act) {
@@ -119,24 +120,28 @@ impl Stadium {
     /// Fills every turnover with sales on `days` different days.
     fn age_turnovers(&self, days: u32) {
         let table: TableDefinition<'_, &[u8; 16], &[u8]> = TableDefinition::new("g1/ledger_turnovers");
-        let state = self.state.begin_write().expect("nobody else writes");
+        let state = self.state.begin_write().expect("a write transaction starts");
         {
-            let mut rows = state.open_table(table).expect("it is there");
-            let keys: Vec<[u8; 16]> =
-                rows.iter().expect("memory reads").map(|row| *row.expect("memory reads").0.value()).collect();
+            let mut rows = state.open_table(table).expect("the turnover table opens");
+            let keys: Vec<[u8; 16]> = rows
+                .iter()
+                .expect("the table is readable")
+                .map(|row| *row.expect("the row is readable").0.value())
+                .collect();
             for key in keys {
                 let mut turnover: Turnover = {
-                    let known = rows.get(&key).expect("memory reads").expect("it is there");
-                    decode(known.value()).expect("it is sound")
+                    let known = rows.get(&key).expect("the row is readable").expect("the turnover exists");
+                    decode(known.value()).expect("the turnover decodes")
                 };
-                let sales = turnover.sales.entry("USD".parse().expect("a currency")).or_default();
+                let sales =
+                    turnover.sales.entry("USD".parse().expect("USD is a valid currency code")).or_default();
                 let sold = DaySales { tickets: 20, cancelled: 1, sold: 123_400, refunded: 4_500 };
                 sales.days.extend((20_000..20_000 + days).map(|day| (day, sold)));
                 sales.types.insert((0, 0), TypeSales { tickets: 1_900, amount: 11_000_000 });
-                rows.insert(&key, encode(&turnover).as_slice()).expect("memory takes it");
+                rows.insert(&key, encode(&turnover).as_slice()).expect("the row is written");
             }
         }
-        state.commit().expect("memory takes it");
+        state.commit().expect("the transaction commits");
     }
 
     /// Applies the commands in entries of `commands_per_entry`. Panics if one is rejected.
@@ -146,21 +151,23 @@ impl Stadium {
         let mut changes = Vec::new();
         while commands.peek().is_some() {
             self.index += 1;
-            let mut transaction = self.state.begin_write().expect("nobody else writes");
-            transaction.set_durability(Durability::None).expect("no savepoint is kept");
+            let mut transaction = self.state.begin_write().expect("a write transaction starts");
+            transaction
+                .set_durability(Durability::None)
+                .expect("the transaction has no persistent savepoint");
             let at = Position { index: self.index, now_ms: 1_000 + self.index };
-            let mut entry = self.ledger.begin(&transaction, at).expect("the ledger is sound");
+            let mut entry = self.ledger.begin(&transaction, at).expect("the entry begins");
             for command in commands.by_ref().take(self.commands_per_entry as usize) {
                 self.keys += 1;
                 // Scatter the keys like the hashes used in production.
                 let id = self.keys.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
                 let request = Request { key: Some(Key { id, body: id }), command };
-                let answer = entry.apply(&request).expect("the ledger is sound");
-                outcomes.push(answer.result.expect("it is granted"));
+                let answer = entry.apply(&request).expect("the command is applied");
+                outcomes.push(answer.result.expect("the command is accepted"));
             }
             changes.clear();
-            entry.finish(&mut changes).expect("the ledger is sound");
-            transaction.commit().expect("memory takes it");
+            entry.finish(&mut changes).expect("the entry is written");
+            transaction.commit().expect("the transaction commits");
         }
         outcomes
     }
@@ -272,7 +279,7 @@ fn read_5_000_turnovers(bencher: Bencher<'_, '_>) {
         stadium.read(|reader| {
             let mut days = 0;
             for id in &ids {
-                let turnover = reader.turnover(*id)?.expect("it is counted");
+                let turnover = reader.turnover(*id)?.expect("the performance has a turnover");
                 days += turnover.sales.values().map(|sales| sales.days.len()).sum::<usize>();
             }
             assert_eq!(days, 500_000);
@@ -288,8 +295,8 @@ fn audit_sold_out(bencher: Bencher<'_, '_>) {
     let mut stadium = Stadium::new();
     stadium.sell_out();
     bencher.counter(ItemsCount::new(SEATS / 2)).bench_local(|| {
-        let snapshot = stadium.state.begin_read().expect("memory can be read");
-        let report = audit(&snapshot, "g1", &mut |_progress| {}).expect("memory can be read");
+        let snapshot = stadium.state.begin_read().expect("a read transaction starts");
+        let report = audit(&snapshot, "g1", &mut |_progress| {}).expect("the audit completes");
         assert!(report.is_whole() && report.tickets_valid == u64::from(SEATS), "{report:?}");
         report
     });
@@ -306,9 +313,9 @@ fn open_with_200_000_keys(bencher: Bencher<'_, '_>) {
     let commands = (0..200_000).map(|_nth| Command::FinishTasks { tasks: Vec::new() }).collect();
     stadium.apply(commands);
     bencher.counter(ItemsCount::new(200_000u32)).bench_local(|| {
-        let transaction = stadium.state.begin_write().expect("nobody else writes");
+        let transaction = stadium.state.begin_write().expect("a write transaction starts");
         let mut ledger = Ledger::new("g1", Options::default());
-        ledger.open(&transaction).expect("the ledger is sound");
+        ledger.open(&transaction).expect("the ledger opens");
         ledger
     });
 }
@@ -328,7 +335,7 @@ fn hold_best_pair() -> Command {
 }
 
 fn order(outcome: Outcome) -> Command {
-    let Outcome::Held(held) = outcome else { unreachable!("a hold was asked for") };
+    let Outcome::Held(held) = outcome else { unreachable!("expected the outcome of a hold") };
     Command::PlaceOrder(OrderRequest {
         hold: held.hold,
         secret: Secret(42),
@@ -348,7 +355,9 @@ fn order(outcome: Outcome) -> Command {
 }
 
 fn payment(outcome: &Outcome) -> Command {
-    let Outcome::Ordered { order, total, .. } = *outcome else { unreachable!("an order was placed") };
+    let Outcome::Ordered { order, total, .. } = *outcome else {
+        unreachable!("expected the outcome of an order")
+    };
     let intent = intent_of(order);
     Command::SettlePayment { order, result: PaymentResult::Captured { intent, amount: total.amount } }
 }
@@ -388,7 +397,7 @@ fn terms() -> Terms {
         starts_at_ms: 1_000_000_000,
         on_sale_from_ms: 0,
         on_sale_until_ms: 1_000_000_000,
-        currency: "USD".parse().expect("a currency"),
+        currency: "USD".parse().expect("USD is a valid currency code"),
         concessions: vec!["adult".to_owned()],
         prices: vec![Price { category: 0, concession: 0, amount: 4_500 }],
         refund: RefundPolicy { until_ms_before: 86_400_000, share_basis_points: 10_000, halves_up: false },

@@ -111,18 +111,18 @@ macro_rules! id {
     };
 }
 
-id!(/** A venue: a theatre, a cinema, an arena. Its owner field is its own number. */ VenueId, "ven");
-id!(/** A hall of a venue. */ HallId, "hal");
-id!(/** What is shown: a movie, a concert, a play, a match. */ EventId, "evt");
-id!(/** One dated showing of an event in one hall. */ PerformanceId, "prf");
-id!(/** Seats kept for one customer until an instant. */ HoldId, "hld");
-id!(/** What a customer buys. */ OrderId, "ord");
-id!(/** One admission. */ TicketId, "tkt");
-id!(/** A person's account; its owner field is the account shard. */ AccountId, "acc");
-id!(/** What somebody who needs help and those who help write to each other; its owner field is the account shard. */ ConversationId, "cnv");
-id!(/** A box office. Its counter is its venue's number; its owner is the venue, or the group that has a branch. */ OfficeId, "off");
-id!(/** A till: its office's id, with its own number above the venue's. */ TillId, "til");
-id!(/** Seats whose right of sale a branch has. */ AllotmentId, "alt");
+id!(/** Id of a venue, such as a theater or arena. The owner field is the venue's number. */ VenueId, "ven");
+id!(/** Id of a hall in a venue. */ HallId, "hal");
+id!(/** Id of an event: a movie, concert, play or match. */ EventId, "evt");
+id!(/** Id of a performance: one showing of an event in one hall. */ PerformanceId, "prf");
+id!(/** Id of a hold: seats reserved for one customer until an expiry time. */ HoldId, "hld");
+id!(/** Id of an order. */ OrderId, "ord");
+id!(/** Id of a ticket: its order's id plus an ordinal. */ TicketId, "tkt");
+id!(/** Id of a user account. The owner field is the account shard. */ AccountId, "acc");
+id!(/** Id of a support conversation. The owner field is the account shard, as in the id of a user account. */ ConversationId, "cnv");
+id!(/** Id of a box office. The counter is the venue's number. The owner is the venue, or a branch's group. */ OfficeId, "off");
+id!(/** Id of a till: its office's id, with the till number above the venue number. */ TillId, "til");
+id!(/** Id of an allotment: seats that a branch has the right to sell. */ AllotmentId, "alt");
 
 /// Flag in an id's owner field. If it is set, the remaining bits are a group number instead of a venue
 /// number.

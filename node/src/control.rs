@@ -97,7 +97,7 @@ async fn confirm_clock(State((app, keeper)): Asked) -> Response {
 }
 
 async fn back_up(State((app, _keeper)): Asked) -> Response {
-    tracing::info!("a backup is made");
+    tracing::info!("starting a backup");
     let source = backup_source(&app).map_err(io::Error::other);
     match source.and_then(backup::copy) {
         Ok(pieces) => {

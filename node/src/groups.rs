@@ -95,7 +95,8 @@ pub enum BuildError {
     Group(#[from] GroupError),
     /// The data belongs to a cluster member, but the membership files are missing.
     #[error(
-        "the data folder is that of a node of a cluster ({}), and its folder cluster/ is missing: put that back",
+        "the data directory belongs to a cluster member (voters: {}), but its cluster/ subdirectory is \
+         missing; restore it",
         voters.join(", ")
     )]
     OthersVote {
@@ -106,7 +107,7 @@ pub enum BuildError {
     #[error(transparent)]
     Failed(#[from] Failure),
     /// The OpenAPI document cannot be serialized.
-    #[error("the documentation cannot be written")]
+    #[error("cannot generate the OpenAPI document")]
     Documentation(#[from] serde_json::Error),
 }
 
@@ -345,10 +346,10 @@ impl GroupManager {
             for group in wanted {
                 if self.servers.server(group).is_none() {
                     if let Err(error) = self.build(group, false, Some(net)).await {
-                        tracing::error!(%group, %error, "a group does not open");
+                        tracing::error!(%group, %error, "failed to open the group's replica; will retry");
                         failed = true;
                     } else {
-                        tracing::info!(%group, "this node holds a replica");
+                        tracing::info!(%group, "opened a replica of the group");
                     }
                 }
             }
@@ -365,7 +366,7 @@ impl GroupManager {
                         if self.servers.server(group).is_none()
                             && let Err(error) = self.build(group, false, Some(net)).await
                         {
-                            tracing::error!(%group, %error, "a group does not open");
+                            tracing::error!(%group, %error, "failed to open the group's replica; will retry");
                         }
                     }
                     Some(_) => {}
@@ -406,8 +407,8 @@ fn tell_other_limits(replica: &Replica) {
             group = %replica.id(),
             places_per_hold = group.places_per_hold_max,
             holds_per_buyer = group.holds_per_holder_max,
-            "the settings under cluster.selling name other limits than these, which the cluster has: they count when it \
-             is begun; change them with `marquee cluster set`"
+            "the limits in cluster.selling differ from the cluster's and are ignored: they only apply \
+             when a cluster is created; change them with `marquee cluster set`"
         );
     }
 }
@@ -425,7 +426,7 @@ pub fn held(view: &View, votes: &BTreeSet<GroupId>, node: NodeId) -> BTreeSet<Gr
 #[must_use]
 pub fn votes(store: &Store, node: NodeId) -> BTreeSet<GroupId> {
     votes_of(store, node).unwrap_or_else(|error| {
-        tracing::error!(%error, "it cannot be read in which groups this node votes");
+        tracing::error!(%error, "failed to read the groups in which this node is a voter");
         BTreeSet::new()
     })
 }
@@ -478,10 +479,10 @@ async fn follow_leadership(
         if view.is_home != works.load(Ordering::Relaxed) {
             context.home_client.look_again();
             if view.is_home {
-                tracing::info!(group = %id, term = view.term, "this node is home");
+                tracing::info!(group = %id, term = view.term, "this node became the leader");
                 outbox.begin();
             } else {
-                tracing::info!(group = %id, "this node is not home any more");
+                tracing::info!(group = %id, "this node is no longer the leader");
                 outbox.rest().await;
             }
             works.store(view.is_home, Ordering::Relaxed);
@@ -604,6 +605,6 @@ mod tests {
         let (_home, store) = Replica::in_memory().await;
         let votes = votes(&store, NodeId(1));
         assert_eq!(held(&View::default(), &votes, NodeId(1)), BTreeSet::from([DIRECTORY]));
-        assert_eq!(super::votes(&store, NodeId(2)), BTreeSet::new(), "it has none");
+        assert_eq!(super::votes(&store, NodeId(2)), BTreeSet::new(), "node 2 is not a voter");
     }
 }

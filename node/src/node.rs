@@ -97,7 +97,7 @@ pub enum OpenError {
     #[error(transparent)]
     Keys(#[from] KeyError),
     /// Password hashing fails with the configured cost.
-    #[error("the settings under cluster.accounts.password cannot be used")]
+    #[error("invalid settings in cluster.accounts.password")]
     Passwords(#[from] HashingFailed),
     /// The storage key cannot be loaded.
     #[error(transparent)]
@@ -119,8 +119,8 @@ pub enum OpenError {
     Net(#[from] NetError),
     /// The configuration has a `[network]` section, but the data directory belongs to no cluster.
     #[error(
-        "the settings have a [network], and {} belongs to no cluster; begin one with `marquee cluster init`, or join \
-         one with `marquee cluster join`",
+        "the configuration has a [network] section, but {} belongs to no cluster; create one with \
+         `marquee cluster init`, or join one with `marquee cluster join`",
         folder.display()
     )]
     NotJoined {
@@ -128,7 +128,8 @@ pub enum OpenError {
         folder: PathBuf,
     },
     /// The data directory belongs to a cluster, but the configuration has no `[network]` section.
-    #[error("{} belongs to a cluster, and the settings have no [network]; say where peers reach this node", folder.display())]
+    #[error("{} belongs to a cluster, but the configuration has no [network] section; add one so that peers can \
+     reach this node", folder.display())]
     NoNetwork {
         /// The data directory.
         folder: PathBuf,
@@ -140,16 +141,16 @@ pub enum OpenError {
     #[error(transparent)]
     Secret(#[from] SecretError),
     /// The e-mail settings are invalid.
-    #[error("the settings under cluster.mail cannot be used")]
+    #[error("invalid settings in cluster.mail")]
     Mail(#[from] InvalidMailbox),
     /// The relay settings are invalid.
-    #[error("the settings under cluster.relay cannot be used")]
+    #[error("invalid settings in cluster.relay")]
     Relay(#[from] InvalidRelay),
     /// The wallet settings are invalid.
-    #[error("the settings under cluster.wallets cannot be used")]
+    #[error("invalid settings in cluster.wallets")]
     Wallets(#[from] marquee_wallets::SetupError),
     /// The payment gateway settings are invalid.
-    #[error("the settings under cluster.payments cannot be used")]
+    #[error("invalid settings in cluster.payments")]
     Gateway(#[from] InvalidOptions),
 }
 
@@ -160,7 +161,7 @@ pub enum ServeError {
     #[error(transparent)]
     Tls(#[from] TlsError),
     /// The OpenAPI document cannot be serialized.
-    #[error("the documentation cannot be written")]
+    #[error("cannot generate the OpenAPI document")]
     Documentation(#[from] serde_json::Error),
     /// The DNS zone is invalid.
     #[error(transparent)]
@@ -169,7 +170,7 @@ pub enum ServeError {
     #[error(transparent)]
     Dns(#[from] dns::BindError),
     /// The monitoring port cannot be bound.
-    #[error("http.monitor: cannot listen at {address}")]
+    #[error("http.monitor: cannot listen on {address}")]
     Monitor {
         /// The configured listen address.
         address: SocketAddr,
@@ -181,14 +182,15 @@ pub enum ServeError {
     Barred(BelongingError),
     /// The same node is already running elsewhere.
     #[error(
-        "{by} refuses this node: it runs elsewhere already, from another copy of its data folder. Stop one of the two for good"
+        "{by} rejected this node: it is already running from another copy of its data directory. Stop \
+         one of the two permanently"
     )]
     Twin {
         /// The peer that detected the duplicate.
         by: NodeId,
     },
     /// The storage failed while the node was serving.
-    #[error("the node stops, since its storage broke; what was answered is safe")]
+    #[error("stopping because of a storage failure; acknowledged writes are safe")]
     Storage(#[from] StoreFailure),
 }
 
@@ -249,7 +251,7 @@ impl Node {
         let spread =
             Spread::new(Arc::clone(&copy), Arc::clone(&views), Arc::clone(&revocations), Arc::clone(&clock));
         if let Err(error) = marquee_search::places::geonames::load(&settings.storage.data_dir) {
-            tracing::warn!(?error, "the imported places are left out");
+            tracing::warn!(?error, "failed to load the imported place names; continuing without them");
         }
         let finder =
             Finder::open(&settings.storage.data_dir.join("search"), Arc::clone(&copy), Arc::clone(&spread))?;
@@ -270,7 +272,10 @@ impl Node {
             let missing = marquee_pages::seller::missing(&settings.cluster.seller);
             if !missing.is_empty() {
                 let missing = missing.join(", ");
-                tracing::warn!(missing, "buyers are not told who sells, and on what terms");
+                tracing::warn!(
+                    missing,
+                    "seller details or legal pages are missing, so buyers cannot see them; complete cluster.seller"
+                );
             }
         }
         let candidates: Arc<dyn Candidates> = match &net {
@@ -412,7 +417,7 @@ impl Node {
             tokio::spawn(async move { serving.await });
         }
         let _listening = control::listen(app, &self.keeper).inspect_err(
-            |error| tracing::warn!(%error, "this node cannot be asked for a backup while it runs"),
+            |error| tracing::warn!(%error, "failed to open the control socket; backups are unavailable while this node runs"),
         );
         let servers = Arc::clone(self.groups.servers());
         let mut serving = std::pin::pin!(server::serve(listener, tls, self.front.clone(), servers));
@@ -475,7 +480,7 @@ async fn barred(net: Option<&Net>) -> ServeError {
     }
     let why = if why == Refusal::Outdated { Barring::Outdated } else { Barring::Removed };
     if let Err(error) = net.belonging.bar(why) {
-        tracing::error!(%error, "it is not remembered that the others do not take this node");
+        tracing::error!(%error, "failed to record that the cluster rejects this node");
     }
     ServeError::Barred(net.belonging.barred(why))
 }
@@ -488,7 +493,9 @@ async fn write_off(replica: Replica, lost: BTreeSet<NodeId>) {
             let command = Command::SetStatus { node, status: NodeStatus::Removed };
             match replica.directory(None, command).await {
                 Ok(_written_or_unknown) => break,
-                Err(failure) => tracing::debug!(%node, %failure, "a lost node is written off later"),
+                Err(failure) => {
+                    tracing::debug!(%node, %failure, "failed to mark a lost node as removed; will retry")
+                }
             }
             tokio::time::sleep(delays.advance()).await;
         }
@@ -546,7 +553,7 @@ pub async fn confirm_clock(app: &App, keeper: &Timekeeper) -> Result<Vec<TimeSet
             replica.raise(replica.first_limits()).await?;
         }
         let was_ahead_ms = replica.set_time().await?;
-        tracing::info!(group = %replica.id(), was_ahead_ms, "an operator confirmed the clock");
+        tracing::info!(group = %replica.id(), was_ahead_ms, "operator confirmed the clock");
         set.push(TimeSet { group: replica.id().to_string(), was_ahead_ms });
     }
     Ok(set)
@@ -600,8 +607,12 @@ pub async fn introduce(replica: Replica, node: NodeId, facts: NodeFacts) {
         };
         match replica.directory(None, command).await {
             Ok(Ok(_known)) => return,
-            Ok(Err(refusal)) => tracing::error!(%refusal, "the directory does not take this node's facts"),
-            Err(failure) => tracing::debug!(%failure, "the directory is told later"),
+            Ok(Err(refusal)) => {
+                tracing::error!(%refusal, "the directory rejected this node's registration; will retry")
+            }
+            Err(failure) => {
+                tracing::debug!(%failure, "failed to register this node in the directory; will retry")
+            }
         }
         tokio::time::sleep(delays.advance()).await;
     }
@@ -649,7 +660,7 @@ pub fn store_options(settings: &Settings) -> Result<StoreOptions, OpenError> {
     {
         tracing::warn!(
             file = %file.display(),
-            "others than the node's user may read the storage key: set the file's mode to 600"
+            "the storage key file is accessible to other users; set its mode to 600"
         );
     }
     let key = storage.encryption.read_key()?.map(|key| StorageKey::new(*key.bytes())).transpose()?;

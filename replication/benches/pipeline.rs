@@ -4,7 +4,11 @@
 //! Run with `cargo bench -p marquee-replication`. The files are created under the target folder, so that they
 //! are on a real disk. Reported items are commands.
 
-#![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a benchmark reports, and stops by a panic")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::print_stderr,
+    reason = "benchmarks print their results and panic on failure"
+)]
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 //! Run with `cargo bench -p marquee-replication --bench transport`. `small_calls` reports calls, and
 //! `large_calls` reports bytes.
 
-#![allow(clippy::unwrap_used, reason = "a benchmark stops by a panic")]
+#![allow(clippy::unwrap_used, reason = "benchmarks panic on failure")]
 
 use std::net::SocketAddr;
 use std::sync::Arc;

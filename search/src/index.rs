@@ -63,10 +63,10 @@ pub enum Emptied {
     #[error("nothing was committed to the index")]
     NeverFilled,
     /// The index has a different schema version.
-    #[error("the index is of another version")]
+    #[error("the index has a different schema version")]
     OtherVersion,
     /// The index could not be read.
-    #[error("the index is damaged: {0}")]
+    #[error("the index is corrupt: {0}")]
     Damaged(String),
 }
 
@@ -74,7 +74,7 @@ pub enum Emptied {
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
     /// An I/O error occurred in the index folder.
-    #[error("cannot use {path}", path = .path.display())]
+    #[error("cannot access the search index at {path}", path = .path.display())]
     Folder {
         /// The affected file or folder.
         path: PathBuf,
@@ -86,10 +86,10 @@ pub enum IndexError {
     #[error("the search index failed")]
     Index(#[from] TantivyError),
     /// Another writer is open.
-    #[error("the search index has a writer already")]
+    #[error("the search index already has a writer")]
     Busy,
     /// A rebuild replaced this writer's generation. Use the writer that the rebuild returned.
-    #[error("this writer's index was rebuilt")]
+    #[error("this writer is no longer valid because the search index was rebuilt")]
     Superseded,
 }
 
@@ -260,7 +260,7 @@ impl Generation {
         }
         let broken = index.validate_checksum().map_err(damaged)?;
         if let Some(file) = broken.iter().next() {
-            return Err(Emptied::Damaged(format!("the checksum of {} is wrong", file.display())));
+            return Err(Emptied::Damaged(format!("checksum mismatch in {}", file.display())));
         }
         let opened = match index.load_metas().map_err(damaged)?.payload {
             None => Opened::Empty { why: Emptied::NeverFilled },

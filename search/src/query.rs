@@ -148,19 +148,19 @@ pub enum Refusal {
     #[error(transparent)]
     UnknownZip(#[from] UnknownZip),
     /// The ZIP code has no coordinates, as for military post offices.
-    #[error("the zip code {0} has no place on the map")]
+    #[error("the zip code {0} has no known location")]
     NowhereZip(Zip),
     /// The radius is out of range.
     #[error("the radius must be more than 0 and at most {RADIUS_KM_MAX} km")]
     Radius,
     /// The date range is empty or reversed.
-    #[error("the end of the dates must be after their beginning")]
+    #[error("the end date must be after the start date")]
     Dates,
     /// The cursor is malformed or belongs to another query.
-    #[error("the cursor is not one of this query; begin without one")]
+    #[error("the cursor does not belong to this query; start again without a cursor")]
     Cursor,
     /// Sorting by distance was requested without a location.
-    #[error("sorting by distance needs a place")]
+    #[error("sorting by distance requires a location")]
     SortWithoutPlace,
 }
 

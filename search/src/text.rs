@@ -16,13 +16,13 @@ pub const TEXT_WORDS_MAX: usize = 16;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TextRefused {
     /// The query has more than [`TEXT_CHARS_MAX`] characters.
-    #[error("the query has {chars} letters; write at most {TEXT_CHARS_MAX}")]
+    #[error("the query has {chars} characters; use at most {TEXT_CHARS_MAX}")]
     TooManyLetters {
         /// The actual number of characters.
         chars: usize,
     },
     /// The query has more than [`TEXT_WORDS_MAX`] words.
-    #[error("the query has {words} words; write at most {TEXT_WORDS_MAX}")]
+    #[error("the query has {words} words; use at most {TEXT_WORDS_MAX}")]
     TooManyWords {
         /// The actual number of words.
         words: usize,
@@ -151,9 +151,9 @@ mod tests {
     fn only_overlong_text_is_rejected() {
         assert!(parse(&"x".repeat(TEXT_CHARS_MAX)).is_ok());
         let refused = parse(&"é".repeat(TEXT_CHARS_MAX + 1)).unwrap_err();
-        assert_eq!(refused.to_string(), "the query has 257 letters; write at most 256");
+        assert_eq!(refused.to_string(), "the query has 257 characters; use at most 256");
         assert!(parse(&"a ".repeat(TEXT_WORDS_MAX)).is_ok());
-        assert!(parse(&"千".repeat(TEXT_CHARS_MAX)).is_ok(), "one word to who types it");
+        assert!(parse(&"千".repeat(TEXT_CHARS_MAX)).is_ok(), "text without spaces counts as one word");
         let refused = parse(&"a ".repeat(TEXT_WORDS_MAX + 1)).unwrap_err();
         assert_eq!(refused, TextRefused::TooManyWords { words: 17 });
     }

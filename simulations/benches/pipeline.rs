@@ -33,9 +33,11 @@ struct Bench {
 impl Bench {
     fn new() -> Self {
         // Unlike /tmp, /var/tmp is conventionally on disk.
-        let folder = tempfile::tempdir_in("/var/tmp").expect("/var/tmp can be written");
+        let folder = tempfile::tempdir_in("/var/tmp").expect("/var/tmp is writable");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-        let pipeline = runtime.block_on(Pipeline::open(folder.path())).expect("an empty folder opens");
+        let pipeline = runtime
+            .block_on(Pipeline::open(folder.path()))
+            .expect("the pipeline opens in an empty directory");
         let keys = Arc::new(KeySource::new().expect("randomness"));
         Self { runtime, pipeline, keys, stadiums: AtomicU64::new(0), _folder: folder }
     }

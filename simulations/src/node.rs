@@ -27,7 +27,7 @@ impl std::str::FromStr for Login {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> anyhow::Result<Self> {
-        let (email, password) = text.split_once(':').context("write EMAIL:PASSWORD")?;
+        let (email, password) = text.split_once(':').context("expected EMAIL:PASSWORD")?;
         Ok(Self { role: "organizer".to_owned(), email: email.to_owned(), password: password.to_owned() })
     }
 }
@@ -67,7 +67,7 @@ impl OwnNode {
         let log = data.with_extension("log");
         let errors =
             std::fs::File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        let program = std::env::current_exe().context("cannot find this program")?;
+        let program = std::env::current_exe().context("cannot find the current executable")?;
         let mut child = Command::new(program)
             .args([SUBCOMMAND, "demo", "--single", "--empty", "--json", "--listen", "127.0.0.1:0", "--data"])
             .arg(data)
@@ -76,7 +76,7 @@ impl OwnNode {
             .stderr(errors)
             .spawn()
             .context("cannot start a node")?;
-        let output = child.stdout.take().context("the node has no output")?;
+        let output = child.stdout.take().context("the node has no standard output")?;
         let mut line = String::new();
         let read = BufReader::new(output).read_line(&mut line);
         let ready = match (read, serde_json::from_str::<Ready>(&line)) {
@@ -85,7 +85,7 @@ impl OwnNode {
                 // The process may still be running if its output could not be parsed.
                 let _killed = child.kill();
                 let _status = child.wait();
-                bail!("the node did not become ready; it said:\n{line}{}", last_lines(&log));
+                bail!("the node did not become ready; its output was:\n{line}{}", last_lines(&log));
             }
         };
         Ok(Self { child, ready })
@@ -98,7 +98,7 @@ impl OwnNode {
     pub fn stop(mut self) -> anyhow::Result<()> {
         terminate(&self.child)?;
         let status = self.child.wait()?;
-        if status.success() { Ok(()) } else { bail!("the node ended with {status}") }
+        if status.success() { Ok(()) } else { bail!("the node exited with {status}") }
     }
 }
 
@@ -130,11 +130,11 @@ fn last_lines(log: &Path) -> String {
 /// Fails unless the URL is a resolvable `http://HOST:PORT`. TLS is unsupported because it would dominate the
 /// load generator's CPU time.
 pub fn address(url: &str) -> anyhow::Result<SocketAddr> {
-    let host = url.strip_prefix("http://").context("the address must begin with http://")?;
+    let host = url.strip_prefix("http://").context("the URL must begin with http://")?;
     let host = host.split('/').next().unwrap_or_default();
     let with_port = if host.contains(':') { host.to_owned() } else { format!("{host}:80") };
-    let mut found = with_port.to_socket_addrs().with_context(|| format!("cannot find {host}"))?;
-    found.next().with_context(|| format!("{host} has no address"))
+    let mut found = with_port.to_socket_addrs().with_context(|| format!("cannot resolve {host}"))?;
+    found.next().with_context(|| format!("{host} has no IP address"))
 }
 
 /// Raises the open-file limit of this process and its children to the maximum, and returns the new limit.

@@ -103,7 +103,7 @@ fn system_clock() -> Clock {
 pub async fn ask(replica: &Replica, key: Option<Key>, command: Command) -> anyhow::Result<Outcome> {
     match replica.ledger(Request { key, command }).await?.result {
         Ok(outcome) => Ok(outcome),
-        Err(refusal) => bail!("the ledger refused: {refusal}"),
+        Err(refusal) => bail!("the ledger rejected the command: {refusal}"),
     }
 }
 
@@ -176,7 +176,7 @@ impl Stadium {
             },
         };
         let Outcome::Ordered { order, total, .. } = ask(replica, Some(keys.next()), buy).await? else {
-            bail!("the ledger answered a purchase with something else");
+            bail!("the ledger returned an unexpected result for a purchase");
         };
         let result = PaymentResult::Captured { intent: format!("pi_{order}"), amount: total.amount };
         let settled = ask(replica, None, Command::SettlePayment { order, result }).await?;
@@ -204,7 +204,7 @@ impl KeySource {
     /// Fails if the system cannot provide random bytes.
     pub fn new() -> anyhow::Result<Self> {
         let mut bytes = [0; 16];
-        getrandom::fill(&mut bytes).ok().context("the system has no randomness")?;
+        getrandom::fill(&mut bytes).ok().context("failed to get random bytes")?;
         Ok(Self { base: u128::from_le_bytes(bytes), next: std::sync::atomic::AtomicU64::new(1) })
     }
 
@@ -247,7 +247,7 @@ fn terms() -> anyhow::Result<Terms> {
         starts_at_ms: YEAR_2100_MS,
         on_sale_from_ms: 0,
         on_sale_until_ms: YEAR_2100_MS,
-        currency: "USD".parse().context("USD is no currency")?,
+        currency: "USD".parse().context("failed to parse the currency USD")?,
         concessions: vec!["adult".to_owned()],
         prices: vec![Price { category: 0, concession: 0, amount: PRICE }],
         refund: RefundPolicy { until_ms_before: 86_400_000, share_basis_points: 10_000, halves_up: false },

@@ -69,7 +69,7 @@ impl Stage {
     pub async fn hall(&mut self, session: &mut Session, seats: u32) -> anyhow::Result<Hall> {
         anyhow::ensure!(
             (1..=SEATS_MAX).contains(&seats),
-            "a hall has 1 to {SEATS_MAX} seats; for more use --performances"
+            "a hall must have 1 to {SEATS_MAX} seats; use --performances to sell more"
         );
         self.halls += 1;
         let hall =
@@ -104,7 +104,7 @@ impl Stage {
 }
 
 fn id(entity: &Value) -> anyhow::Result<String> {
-    Ok(entity["id"].as_str().with_context(|| format!("the node gave no id: {entity}"))?.to_owned())
+    Ok(entity["id"].as_str().with_context(|| format!("the response has no id: {entity}"))?.to_owned())
 }
 
 /// Draws sections of up to forty rows of fifty seats. The last row holds the remainder.

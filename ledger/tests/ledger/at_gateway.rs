@@ -101,7 +101,7 @@ fn lost_dispute_counts_on_the_day_it_was_lost() {
     let sales = &turnover.sales[&"USD".parse().unwrap()];
     let refunded = sales.days.iter().map(|(day, sales)| (day - first, sales.refunded));
     assert_eq!(refunded.collect::<Vec<_>>(), [(0, 0), (3, 500)]);
-    assert_eq!(sales.types.len(), 0, "nobody comes in with them");
+    assert_eq!(sales.types.len(), 0, "charged-back tickets are not counted as valid");
 }
 
 #[test]

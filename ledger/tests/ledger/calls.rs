@@ -66,7 +66,7 @@ fn call_log_is_bounded_in_count_length_and_age() {
         stage.command(Command::NoteCall { order: first, call }).unwrap();
     }
     let calls = stage.read(|reader| reader.calls(first)).unwrap();
-    assert_eq!((calls.len(), calls[0].from_ms), (CALLS_MAX, 4), "the latest");
+    assert_eq!((calls.len(), calls[0].from_ms), (CALLS_MAX, 4), "the most recent calls are retained");
     assert!(calls.iter().all(|call| call.said.len() == SAID_BYTES_MAX));
 
     stage.now_ms += YEAR_MS;

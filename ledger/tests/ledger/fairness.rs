@@ -91,7 +91,7 @@ fn rescheduling_gives_earlier_buyers_a_full_refund_window() {
     let strict = RefundPolicy { until_ms_before: 24 * HOUR_MS, share_basis_points: 0, halves_up: false };
     let mut stage = open(Terms { refund: strict, ..terms() });
     let (early, patient) = (buy(&mut stage, "ann", &[0]), buy(&mut stage, "bob", &[1]));
-    assert_eq!(cancel(&mut stage, patient), Ok(0), "as agreed");
+    assert_eq!(cancel(&mut stage, patient), Ok(0), "the policy refunds nothing");
     let patient = buy(&mut stage, "bob", &[1]);
 
     stage.now_ms += HOUR_MS;
@@ -107,9 +107,9 @@ fn rescheduling_gives_earlier_buyers_a_full_refund_window() {
     let shown = stage.read(|reader| reader.order(early)).unwrap().unwrap();
     assert_eq!((shown.back_of(1_000, whole_until_ms - 1), shown.back_of(1_000, whole_until_ms)), (1_000, 0));
     assert_eq!(cancel(&mut stage, early), Ok(1_000));
-    assert_eq!(cancel(&mut stage, later), Ok(0), "who bought for the new time");
+    assert_eq!(cancel(&mut stage, later), Ok(0), "the order was placed after the rescheduling");
     stage.now_ms = whole_until_ms;
-    assert_eq!(cancel(&mut stage, patient), Ok(0), "too late for that");
+    assert_eq!(cancel(&mut stage, patient), Ok(0), "the full-refund deadline has passed");
     stage.audit();
 }
 
@@ -134,7 +134,9 @@ fn others_cannot_use_up_an_accounts_limit_with_its_email_address() {
 
         let mut request = stage::hold_seats("fan", &[2]);
         request.holder = Holder::Account(account);
-        let Ok(Outcome::Held(held)) = stage.command(Command::Hold(request)) else { panic!("a free seat") };
+        let Ok(Outcome::Held(held)) = stage.command(Command::Hold(request)) else {
+            panic!("failed to hold a free seat")
+        };
         assert_eq!(order(&mut stage, held.hold, "fan", fan.clone()).map(|_order| ()), fans);
         // A guest is still limited by e-mail address.
         let guest = hold(&mut stage, "guest", &[3]).unwrap();

@@ -41,7 +41,7 @@ fn overlapping_shows_are_rejected_unless_the_hall_is_shared() {
     open(&mut stage, 2, at(2, false)).unwrap();
     // The rejected command left no trace, and a restarted replica gives the same response.
     stage.reopen();
-    assert_eq!(open(&mut stage, 3, at(1, false)), taken(2), "the last that is there");
+    assert_eq!(open(&mut stage, 3, at(1, false)), taken(2), "the latest overlapping show is reported");
     open(&mut stage, 3, at(1, true)).unwrap();
 
     assert_eq!(amend(&mut stage, 2, at(0, false)), taken(3));

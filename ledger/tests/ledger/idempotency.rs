@@ -35,7 +35,11 @@ fn retry_gets_the_original_rejection() {
     assert_eq!(refused.result, Err(Refusal::SeatsTaken { seats: vec![2] }));
     let Ok(Outcome::Held(held)) = held.result else { panic!() };
     stage.command(Command::ReleaseHold { hold: held.hold, secret: secret("ann") }).unwrap();
-    assert_eq!(stage.keyed(2, 20, hold(2)), refused, "although the seat is free by then");
+    assert_eq!(
+        stage.keyed(2, 20, hold(2)),
+        refused,
+        "the rejection is replayed although the seat is now free"
+    );
 }
 
 #[test]
@@ -43,7 +47,7 @@ fn reusing_a_key_for_another_request_is_rejected() {
     let mut stage = on_sale();
     stage.keyed(1, 10, hold(2));
     assert_eq!(stage.keyed(1, 11, hold(3)).result, Err(Refusal::KeyReused));
-    assert!(stage.keyed(3, 11, hold(3)).result.is_ok(), "nothing was held by the refused request");
+    assert!(stage.keyed(3, 11, hold(3)).result.is_ok(), "the rejected request held no seat");
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn clock_correction_undoes_a_forward_jump_and_preserves_hold_lifetimes() {
     for _start in 0..2 {
         let held = stage.command(Command::Hold(stage::hold_seats("fay", &[8])));
         let Ok(Outcome::Held(held)) = held else { panic!("{held:?}") };
-        assert_eq!(held.expires_at_ms, before.expires_at_ms, "by the clock");
+        assert_eq!(held.expires_at_ms, before.expires_at_ms, "the expiry is based on the corrected time");
         stage.command(Command::ReleaseHold { hold: held.hold, secret: stage::secret("fay") }).unwrap();
         stage.reopen();
     }

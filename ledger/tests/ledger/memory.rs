@@ -19,7 +19,9 @@ fn sell(seats_cached_max: usize) -> Stage {
             let mut hold = stage::hold_seats("ann", &[seat]);
             hold.performance = *performance;
             stage.command(Command::Hold(hold.clone())).unwrap();
-            stage.command(Command::Hold(hold)).expect_err("the seat is taken, also when it was read again");
+            stage
+                .command(Command::Hold(hold))
+                .expect_err("the seat is still taken after the inventory is reloaded");
         }
     }
     stage.audit();
@@ -47,12 +49,16 @@ fn open_holds_per_holder_are_limited() {
     hold(&mut stage, "ann", 1).unwrap();
     assert_eq!(hold(&mut stage, "ann", 2), Err(Refusal::TooManyHolds { max: 2 }));
     stage.reopen();
-    assert_eq!(hold(&mut stage, "ann", 2), Err(Refusal::TooManyHolds { max: 2 }), "also after a restart");
-    hold(&mut stage, "bob", 2).expect("another holder");
+    assert_eq!(
+        hold(&mut stage, "ann", 2),
+        Err(Refusal::TooManyHolds { max: 2 }),
+        "the limit still applies after a restart"
+    );
+    hold(&mut stage, "bob", 2).expect("another holder is not affected");
     stage.command(Command::ReleaseHold { hold: first, secret: stage::secret("ann") }).unwrap();
-    hold(&mut stage, "ann", 0).expect("one was released");
+    hold(&mut stage, "ann", 0).expect("releasing a hold allows a new one");
     stage.now_ms += 600_000;
     stage.command(Command::ExpireHolds { limit: 100 }).unwrap();
-    hold(&mut stage, "ann", 3).expect("all have lapsed");
+    hold(&mut stage, "ann", 3).expect("expired holds no longer count");
     stage.audit();
 }

@@ -80,7 +80,7 @@ impl Mover {
         loop {
             let limit = self.rows_max as u32;
             let Ok(Outcome::Treated { count }) = from.command(step(self.epoch, Act::Forget { limit })) else {
-                panic!("it is not forgotten")
+                panic!("the Forget step failed")
             };
             from.audit();
             all += count;

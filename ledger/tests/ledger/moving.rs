@@ -29,7 +29,10 @@ fn only_changed_rows_are_sent_while_the_venue_is_frozen() {
         buy(&mut from, "ann", &[seat]).unwrap();
     }
     let mut mover = Mover::prepare(&mut from, 1, 100);
-    assert!(mover.round(&from, &mut to).unwrap() > 2_000, "seats, holds, orders and tasks");
+    assert!(
+        mover.round(&from, &mut to).unwrap() > 2_000,
+        "the full copy includes seats, holds, orders and tasks"
+    );
     buy(&mut from, "bob", &[1_000, 1_001]).unwrap();
     from.command(step(1, Act::Depart { attempt: 1 })).unwrap();
     // At most a seat block, the counts, a hold, an order, and the order's charge and index tasks.
@@ -99,14 +102,18 @@ fn duplicate_corrupt_or_missing_pieces_are_handled() {
     let piece = |number| Piece::new(1, number, Vec::new(), Vec::new(), None);
     assert!(
         matches!(to.command(step(1, Act::Arrive(piece(0)))), Ok(Outcome::Stands(_))),
-        "it was here before"
+        "a duplicate piece is ignored"
     );
     assert_eq!(to.command(step(1, Act::Arrive(piece(pieces + 1)))), Err(Refusal::Incomplete));
     let damaged = Piece { through: Some(99), ..piece(pieces) };
     assert_eq!(to.command(step(1, Act::Arrive(damaged))), Err(Refusal::Incomplete));
     let other_attempt = Piece::new(2, pieces, Vec::new(), Vec::new(), None);
     assert_eq!(to.command(step(1, Act::Arrive(other_attempt))), Err(Refusal::StaleStep));
-    assert_eq!(to.command(step(2, Act::Arrive(piece(pieces)))), Err(Refusal::StaleStep), "another move");
+    assert_eq!(
+        to.command(step(2, Act::Arrive(piece(pieces)))),
+        Err(Refusal::StaleStep),
+        "the epoch is wrong"
+    );
 
     // The digest reveals that the sale after the last piece is missing.
     buy(&mut from, "bob", &[1]).unwrap();
@@ -167,7 +174,11 @@ fn destination_with_leftover_rows_rejects_the_migration() {
     let mut there = Mover::prepare(&mut from, 1, 3);
     there.finish(&mut from, &mut to);
     let mut back = Mover::prepare(&mut to, 2, 3);
-    assert_eq!(back.round(&to, &mut from), Err(Refusal::LeftOver), "it has departed and is not forgotten");
+    assert_eq!(
+        back.round(&to, &mut from),
+        Err(Refusal::LeftOver),
+        "the old source has not deleted its rows yet"
+    );
     there.forget(&mut from);
     back.round(&to, &mut from).unwrap();
     back.finish(&mut to, &mut from);
@@ -239,7 +250,7 @@ fn cutover_emits_change_events() {
     assert_eq!(
         from.ledger.standing(VENUE).owned_at(),
         Some(0),
-        "until it is forgotten it is the last who had it"
+        "the source records its ownership epoch until its rows are deleted"
     );
     assert!(!from.ledger.standing(VENUE).sells());
 }
@@ -313,7 +324,7 @@ fn last_piece_is_applied_atomically_with_the_cutover() {
     let twice = settle(&[&rows[..], &rows[..1]].concat());
     assert_eq!(to.command(lacks), Err(Refusal::Incomplete));
     assert!(matches!(to.command(twice), Err(Refusal::Invalid(_))));
-    assert_eq!(to.ledger.standing(VENUE).stage, At::Arriving(before), "nothing of it was written");
+    assert_eq!(to.ledger.standing(VENUE).stage, At::Arriving(before), "the rejected cutovers wrote nothing");
     to.command(whole).unwrap();
     to.audit();
     assert_eq!(buy(&mut to, "cid", &[4]), Err(Refusal::SeatsTaken { seats: vec![4] }));

@@ -93,7 +93,7 @@ impl Pair {
             match change {
                 Change::Seats(seats) => {
                     self.view_seq += 1;
-                    assert_eq!(seats.seq, self.view_seq, "the sequence has no gap");
+                    assert_eq!(seats.seq, self.view_seq, "sequence numbers have no gaps");
                     seats.seats.iter().for_each(|(seat, status)| self.view[*seat as usize] = *status);
                     seats.areas.iter().for_each(|(_area, free)| self.view_area = *free);
                 }
@@ -311,7 +311,7 @@ impl Pair {
             Ok(Outcome::Settled { status }) => Verdict::Settled(status),
             Ok(Outcome::Refunding { amount, .. }) => Verdict::Refunding(amount.amount),
             Ok(Outcome::Transferred { serial }) => Verdict::Serial(serial),
-            Ok(other @ (Outcome::Stands(_) | Outcome::Office(_))) => panic!("nobody asked for {other:?}"),
+            Ok(other @ (Outcome::Stands(_) | Outcome::Office(_))) => panic!("unexpected outcome {other:?}"),
         }
     }
 }
@@ -330,7 +330,9 @@ fn fate(status: &RefundStatus) -> RefundFate {
         RefundStatus::Requested => RefundFate::Asked,
         RefundStatus::Settled => RefundFate::Paid,
         RefundStatus::Failed { .. } => RefundFate::Failed,
-        RefundStatus::AtGateway { .. } => unreachable!("no story has one"),
+        RefundStatus::AtGateway { .. } => {
+            unreachable!("no generated action creates a gateway refund or dispute")
+        }
     }
 }
 

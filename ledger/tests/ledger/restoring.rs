@@ -44,7 +44,7 @@ fn paid_order_gets_its_seats_if_they_are_free() {
     let ann = buy(&mut parted, "ann", &[3, 4], true);
     let restored = restore(&mut right, &ann).unwrap();
     assert_eq!((restored.id, restored.status), (ann.id, OrderStatus::Booked));
-    assert_eq!(restored.tickets, ann.tickets, "their codes are good");
+    assert_eq!(restored.tickets, ann.tickets, "the ticket codes remain valid");
     assert_eq!(restore(&mut right, &ann), Err(Refusal::AlreadyExists), "once");
 }
 
@@ -67,7 +67,7 @@ fn order_with_a_changed_buyer_is_not_restored_twice() {
     }
     let renamed = read(&right, ann.id);
     let restored = restore(&mut selling(), &renamed).unwrap();
-    assert!(restored.remarks().eq(renamed.remarks()), "who did it, and why, is restored with it");
+    assert!(restored.remarks().eq(renamed.remarks()), "audit remarks are restored with the order");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn paid_order_is_refunded_if_its_seats_are_taken() {
     assert_ne!(restored.id, bob.id);
     assert_eq!(restored.status, OrderStatus::Unfulfilled);
     assert_eq!((restored.refunds[0].amount, &restored.refunds[0].status), (2_000, &RefundStatus::Requested));
-    assert_eq!(read(&right, bob.id), bob, "who has the seat keeps it");
+    assert_eq!(read(&right, bob.id), bob, "the order that has the seat is unchanged");
 }
 
 #[test]
@@ -111,6 +111,6 @@ fn restored_order_counts_on_the_day_it_was_paid() {
         let turnover = right.read(|reader| reader.turnover(PERFORMANCE)).unwrap().unwrap();
         let days = turnover.sales.values().flat_map(|sales| &sales.days);
         let days: Vec<_> = days.map(|(day, sold)| (day - first, sold.sold)).collect();
-        assert_eq!(days, [(sold_on, 2_000)], "groups of earlier levels count the day on which it came back");
+        assert_eq!(days, [(sold_on, 2_000)], "without keeps_day, the sale counts on the day of the restore");
     }
 }

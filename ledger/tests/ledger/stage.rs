@@ -184,7 +184,7 @@ fn seats(word: &str) -> Vec<Seat> {
             ',' => (1, SeatKind::Standard),
             '@' => (0, SeatKind::Accessible),
             'c' => (0, SeatKind::Companion),
-            other => panic!("{other:?} is no seat"),
+            other => panic!("unknown seat character {other:?}"),
         };
         let label = (seats.len() + 1).to_string();
         seats.push(Seat { label, category, kind, apart: std::mem::take(&mut apart) });

@@ -71,10 +71,10 @@ macro_rules! rot_every_record {
                 rows.insert($lend(&key), bytes.as_slice()).unwrap();
             }
             state.commit().unwrap();
-            assert!(!report(&stage).is_whole(), "record {nth} of {}", $name);
+            assert!(!report(&stage).is_whole(), "corruption of record {nth} in {} was not detected", $name);
             nth += 1;
         }
-        assert!(nth > 0, "{} has records", $name);
+        assert!(nth > 0, "table {} has no records", $name);
     };
 }
 
@@ -112,7 +112,7 @@ fn rewrite<T: serde::Serialize + serde::de::DeserializeOwned>(
                 break;
             }
         }
-        let (key, bytes) = picked.expect("there is such a record");
+        let (key, bytes) = picked.expect("a matching record exists");
         rows.insert(&key, bytes.as_slice()).unwrap();
     }
     state.commit().unwrap();

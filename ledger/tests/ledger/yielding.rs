@@ -106,7 +106,7 @@ fn only_orders_changed_after_the_base_become_conflicts() {
     from.command(Command::Kill { performance: PERFORMANCE, seats: vec![8, 9], reason }).unwrap();
 
     assert!(matches!(act(&mut from, Act::Yield { base }), Ok(Outcome::Stands(_))));
-    assert!(matches!(act(&mut from, Act::Yield { base }), Ok(Outcome::Stands(_))), "a repetition");
+    assert!(matches!(act(&mut from, Act::Yield { base }), Ok(Outcome::Stands(_))), "the step is idempotent");
     assert_eq!(
         conflicts(&from),
         [(cancelled, Origin::Changed, None, None), (late, Origin::Late, None, None)]
@@ -123,7 +123,11 @@ fn only_orders_changed_after_the_base_become_conflicts() {
     assert_eq!(from.ledger.standing(VENUE).stage, At::Yielded(base));
     assert_eq!(act(&mut from, Act::Forget { limit: 9 }), Err(Refusal::InConflict));
     assert_eq!(act(&mut from, Act::Prepare), Err(Refusal::StaleStep));
-    assert_eq!(from.command(step(2, Act::Await { attempt: 1 })), Err(Refusal::LeftOver), "its rows are here");
+    assert_eq!(
+        from.command(step(2, Act::Await { attempt: 1 })),
+        Err(Refusal::LeftOver),
+        "the venue's rows are still here"
+    );
 }
 
 #[test]
@@ -133,14 +137,17 @@ fn conflict_is_refunded_at_the_source_and_adopted_as_cancelled() {
     let late = buy(&mut from, "ann", &[3, 4]);
     let there = buy(&mut to, "bob", &[4]);
     act(&mut from, Act::Yield { base }).unwrap();
-    assert_eq!(close(&mut from, late, End::Refunded), Err(Refusal::StaleStep), "nobody said so");
+    assert_eq!(close(&mut from, late, End::Refunded), Err(Refusal::StaleStep), "there is no verdict yet");
     judge(&mut from, late, Verdict::Refund).unwrap();
     judge(&mut from, late, Verdict::Refund).unwrap();
     assert_eq!(judge(&mut from, late, Verdict::Keep), Err(Refusal::Judged));
     let order = read(&from, late);
     assert_eq!((order.status, order.refunds.len()), (OrderStatus::Cancelled, 1), "once");
-    assert_eq!(close(&mut from, late, End::Refunded), Err(Refusal::StaleStep), "the money is on its way");
-    assert!(matches!(to.command(adoption(&from, late)), Err(Refusal::Invalid(_))), "it is not over");
+    assert_eq!(close(&mut from, late, End::Refunded), Err(Refusal::StaleStep), "the refund is still pending");
+    assert!(
+        matches!(to.command(adoption(&from, late)), Err(Refusal::Invalid(_))),
+        "an order with a pending refund cannot be adopted"
+    );
     let news = News::Refund { refund: RefundId(0), result: Ok(()) };
     act(&mut from, Act::Late { order: late, news }).unwrap();
     to.command(adoption(&from, late)).unwrap();
@@ -206,7 +213,10 @@ fn pending_payments_are_completed_at_the_source() {
     let given_up = order(&mut from, "bob", &[1]);
     let lapsing = order(&mut from, "cid", &[2]);
     act(&mut from, Act::Yield { base }).unwrap();
-    assert!(matches!(judge(&mut from, paid, Verdict::Keep), Err(Refusal::Invalid(_))), "it is not paid");
+    assert!(
+        matches!(judge(&mut from, paid, Verdict::Keep), Err(Refusal::Invalid(_))),
+        "an unpaid order cannot be kept"
+    );
     let captured = |order: OrderId| {
         News::Payment(PaymentResult::Captured { intent: format!("pi-{order}"), amount: 1_000 })
     };
@@ -217,7 +227,11 @@ fn pending_payments_are_completed_at_the_source() {
 
     judge(&mut from, given_up, Verdict::Refund).unwrap();
     assert_eq!(read(&from, given_up).status, OrderStatus::Lapsed);
-    assert_eq!(close(&mut from, given_up, End::Refunded), Err(Refusal::StaleStep), "it is asked for still");
+    assert_eq!(
+        close(&mut from, given_up, End::Refunded),
+        Err(Refusal::StaleStep),
+        "the charge is still pending"
+    );
     act(&mut from, Act::Late { order: given_up, news: captured(given_up) }).unwrap();
     let order = read(&from, given_up);
     assert_eq!((order.status, order.refunds[0].amount), (OrderStatus::Cancelled, 1_000));
@@ -255,7 +269,7 @@ fn changed_order_is_resolved_as_left_or_same() {
     close(&mut from, paid, End::Same).unwrap();
     assert!(
         matches!(judge(&mut from, cancelled, Verdict::Leave), Err(Refusal::Invalid(_))),
-        "money is on its way"
+        "the refund is still pending"
     );
     let news = News::Refund { refund: RefundId(0), result: Ok(()) };
     act(&mut from, Act::Late { order: cancelled, news }).unwrap();
@@ -272,7 +286,11 @@ fn migrating_venue_can_be_taken_over_at_a_later_epoch() {
     mover.round(&from, &mut third).unwrap();
     from.command(step(EPOCH, Act::Depart { attempt: 1 })).unwrap();
     let base = take_over(&from, &mut to);
-    assert_eq!(act(&mut from, Act::Yield { base }), Err(Refusal::StaleStep), "an epoch is one move's");
+    assert_eq!(
+        act(&mut from, Act::Yield { base }),
+        Err(Refusal::StaleStep),
+        "the epoch belongs to the migration in progress"
+    );
     from.command(step(EPOCH + 1, Act::Yield { base })).unwrap();
     from.audit();
     assert_eq!(conflicts(&from), []);

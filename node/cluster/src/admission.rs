@@ -80,7 +80,7 @@ struct Sender<'v> {
     to: GroupId,
 }
 
-#[expect(clippy::wildcard_enum_match_arm, reason = "what is added is refused until it is named here")]
+#[expect(clippy::wildcard_enum_match_arm, reason = "new variants are rejected until they are listed here")]
 impl Sender<'_> {
     fn may_command(&self, command: &Command) -> bool {
         match command {

@@ -29,7 +29,7 @@ pub async fn command(replica: Option<&Replica>, command: Bytes) -> Reply {
 pub fn reconcile(replica: Option<&Replica>, right: NodeId) -> Reply {
     let Some(replica) = replica else { return not_home(None) };
     let was_open = replica.group().reconcile(right);
-    tracing::warn!(group = %replica.id(), %right, was_open, "an operator says whose state is right");
+    tracing::warn!(group = %replica.id(), %right, was_open, "operator selected the node with the correct state");
     Reply::Answer(Bytes::from_static(if was_open { DECIDED } else { NOTHING_TO_DECIDE }))
 }
 

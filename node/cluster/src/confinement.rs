@@ -112,14 +112,14 @@ impl Issuer<'_> {
         let key = proof.check(self.authority.fingerprint(), &report_hash(node, start));
         let Some(office) = view.offices().get(&node).filter(|office| Some(office.keys.identity) == key)
         else {
-            return Renewed::Refused("no box office with this number and key is known here".to_owned());
+            return Renewed::Refused("this node knows no box office with this id and key".to_owned());
         };
         if view.nodes().get(&node).is_some_and(|known| known.status == NodeStatus::Removed) {
-            tracing::warn!(%node, "refused: a box office that was removed asks for a certificate");
+            tracing::warn!(%node, "rejected certificate renewal: the box office was removed");
             return Renewed::Removed;
         }
         if starts.compare(node, start) == Standing::Outdated {
-            tracing::warn!(%node, "refused: an older copy of a box office asks for a certificate");
+            tracing::warn!(%node, "rejected certificate renewal: the box office runs from a stale copy of its data directory");
             return Renewed::Outdated;
         }
         starts.meet(node, start);
@@ -136,8 +136,8 @@ impl Issuer<'_> {
     }
 
     fn ticket_key(&self, salt: &[u8; 32]) -> Result<SecretKey, KeyError> {
-        #[expect(clippy::expect_used, reason = "a key folder makes a key when it has none")]
-        let (_number, latest) = self.keys.numbered("ticket")?.pop().expect("a key folder has a key");
+        #[expect(clippy::expect_used, reason = "the key directory generates a key if it has none")]
+        let (_number, latest) = self.keys.numbered("ticket")?.pop().expect("the key directory has a key");
         Ok(office_ticket_key(&latest, salt))
     }
 }
@@ -169,9 +169,11 @@ pub async fn renew_certificate(net: &Net, views: &Views, own: &Newcomer) {
                     break;
                 }
                 Err(error @ JoinError::Transport { .. }) => {
-                    tracing::debug!(%peer, %error, "a certificate is asked for later")
+                    tracing::debug!(%peer, %error, "certificate renewal could not reach the peer; will retry")
                 }
-                Err(error) => tracing::warn!(%peer, %error, "this box office gets no next certificate"),
+                Err(error) => {
+                    tracing::warn!(%peer, %error, "failed to renew this box office's certificate; will retry")
+                }
             }
         }
         tokio::time::sleep(pause).await;

@@ -146,7 +146,7 @@ impl NodeContext {
         let response = self.home_client.send(group, &RpcRequest::Command(command), deadline, again).await?;
         match response.reply {
             Reply::Answer(answer) => rmp_serde::from_slice(&answer).map_err(|error| {
-                Failure::Broken(Broken::Damaged { what: format!("an answer of group {group}: {error}") })
+                Failure::Broken(Broken::Damaged { what: format!("response from group {group}: {error}") })
             }),
             other @ (Reply::Found(_)
             | Reply::Http(_)
@@ -170,7 +170,7 @@ impl NodeContext {
         let request = RpcRequest::Query(query.into());
         match self.home_client.send(group, &request, deadline, true).await?.reply {
             Reply::Found(found) if !admission::may_answer(&self.views.now(), group, &found) => {
-                tracing::warn!(%group, "refused: a box office answers with orders that are not its venues'");
+                tracing::warn!(%group, "rejected a box office's response: it contains orders of other venues");
                 Err(Failure::Confined)
             }
             Reply::Found(found) => Q::answer(found),
@@ -429,7 +429,7 @@ impl NodeContext {
             }
         });
         if waited.await.is_err() {
-            tracing::debug!("what was written elsewhere has not come back yet");
+            tracing::debug!("timed out waiting for a remote write to reach the local catalog");
         }
     }
 }
@@ -447,12 +447,14 @@ fn failed(group: GroupId, reply: Reply) -> Failure {
             let mut too_new =
                 (0..=levels::LATEST.0).map(|level| Failure::TooNew { group, level: Level(level) });
             too_new.find(|failure| failure.to_string() == why).unwrap_or_else(|| {
-                Failure::Broken(Broken::Contradiction { what: format!("group {group} answers: {why}") })
+                Failure::Broken(Broken::Contradiction {
+                    what: format!("group {group} returned an error: {why}"),
+                })
             })
         }
         other @ (Reply::Answer(_) | Reply::Found(_) | Reply::Http(_) | Reply::Seats | Reply::Nothing) => {
             Failure::Broken(Broken::Contradiction {
-                what: format!("group {group} answers something else: {other:?}"),
+                what: format!("unexpected response from group {group}: {other:?}"),
             })
         }
     }

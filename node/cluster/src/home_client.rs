@@ -69,13 +69,13 @@ impl From<Reply> for RpcResponse {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
     /// No leader was reached before the deadline. The request had no effect.
-    #[error("no home of group {0} could be reached in time; nothing was done")]
+    #[error("could not reach the leader of group {0} in time; nothing was done")]
     NobodyHome(GroupId),
     /// The request may have taken effect, or may still do so.
-    #[error("it is not known whether it was done")]
+    #[error("the outcome of the request is unknown")]
     Unknown,
     /// The outcome is unknown, and the leader itself reported that because it lacks a quorum.
-    #[error("the home of group {0} hears too few of its replicas; it is not known whether it was done")]
+    #[error("the leader of group {0} cannot reach a quorum; the outcome of the request is unknown")]
     Undecided(GroupId),
 }
 
@@ -212,7 +212,7 @@ impl HomeClient {
                     Verdict::Wait => tokio::time::sleep(HOMELESS_PAUSE).await,
                 },
                 Attempt::Failed(error) => {
-                    tracing::debug!(%group, %target, %error, "a request failed");
+                    tracing::debug!(%group, %target, %error, "request to peer failed");
                     trip.avoid = Some(target);
                     trip.in_doubt |= error.may_have_arrived();
                     if trip.in_doubt && !again {
@@ -420,15 +420,15 @@ async fn exchange(
         let mut stream = transport.open(target, Kind::Forward, left).await?;
         // Check this regardless of hints: requests contain passwords, and responses are trusted.
         if transport.is_confined(target) && group.0 != target.0 {
-            let reason = format!("it is confined, and has no replica of {group}");
+            let reason = format!("the peer is a confined box office and has no replica of {group}");
             return Err(TransportError::Unreachable { peer: target, reason });
         }
         stream.sender.send(rpc::write(&envelope)).await?;
         stream.sender.finish()?;
         let frame: Option<Bytes> = stream.receiver.receive().await?;
         let broken = |reason: &str| TransportError::Broken { peer: target, reason: reason.to_owned() };
-        let frame = frame.ok_or_else(|| broken("it ended without an answer"))?;
-        let reply: Reply = rpc::read(&frame).ok_or_else(|| broken("the answer cannot be read"))?;
+        let frame = frame.ok_or_else(|| broken("the stream ended without a response"))?;
+        let reply: Reply = rpc::read(&frame).ok_or_else(|| broken("the response cannot be decoded"))?;
         let is_open = reply.is_open();
         Ok(RpcResponse { reply, rest: is_open.then_some(stream.receiver) })
     };

@@ -107,10 +107,10 @@ pub enum Barring {
 impl fmt::Display for Barring {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Removed => "the cluster goes on without this node: it was removed, or given up as lost",
+            Self::Removed => "this node is no longer in the cluster: it was removed or declared lost",
             Self::Outdated => {
-                "the node was started since from another copy of this folder, so that this one has forgotten what it promised \
-                 to its peers"
+                "this data directory is stale: the node has since been started from another copy, so \
+                 votes and log entries that it acknowledged may be missing here"
             }
         })
     }
@@ -128,7 +128,7 @@ pub enum BelongingError {
         source: io::Error,
     },
     /// A file is malformed.
-    #[error("{} is damaged: {reason}; let the node join anew, with an empty data folder", path.display())]
+    #[error("{} is damaged: {reason}; join the cluster again with an empty data directory", path.display())]
     Damaged {
         /// The malformed file.
         path: PathBuf,
@@ -136,7 +136,8 @@ pub enum BelongingError {
         reason: String,
     },
     /// The data directory already belongs to a cluster.
-    #[error("{} belongs to node {node} of the cluster {cluster:?} already; a node that starts anew takes another data folder", path.display())]
+    #[error("{} already belongs to node {node} of cluster {cluster:?}; use another data directory for a new \
+     node", path.display())]
     Taken {
         /// The directory.
         path: PathBuf,
@@ -147,9 +148,9 @@ pub enum BelongingError {
     },
     /// The storage files are not the ones that this node had before.
     #[error(
-        "{} does not hold the files that {node} had: they were lost or replaced. It has forgotten what it promised to its \
-         peers and must not come back under its number. Run `marquee cluster remove {node}` on another node, then join \
-         with an empty data folder; or put the node's own files back",
+        "{} does not contain the storage files of {node}: they were lost or replaced. Without its votes \
+         and log, the node must not rejoin under the same id. Restore its own files, or run `marquee \
+         cluster remove {node}` on another node and join with an empty data directory",
         path.display()
     )]
     ForeignFiles {
@@ -160,8 +161,9 @@ pub enum BelongingError {
     },
     /// Peers permanently reject this node.
     #[error(
-        "{}: {why}. What it has is still there for `marquee ledger` and `marquee export`; to get a node back, run \
-         `marquee cluster remove {node}` on another one, then join with an empty data folder",
+        "{}: {why}. Its data is still readable with `marquee ledger` and `marquee export`. To replace \
+         the node, run `marquee cluster remove {node}` on another node, then join with an empty data \
+         directory",
         path.display()
     )]
     Barred {

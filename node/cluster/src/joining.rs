@@ -65,7 +65,7 @@ struct Welcome {
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
     /// The member is unreachable or does not belong to the token's cluster.
-    #[error("the member at {address} did not answer: {source}")]
+    #[error("no response from the member at {address}: {source}")]
     Transport {
         /// The member's IP address and port.
         address: SocketAddr,
@@ -73,10 +73,10 @@ pub enum JoinError {
         source: TransportError,
     },
     /// The cluster rejected the node, for the given reason.
-    #[error("the cluster refuses: {0}")]
+    #[error("the cluster rejected the request: {0}")]
     Refused(String),
     /// The response cannot be decoded, probably because of a version mismatch.
-    #[error("the member's answer cannot be read; let both nodes run the same version")]
+    #[error("cannot decode the member's response; run the same version on both nodes")]
     Unreadable,
     /// The data directory already belongs to a cluster or cannot be written.
     #[error(transparent)]
@@ -121,7 +121,7 @@ pub async fn join(
     let lifetime = settings.cluster.trust.certificate_lifetime;
     let belonging = Belonging::adopt(folder, &welcome.authority, welcome.node, &welcome.peers, lifetime)?;
     if let Err(error) = newcomer.forget() {
-        tracing::warn!(%error, "the key that the node joined with is left behind; it is of no use any more");
+        tracing::warn!(%error, "failed to delete the temporary join key; it is no longer needed");
     }
     Ok(belonging)
 }
@@ -145,13 +145,13 @@ pub fn welcome_newcomers(net: &Net, replica: Replica, keys: KeyFolder, lifetime:
                     ));
                 }
                 let answer = admit(&replica, &issuer, &question).await.unwrap_or_else(|why| {
-                    tracing::warn!(why, "refused: a newcomer");
+                    tracing::warn!(why, "rejected a join request");
                     Answer::Refused(why)
                 });
                 rpc::write(&answer)
             });
             if let Err(error) = answered.await {
-                tracing::debug!(%error, "a newcomer went away");
+                tracing::debug!(%error, "joining node disconnected");
             }
         });
     });
@@ -160,10 +160,12 @@ pub fn welcome_newcomers(net: &Net, replica: Replica, keys: KeyFolder, lifetime:
 /// Handles a join request. Returns the node's credentials or the reason for rejecting it.
 async fn admit(replica: &Replica, issuer: &Issuer<'_>, question: &Bytes) -> Result<Answer, String> {
     let Question { secret, facts, group, proof } =
-        rpc::read(question).ok_or("the question cannot be read; let both nodes run the same version")?;
+        rpc::read(question).ok_or("cannot decode the join request; run the same version on both nodes")?;
     let (token, name) = (secret.hash(), facts.name.clone());
     let checked = |proof: Proof| {
-        proof.check(issuer.authority.fingerprint(), &token).ok_or("the newcomer's key is not its own")
+        proof
+            .check(issuer.authority.fingerprint(), &token)
+            .ok_or("the joining node's signature does not match its key")
     };
     let newcomer = proof.map(checked).transpose()?;
     // If the leader does not report its feature level, use the command that every level supports.
@@ -204,15 +206,15 @@ fn joined(
 ) -> Result<NodeId, String> {
     match answered {
         Ok(Ok(Outcome::Joined(node))) => {
-            tracing::info!(%node, name, group = group.name(), "a node joined");
+            tracing::info!(%node, name, group = group.name(), "node joined");
             Ok(node)
         }
         Ok(Ok(Outcome::JoinedBefore(node))) => {
-            tracing::warn!(%node, name, "a node that joined asked again with its token, and is answered again");
+            tracing::warn!(%node, name, "node repeated its join request; resending the response");
             Ok(node)
         }
         Ok(Ok(Outcome::Done | Outcome::Placed(_) | Outcome::Moving(_))) => {
-            Err("the directory answered something else".to_owned())
+            Err("unexpected response from the directory".to_owned())
         }
         Ok(Err(refusal)) => Err(refusal.to_string()),
         Err(Failure::KeyReused) => Err(Refusal::TokenUsed.to_string()),

@@ -97,7 +97,7 @@ pub enum NetError {
     #[error("{0}; choose another network.listen")]
     Bind(#[from] BindError),
     /// The address to advertise to peers cannot be determined.
-    #[error("this machine has no address that others could reach: {source}; say network.advertise")]
+    #[error("cannot determine an IP address that peers can reach: {source}; set network.advertise")]
     Unreachable {
         /// The underlying I/O error.
         source: io::Error,
@@ -291,7 +291,7 @@ impl Net {
             while met.changed().await.is_ok() {
                 let met = met.borrow_and_update().clone();
                 if let Err(error) = belonging.remember_met(&met) {
-                    tracing::warn!(%error, "it is not remembered which nodes were met");
+                    tracing::warn!(%error, "failed to save the start numbers of peers");
                 }
             }
         });
@@ -344,7 +344,7 @@ impl Net {
                     let is_removed =
                         view.nodes().get(office).is_some_and(|node| node.status == NodeStatus::Removed);
                     if let Err(error) = belonging.remember_office(*office, is_removed) {
-                        tracing::warn!(%office, %error, "a box office is not remembered");
+                        tracing::warn!(%office, %error, "failed to save a box office's membership record");
                     }
                 }
                 if has_news && !peers.is_empty() {
@@ -353,7 +353,7 @@ impl Net {
                 if !peers.is_empty()
                     && let Err(error) = belonging.remember(&peers)
                 {
-                    tracing::warn!(%error, "the addresses of peers are not remembered");
+                    tracing::warn!(%error, "failed to save peer addresses");
                 }
                 if changes.changed().await.is_err() {
                     return;
@@ -408,7 +408,9 @@ async fn count_on(belonging: Arc<Belonging>, gossip: Gossip) {
                     gossip.set(START_KEY, start);
                 }
             }
-            Err(error) => tracing::warn!(%error, "a copy of the data folder may be taken for the node"),
+            Err(error) => {
+                tracing::warn!(%error, "failed to save the start number; a stale copy of the data directory may go undetected")
+            }
         }
     }
 }
@@ -432,7 +434,7 @@ async fn tell_known(belonging: Arc<Belonging>, membership: Membership) {
     if members.wait_for(|members| is_met(members)).await.is_ok()
         && let Err(error) = belonging.note_known()
     {
-        tracing::warn!(%error, "it is not remembered that peers know of this start");
+        tracing::warn!(%error, "failed to record that peers have seen this start");
     }
 }
 

@@ -218,19 +218,21 @@ async fn change(net: &Net, replica: &Replica, better: Timeouts) {
         let voters = group.members().voters.into_iter().filter(|node| *node != net.belonging.node());
         let Some(to) = voters.filter(fit).min_by_key(|node| lags.get(node).copied()) else { return };
         if let Err(error) = group.hand_over(to).await {
-            tracing::debug!(group = %id, %error, "a group is handed over later");
+            tracing::debug!(group = %id, %error, "leadership transfer failed; will retry");
         }
         return;
     }
     match group.set_timeouts(better).await {
         Ok(()) => {
-            tracing::info!(group = %id, ?better, "a group has timeouts for the round trips that were measured");
+            tracing::info!(group = %id, ?better, "adjusted Raft timeouts to the measured round-trip times");
             if let Err(error) = net.belonging.remember_round_trips(&net.pace.remembered()) {
-                tracing::warn!(%error, "round trips are not remembered");
+                tracing::warn!(%error, "failed to save round-trip times");
             }
         }
         Err(GroupError::NotFollowing { .. }) => {}
-        Err(error) => tracing::error!(group = %id, %error, "a replica has stopped"),
+        Err(error) => {
+            tracing::error!(group = %id, %error, "failed to change Raft timeouts; the replica has stopped")
+        }
     }
 }
 
@@ -280,14 +282,14 @@ mod tests {
         let mut lull = steady(80);
         lull[7] = 2;
         for (what, looks, reach, wanted) in [
-            ("it fits", steady(80), 100, None),
-            ("it is farther", steady(80), 0, Some(100)),
-            ("it is nearer", steady(80), 250, Some(150)),
-            ("it is nearer still", steady(80), 150, Some(100)),
-            ("it was farther for a moment", spike.clone(), 0, None),
-            ("it was not near all the time", spike, 250, None),
-            ("it was not far all the time", lull, 0, None),
-            ("it was not seen for long", vec![80; LOOKS - 1], 0, None),
+            ("timeouts already fit", steady(80), 100, None),
+            ("peer is farther", steady(80), 0, Some(100)),
+            ("peer is nearer", steady(80), 250, Some(150)),
+            ("peer is still nearer after one step", steady(80), 150, Some(100)),
+            ("one slow sample", spike.clone(), 0, None),
+            ("not near in every sample", spike, 250, None),
+            ("not far in every sample", lull, 0, None),
+            ("too few samples", vec![80; LOOKS - 1], 0, None),
         ] {
             let better = pace(&[(FAR, &looks)], false).better(timeouts(milliseconds(reach)), &[FAR]);
             assert_eq!(better, wanted.map(milliseconds).map(timeouts), "{what}");
@@ -299,15 +301,15 @@ mod tests {
         let (group, mut turns) = (GroupId(1), Turns::default());
         let of = |reach| timeouts(milliseconds(reach));
         let look = |turns: &mut Turns, now, better| turns.look(group, of(now), Some(of(better)), TURN);
-        assert_eq!(look(&mut turns, 250, 150), None, "another replica is first");
+        assert_eq!(look(&mut turns, 250, 150), None, "another replica goes first");
         tokio::time::advance(TURN).await;
         assert_eq!(look(&mut turns, 250, 150), Some(of(150)));
         turns.rest(group, TURN * 4);
         tokio::time::advance(TURN * 3).await;
-        assert_eq!(look(&mut turns, 150, 100), None, "the home has not changed yet");
+        assert_eq!(look(&mut turns, 150, 100), None, "the leader has not changed yet");
         assert_eq!(look(&mut turns, 150, 400), None);
         tokio::time::advance(TURN).await;
-        assert_eq!(look(&mut turns, 150, 400), Some(of(400)), "more patience does not wait for that");
+        assert_eq!(look(&mut turns, 150, 400), Some(of(400)), "longer timeouts do not wait for the others");
         assert_eq!(look(&mut turns, 150, 100), None);
         tokio::time::advance(TURN).await;
         assert_eq!(look(&mut turns, 150, 100), Some(of(100)));
@@ -319,7 +321,7 @@ mod tests {
             let (beat, doubt) = (timeouts(higher).heartbeat, timeouts(lower).election_min);
             assert!(
                 beat * 9 / 8 < doubt,
-                "{lower:?} after {higher:?}: beats every {beat:?}, doubt after {doubt:?}"
+                "{lower:?} after {higher:?}: heartbeat every {beat:?}, election timeout {doubt:?}"
             );
         }
     }

@@ -65,7 +65,9 @@ async fn report_and_settle(worker: &Worker, replica: &Replica, gossip: &Gossip) 
 async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
     let leftovers = match replica.group().leftovers() {
         Ok(leftovers) => leftovers,
-        Err(error) => return tracing::debug!(group = %replica.id(), error = error.chain(), "looked at later"),
+        Err(error) => {
+            return tracing::debug!(group = %replica.id(), error = error.chain(), "failed to list diverged states; will retry");
+        }
     };
     for leftover in leftovers {
         if seen.contains(&leftover.number) {
@@ -75,13 +77,15 @@ async fn settle_all(replica: &Replica, seen: &mut BTreeSet<u64>) {
             Ok(true) => match replica.group().remove_leftover(leftover.number).await {
                 Ok(()) => tracing::warn!(
                     group = %replica.id(), since = leftover.since,
-                    "nobody counts any more on what this replica alone had answered"
+                    "all responses from this replica's diverged state are settled; deleted that state"
                 ),
-                Err(error) => tracing::debug!(group = %replica.id(), %error, "it is removed later"),
+                Err(error) => {
+                    tracing::debug!(group = %replica.id(), %error, "failed to delete the diverged state; will retry")
+                }
             },
             Ok(false) => _ = seen.insert(leftover.number),
             Err(failure) => {
-                tracing::info!(group = %replica.id(), %failure, "what this replica alone had answered is settled later");
+                tracing::info!(group = %replica.id(), %failure, "failed to settle responses from this replica's diverged state; will retry");
             }
         }
     }
@@ -112,7 +116,7 @@ async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure>
                 is_all = false;
                 tracing::error!(
                     group = %replica.id(), order = %id, ?status, buyer = order.buyer.email,
-                    "this replica alone had taken tickets back: look at the order with its buyer"
+                    "tickets were cancelled only on this diverged replica; review the order with its buyer"
                 );
                 continue;
             }
@@ -120,14 +124,15 @@ async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure>
         match replica.ledger(request).await?.result {
             Ok(outcome) => tracing::warn!(
                 group = %replica.id(), order = %id, ?status, ?outcome,
-                "the group knows now what only this replica had answered"
+                "restored an order or payment that only this diverged replica had confirmed"
             ),
             Err(Refusal::AlreadyExists) => {}
             Err(refusal) => {
                 is_all = false;
                 tracing::error!(
                     group = %replica.id(), order = %id, ?status, %refusal,
-                    "the group cannot do what only this replica had answered: look at the order with its buyer"
+                    "failed to restore an order or payment that only this diverged replica had \
+                     confirmed; review the order with its buyer"
                 );
             }
         }
@@ -144,7 +149,8 @@ fn are_offices_alike(replica: &Replica, leftover: &Leftover) -> Result<bool, Fai
     let parted_ms = aside.chain_upto(leftover.since.saturating_sub(1))?.map_or(0, |link| link.now_ms);
     let done = aside.activity_since(parted_ms.saturating_sub(1))?;
     if !done.is_empty() {
-        tracing::error!(group = %replica.id(), ?done, "this replica had answered for box offices: compare their books with their paper");
+        tracing::error!(group = %replica.id(), ?done, "this replica served box offices while diverged; compare their records with their printed \
+         receipts");
     }
     Ok(done.is_empty())
 }

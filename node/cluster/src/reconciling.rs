@@ -21,10 +21,10 @@ const ANSWER_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Undecided {
     /// The selected replica is unreachable.
-    #[error("{0} does not answer, so that nobody could take its state")]
+    #[error("{0} is unreachable, so the other replicas cannot copy its state")]
     Silent(NodeId),
     /// A majority exists, or the replicas have not diverged.
-    #[error("{0} does not lack a majority: there is nothing to decide")]
+    #[error("a majority of the replicas of {0} agree; there is nothing to decide")]
     Settled(GroupId),
 }
 
@@ -57,7 +57,7 @@ async fn tell(context: &NodeContext, group: GroupId, node: NodeId, right: NodeId
     let asked = context.home_client.ask(node, group, &request, deadline);
     let reply = timeout(ANSWER_MAX, asked).await.ok()??;
     let Reply::Answer(answer) = &reply else {
-        tracing::info!(%group, %node, ?reply, "it was not told whose state is right");
+        tracing::info!(%group, %node, ?reply, "replica did not accept the reconcile request");
         return None;
     };
     Some(answer == answering::DECIDED)

@@ -209,10 +209,10 @@ pub enum SeatNews {
 /// # Panics
 /// Never: writing to memory cannot fail, and messages have no maps of unknown length.
 #[must_use]
-#[expect(clippy::expect_used, reason = "see above")]
+#[expect(clippy::expect_used, reason = "encoding cannot fail; see the doc comment")]
 pub fn write<T: Serialize>(message: &T) -> Bytes {
     let mut bytes = vec![VERSION];
-    rmp_serde::encode::write_named(&mut bytes, message).expect("a message encodes");
+    rmp_serde::encode::write_named(&mut bytes, message).expect("encoding a message cannot fail");
     bytes.into()
 }
 
@@ -221,10 +221,12 @@ pub fn write<T: Serialize>(message: &T) -> Bytes {
 pub fn read<T: DeserializeOwned>(frame: &Bytes) -> Option<T> {
     let (version, message) = frame.split_first()?;
     if *version != VERSION {
-        tracing::debug!(version, "a message of an unknown version");
+        tracing::debug!(version, "ignored an RPC message with an unknown version");
         return None;
     }
-    rmp_serde::from_slice(message).inspect_err(|error| tracing::debug!(%error, "not a message")).ok()
+    rmp_serde::from_slice(message)
+        .inspect_err(|error| tracing::debug!(%error, "failed to decode an RPC message"))
+        .ok()
 }
 
 #[cfg(test)]

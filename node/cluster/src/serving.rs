@@ -45,13 +45,13 @@ fn serve_behind(switch: &Switch, local: Arc<dyn Local>, gate: Arc<Gate>) {
     let places = Arc::new(Semaphore::new(ERRANDS_MAX));
     switch.on_stream(Kind::Forward, move |from, stream| {
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
-            tracing::warn!(%from, "refused: too many requests at once");
+            tracing::warn!(%from, "rejected a peer request: too many concurrent requests");
             return;
         };
         let (local, gate) = (Arc::clone(&local), Arc::clone(&gate));
         tokio::spawn(async move {
             if let Err(error) = run(&*local, &*gate, from, stream).await {
-                tracing::debug!(%from, %error, "a request's stream broke");
+                tracing::debug!(%from, %error, "stream of a peer request failed");
             }
             drop(place);
         });
@@ -61,11 +61,11 @@ fn serve_behind(switch: &Switch, local: Arc<dyn Local>, gate: Arc<Gate>) {
 async fn run(local: &dyn Local, gate: &Gate, from: NodeId, mut stream: Duplex) -> Result<(), TransportError> {
     let frame: Option<Bytes> = stream.receiver.receive().await?;
     let Some(Envelope { group, wait_ms, request }) = frame.as_ref().and_then(rpc::read) else {
-        tracing::debug!(%from, "refused: a request that cannot be read");
+        tracing::debug!(%from, "rejected a peer request: cannot decode it");
         return Ok(());
     };
     let Some(request) = gate(from, group, request) else {
-        tracing::warn!(%from, %group, "refused: a box office asks for what is not its venues'");
+        tracing::warn!(%from, %group, "rejected a peer request: not permitted for a confined box office");
         stream.sender.send(rpc::write(&Reply::Failed(Failure::Confined.to_string()))).await?;
         return stream.sender.finish();
     };

@@ -337,7 +337,7 @@ impl Publisher for Spread {
         let (changes, foreign): (Vec<_>, Vec<_>) =
             changes.into_iter().partition(|(key, ..)| self.may_tell(group, key));
         if let Some((key, ..)) = foreign.first() {
-            tracing::warn!(%group, ?key, "withheld: a box office wrote what is not known to be its venues'");
+            tracing::warn!(%group, ?key, "withheld a box office's change: it does not belong to one of its known venues");
             if let Some(feed) = self.feed.get() {
                 feed.reopen(group);
             }
@@ -373,7 +373,7 @@ impl FeedSink for Spread {
                     let changes = by_group.entry(object.group).or_default();
                     changes.push((object.key.clone(), object.version, change));
                 }
-                None => tracing::debug!(key = ?object.key, "an object of the feed cannot be read"),
+                None => tracing::debug!(key = ?object.key, "failed to decode a feed object"),
             }
         }
         for (group, changes) in by_group {
@@ -544,9 +544,12 @@ fn read(key: &FeedKey, body: Option<&Bytes>) -> Option<Public> {
 }
 
 /// Encodes with named fields, so that different versions can read each other's objects.
-#[expect(clippy::expect_used, reason = "memory takes every byte, and objects have no maps of unknown length")]
+#[expect(
+    clippy::expect_used,
+    reason = "writing to memory cannot fail, and objects have no maps of unknown length"
+)]
 fn encode<T: Serialize>(object: &T) -> Bytes {
-    rmp_serde::to_vec_named(object).expect("an object encodes").into()
+    rmp_serde::to_vec_named(object).expect("encoding an object cannot fail").into()
 }
 
 fn decode<T: DeserializeOwned>(body: &Bytes) -> Option<T> {

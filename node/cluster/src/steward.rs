@@ -81,9 +81,15 @@ async fn place_replicas(peers: &dyn Presence, replica: &Replica, wanted: usize) 
         };
         let command = Command::SetReplicas { group: group.id, replicas: replicas.clone() };
         match replica.directory(None, command).await {
-            Ok(Ok(_done)) => tracing::info!(group = %group.id, ?replicas, "a group gets other replicas"),
-            Ok(Err(refusal)) => tracing::warn!(group = %group.id, %refusal, "replicas are not named"),
-            Err(failure) => tracing::debug!(group = %group.id, %failure, "replicas are named later"),
+            Ok(Ok(_done)) => {
+                tracing::info!(group = %group.id, ?replicas, "assigned new replicas to the group")
+            }
+            Ok(Err(refusal)) => {
+                tracing::warn!(group = %group.id, %refusal, "the directory rejected a replica assignment")
+            }
+            Err(failure) => {
+                tracing::debug!(group = %group.id, %failure, "failed to assign replicas; will retry")
+            }
         }
     }
 }
@@ -122,7 +128,7 @@ impl Steward {
             }
             // Add members only after the group has reached its target feature level.
             Err(failure) => {
-                tracing::debug!(group = %self.replica.id(), %failure, "a group is raised later");
+                tracing::debug!(group = %self.replica.id(), %failure, "failed to raise the group's feature level; will retry");
             }
         }
     }
@@ -168,16 +174,16 @@ impl Steward {
             return;
         }
         let (voters, learners) = wanted.clone();
-        tracing::info!(group = %id, ?voters, ?learners, "a group gets other members");
+        tracing::info!(group = %id, ?voters, ?learners, "changing the group's membership");
         tokio::select! {
             biased;
             changed = tokio::time::timeout(CHANGE_MAX, group.set_members(voters, learners)) => match changed {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::warn!(group = %id, %error, "members are changed later"),
-                Err(_elapsed) => tracing::warn!(group = %id, "a change of members takes too long"),
+                Ok(Err(error)) => tracing::warn!(group = %id, %error, "membership change failed; will retry"),
+                Err(_elapsed) => tracing::warn!(group = %id, "membership change timed out; will retry"),
             },
             () = self.overtaken(&wanted) => {
-                tracing::info!(group = %id, "a change of members is given up: a newcomer is gone, or others are named");
+                tracing::info!(group = %id, "membership change abandoned: a new member is down, or the directory assigned other nodes");
             }
         }
     }
@@ -228,8 +234,8 @@ impl Steward {
         self.back_since = None;
         let id = self.replica.id();
         match group.hand_over(target).await {
-            Ok(()) => tracing::info!(group = %id, %target, "a group was handed over"),
-            Err(error) => tracing::debug!(group = %id, %error, "a group is handed over later"),
+            Ok(()) => tracing::info!(group = %id, %target, "leadership transferred"),
+            Err(error) => tracing::debug!(group = %id, %error, "leadership transfer failed; will retry"),
         }
     }
 
@@ -382,8 +388,8 @@ mod tests {
         let view = replica.context().views.now();
         let rightful = |replicas: &[u64]| steward.rightful(&record(GroupKind::Shared, replicas), &view);
         assert_eq!(rightful(&[2, 1, 3]), None, "node 1 stays");
-        assert_eq!(rightful(&[2, 3]), Some(NodeId(3)), "node 1 has no place in the group any more");
-        assert_eq!(rightful(&[3, 2]), Some(NodeId(3)), "the preferred node is there");
+        assert_eq!(rightful(&[2, 3]), Some(NodeId(3)), "node 1 is leaving the group");
+        assert_eq!(rightful(&[3, 2]), Some(NodeId(3)), "the preferred node is available");
     }
 
     fn node_record(id: NodeId, status: NodeStatus) -> NodeRecord {
@@ -433,12 +439,12 @@ mod tests {
             better_replicas(&record(kind, replicas), &view, wanted, &|node| node != NodeId(3))
         };
         let named = |replicas: &[u64]| Some(replicas.iter().copied().map(NodeId).collect::<Vec<_>>());
-        assert_eq!(better(GroupKind::Solo, &[3], 3), named(&[3, 1, 2]), "its home is lost, not replaced");
+        assert_eq!(better(GroupKind::Solo, &[3], 3), named(&[3, 1, 2]), "a lost solo leader is not replaced");
         assert_eq!(better(GroupKind::Solo, &[3, 1, 2], 3), None);
         assert_eq!(
             better(GroupKind::Solo, &[3], 2),
             named(&[3, 1]),
-            "copies do not vote: two are no less than one"
+            "learners do not vote, so an even number is fine"
         );
         assert_eq!(better(GroupKind::Shared, &[3, 1], 3), named(&[1]));
 

@@ -142,8 +142,8 @@ impl Timekeeper {
         if is_far {
             tracing::error!(
                 days = (now_ms - last_ms) / (24 * 3_600_000),
-                "this machine's clock is far beyond the last entry, so that nothing is sold: if the clock is right, say so with \
-                 `marquee clock confirm`; if not, set it and start the node again"
+                "sales are paused: this machine's clock is far ahead of the last log entry. If the clock \
+                 is correct, run `marquee clock confirm`; otherwise, fix it and restart the node"
             );
         }
     }
@@ -163,10 +163,11 @@ impl Timekeeper {
                 tracing::error!(
                     seconds = correction_ms / 1_000,
                     ?peers,
-                    "the other nodes' clocks say something else than this machine's: their time counts; set this clock"
+                    "this machine's clock differs from the other nodes' clocks; using their time until \
+                     this clock is fixed"
                 );
             } else {
-                tracing::info!("this machine's clock is that of the other nodes again");
+                tracing::info!("this machine's clock agrees with the other nodes again");
             }
         }
         self.timing.send_replace(Timing::Sure);
@@ -274,7 +275,7 @@ mod tests {
         }
         let fresh = keeper(500 * day_ms);
         fresh.go_alone();
-        assert!(!fresh.is_doubted(), "nothing was ever written");
+        assert!(!fresh.is_doubted(), "a new node has no entry to compare with");
     }
 
     #[tokio::test(start_paused = true)]
@@ -287,14 +288,14 @@ mod tests {
         keeper.compare(&peers(12 * HOUR));
         tokio::time::advance(Duration::from_secs(3)).await;
         set(62 * 3_600_000 + 3_000);
-        assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 3_000, "it was behind, and is set right");
+        assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 3_000, "fixing a slow clock must not shift the time");
         keeper.compare(&peers(0));
         for wrong_ms in [1, 900 * 3_600_000] {
             set(wrong_ms);
             assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 3_000);
         }
         set(62 * 3_600_000 + 4_000);
-        assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 4_000, "a second more or less is no news");
+        assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 4_000, "small drift is accepted");
     }
 
     #[test]

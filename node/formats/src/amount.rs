@@ -27,11 +27,14 @@ pub(super) fn minor(text: &str, currency: &str) -> Result<i64, String> {
         // If the currency has fewer than three decimal places, three digits after the separator may be a
         // thousands group.
         (NotAnAmount::Thousands, Some((whole, part))) => format!(
-            "{} may be {whole}{part} or {whole}: write an amount of {currency} without a point between thousands, such as {example}",
+            "{} may be {whole}{part} or {whole}: write the amount in {currency} without a thousands \
+             separator, such as {example}",
             Quoted(text)
         ),
-        (NotAnAmount::OtherCurrency, _) => format!("{} is in another currency than {currency}", Quoted(text)),
-        _other => format!("{} is no amount of {currency}: write one such as {example}", Quoted(text)),
+        (NotAnAmount::OtherCurrency, _) => format!("{} is not in the currency {currency}", Quoted(text)),
+        _other => {
+            format!("{} is not a valid {currency} amount: write a number such as {example}", Quoted(text))
+        }
     })
 }
 
@@ -58,12 +61,12 @@ mod tests {
         assert_eq!(minor("45", "USD"), Ok(4_500));
         assert_eq!((minor("1500.00", "JPY"), minor("1.500", "KWD")), (Ok(1_500), Ok(1_500)));
         for (text, code) in [("15.000", "COP"), ("45.500", "USD"), ("45.005", "USD")] {
-            assert!(minor(text, code).unwrap_err().contains("between thousands"), "{text}");
+            assert!(minor(text, code).unwrap_err().contains("thousands separator"), "{text}");
         }
         assert_eq!((minor("45,00", "USD"), minor("$45", "USD")), (Ok(4_500), Ok(4_500)));
-        assert!(minor("45 €", "USD").unwrap_err().contains("another currency than USD"));
+        assert!(minor("45 €", "USD").unwrap_err().contains("not in the currency USD"));
         for (text, code) in [("45 or so", "USD"), ("1.5", "JPY"), ("", "USD"), ("-1", "USD")] {
-            assert!(minor(text, code).unwrap_err().contains("is no amount"), "{text}");
+            assert!(minor(text, code).unwrap_err().contains("is not a valid"), "{text}");
         }
     }
 }

@@ -74,13 +74,13 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
         }
     };
     let Some(terms) = given.terms.clone().or_else(|| intake.usual_terms(event, hall)) else {
-        intake.mistake(&spot(1, ""), "a calendar has no prices: give a currency and prices");
+        intake.mistake(&spot(1, ""), "calendar files contain no prices: specify a currency and prices");
         return intake.finish();
     };
     let lines = lines(text);
     if !lines.first().is_some_and(|line| line.name == "BEGIN" && line.value.eq_ignore_ascii_case("VCALENDAR"))
     {
-        intake.mistake(&spot(1, ""), "this is no calendar: it must begin with BEGIN:VCALENDAR");
+        intake.mistake(&spot(1, ""), "this is not an iCalendar file: it must begin with BEGIN:VCALENDAR");
         return intake.finish();
     }
     let titles: Vec<&str> =
@@ -96,13 +96,16 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let title = match titles.iter().any(|other| is_it(&title, other)) {
         true => Some(title),
         false if others.len() > 1 => {
-            let words = format!("no entry is called {}: name the event whose dates they are", Quoted(&title));
+            let words = format!(
+                "no entry has the title {}: specify the event that these entries belong to",
+                Quoted(&title)
+            );
             intake.mistake(&spot(1, "SUMMARY"), words);
             return intake.finish();
         }
         false => {
             if let Some(other) = titles.first() {
-                let words = format!("{} is sold as {}", Quoted(other), Quoted(&title));
+                let words = format!("{} is imported as the event {}", Quoted(other), Quoted(&title));
                 intake.note(&spot(1, "SUMMARY"), words);
             }
             None
@@ -208,7 +211,7 @@ impl Entry<'_> {
         let is_it = if marked.is_some() { is_alike } else { programme.is_it };
         if programme.title.as_ref().is_some_and(|title| !is_it(title, summary)) {
             return intake
-                .note(&spot(self.start, "SUMMARY"), format!("{title} is another event, and is left out"));
+                .note(&spot(self.start, "SUMMARY"), format!("{title} is a different event and was skipped"));
         }
         let key = self.key();
         if let Some(why) = self.line("STATUS").and_then(|line| NotSold::of(&line.value)).or(marked) {
@@ -216,7 +219,7 @@ impl Entry<'_> {
             return intake.note(&spot(self.start, "STATUS"), words);
         }
         let Some(line) = self.line("DTSTART") else {
-            return intake.mistake(&spot(self.start, "DTSTART"), "the entry has no beginning");
+            return intake.mistake(&spot(self.start, "DTSTART"), "the entry has no start time");
         };
         let clocks = &programme.clocks;
         let starts = match self.dates(line, clocks) {
@@ -225,7 +228,8 @@ impl Entry<'_> {
                 let on_sale = |date: &String| {
                     let known = self.key_of(Some(date)).and_then(|key| intake.on_sale(&key))?;
                     Some(format!(
-                        "{title} does not take place on {date} and is still on sale as {known}: call it off on its page, and everyone is paid back"
+                        "{title} does not take place on {date} but is still on sale as {known}: cancel \
+                         it on its page to refund all buyers"
                     ))
                 };
                 let told: Vec<String> = left_out.iter().filter_map(on_sale).collect();
@@ -285,7 +289,10 @@ impl Entry<'_> {
         for line in self.lines.iter().filter(|line| line.name == "RDATE") {
             for more in line.value.split(',') {
                 let Some(at_ms) = at_of(line, more) else {
-                    return Err((*line, format!("{} is no time such as 20261205T193000", Quoted(more))));
+                    return Err((
+                        *line,
+                        format!("{} is not a valid time: use the format 20261205T193000", Quoted(more)),
+                    ));
                 };
                 if dates.len() < repeats::DATES_MAX
                     && !dates.iter().any(|date| at_of(start, date) == Some(at_ms))
@@ -365,7 +372,7 @@ fn clock(line: &Line, text: &str, clocks: &Clocks) -> Result<TimeZone, String> {
         _any if text.ends_with(['Z', 'z']) => Ok(TimeZone::UTC),
         None => Ok(clocks.venue.clone()),
         Some(name) => zones::named(name, clocks.own.get(name)).ok_or_else(|| {
-            format!("TZID {} is no zone of the IANA database, such as America/New_York", Quoted(name))
+            format!("TZID {} is not an IANA time zone such as America/New_York", Quoted(name))
         }),
     }
 }
@@ -374,7 +381,7 @@ fn clock(line: &Line, text: &str, clocks: &Clocks) -> Result<TimeZone, String> {
 fn at(line: &Line, text: &str, clocks: &Clocks) -> Result<u64, String> {
     let time = time_of(text).ok_or_else(|| match civil::Date::strptime("%Y%m%d", text) {
         Ok(_date) => format!("{text} is a date: a performance needs a time of day"),
-        Err(_) => format!("{} is no time such as 20261205T193000", Quoted(text)),
+        Err(_) => format!("{} is not a valid time: use the format 20261205T193000", Quoted(text)),
     })?;
     let zone = clock(line, text, clocks)?;
     // In iCalendar, an ambiguous local time means its first occurrence.
@@ -491,8 +498,8 @@ mod tests {
         assert_eq!(start("DTSTART;TZID=America/New_York:20261205T223000"), Ok("2026-12-05T19:30".to_owned()));
         let wrong = |text: &str| start(text).unwrap_err();
         assert!(wrong("DTSTART;VALUE=DATE:20261205").contains("needs a time of day"));
-        assert!(wrong("DTSTART;TZID=Eastern Time:20261205T223000").contains("no zone"));
+        assert!(wrong("DTSTART;TZID=Eastern Time:20261205T223000").contains("not an IANA time zone"));
         assert!(wrong("DTSTART;TZID=America/New_York:20270314T023000").contains("clocks go forward"));
-        assert!(wrong("DTSTART:tomorrow").contains("is no time"));
+        assert!(wrong("DTSTART:tomorrow").contains("is not a valid time"));
     }
 }

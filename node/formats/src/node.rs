@@ -64,7 +64,7 @@ impl<'v> Node<'v> {
             Value::String(text) => Some(text.clone()),
             Value::Number(number) => Some(number.to_string()),
             Value::Null | Value::Bool(_) | Value::Array(_) | Value::Object(_) => {
-                faults.add(&*self.pointer, "must be a text");
+                faults.add(&*self.pointer, "must be a string");
                 None
             }
         }

@@ -117,13 +117,13 @@ pub fn read(
         intake.finish()
     };
     if sources.len() > 1 {
-        return lacking("only catalog documents come in folders: import such files one by one");
+        return lacking("only catalog documents can be imported as a folder: import other files one by one");
     }
     match format {
         Format::Catalog => check(sources, selling),
         Format::Pretix => match &given.venue {
             Some(venue) => plan(source, venue, given.hall.as_deref(), reader),
-            None => lacking("a seating plan needs a venue: name it with --venue"),
+            None => lacking("a seating plan needs a venue: specify it with --venue"),
         },
         Format::JsonLd => {
             let Given { hall, currency, terms, .. } = given.clone();
@@ -136,7 +136,7 @@ pub fn read(
                 let given = calendar::Given { event: event.clone(), hall: hall.clone(), terms };
                 calendar::read(&source.text, &source.name, &given, reader)
             }
-            _lacking => lacking("a calendar needs an event and a hall: name them with --event and --hall"),
+            _lacking => lacking("a calendar needs an event and a hall: specify them with --event and --hall"),
         },
     }
 }
@@ -153,7 +153,7 @@ fn plan(
         Ok(value) => value,
         Err(error) => {
             let spot = Spot { line: error.line(), column: error.column(), field: String::new() };
-            intake.mistake(&spot, format!("this is no JSON: {error}"));
+            intake.mistake(&spot, format!("invalid JSON: {error}"));
             return intake.finish();
         }
     };

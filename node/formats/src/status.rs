@@ -56,13 +56,15 @@ impl NotSold {
     pub(crate) fn note(self, title: &str, on_sale: Option<PerformanceId>) -> String {
         let title = Quoted(title);
         let (state, remedy) = match self {
-            Self::Cancelled => ("cancelled", "call it off on its page, and everyone is paid back"),
-            Self::Postponed => ("postponed", "give it another start on its page, or call it off"),
-            Self::SoldOut => ("sold out", "end its sale on its page, if it was sold elsewhere"),
+            Self::Cancelled => ("cancelled", "cancel it on its page to refund all buyers"),
+            Self::Postponed => ("postponed", "reschedule or cancel it on its page"),
+            Self::SoldOut => ("sold out", "end its sale on its page if the tickets were sold elsewhere"),
         };
         match on_sale {
-            Some(known) => format!("{title} is {state} here and still on sale as {known}: {remedy}"),
-            None => format!("{title} is {state}, and its date is left out"),
+            Some(known) => {
+                format!("{title} is {state} in the file but is still on sale as {known}: {remedy}")
+            }
+            None => format!("{title} is {state}, so this performance was skipped"),
         }
     }
 

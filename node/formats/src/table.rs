@@ -100,7 +100,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let names = match lines().headers() {
         Ok(names) => names.clone(),
         Err(error) => {
-            intake.mistake(&spot(1, ""), format!("this is no table: {error}"));
+            intake.mistake(&spot(1, ""), format!("invalid CSV: {error}"));
             return intake.finish();
         }
     };
@@ -129,7 +129,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
             Ok(record) => table.read(&record, above + line_of(&record, text), &mut intake),
             Err(error) => {
                 let at = error.position().map_or(1, csv::Position::line);
-                intake.mistake(&spot(above + at, ""), format!("this is no line of a table: {error}"));
+                intake.mistake(&spot(above + at, ""), format!("invalid CSV row: {error}"));
             }
         }
         is_empty = false;
@@ -138,7 +138,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
         }
     }
     if is_empty {
-        intake.note(&spot(above + 1, ""), "there is no performance below the names of the columns");
+        intake.note(&spot(above + 1, ""), "there is no performance below the header row");
     }
     intake.finish()
 }
@@ -201,14 +201,17 @@ impl Table<'_> {
         let (fields, columns) = (record.len(), self.header.len());
         let status = self.field(record, STATUS);
         if self.is_sum(record) {
-            intake.note(&spot(at, ""), "a line of sums is left out");
+            intake.note(&spot(at, ""), "skipped a totals row");
         } else if fields != columns {
             let hint = if fields > columns {
-                ": put quotes around what has a comma or a semicolon in it"
+                ": put quotes around values that contain a comma or a semicolon"
             } else {
                 ""
             };
-            intake.mistake(&spot(at, ""), format!("has {fields} fields, and the first line {columns}{hint}"));
+            intake.mistake(
+                &spot(at, ""),
+                format!("has {fields} fields, but the header row has {columns}{hint}"),
+            );
         } else if let Some(why) = self.marked(record, intake) {
             let title = NotSold::bare_title(self.field(record, "event"));
             self.leave_out(record, &title, &spot(at, "event"), why, intake);
@@ -216,7 +219,7 @@ impl Table<'_> {
             self.leave_out(record, self.field(record, "event"), &spot(at, STATUS), why, intake);
         } else {
             if !status.is_empty() && intake.takes_notes() && self.statuses.insert(fold(status)) {
-                let words = "is imported, as is all that is not cancelled, postponed or sold out";
+                let words = "is imported, like every status except cancelled, postponed and sold out";
                 intake.note(&spot(at, STATUS), format!("{} {words}", Quoted(status)));
             }
             self.performance(record, at, intake);
@@ -274,8 +277,10 @@ impl Table<'_> {
         }
         if cells.overrules_time() && self.told.insert("two times") {
             let (start, time) = (Quoted(cells.start), Quoted(self.field(record, TIME)));
-            intake
-                .note(&spot(at, TIME), format!("the start is {start}: {time} is left out, and others alike"));
+            intake.note(
+                &spot(at, TIME),
+                format!("the start is {start}, so {time} is ignored; the same applies to similar rows"),
+            );
         }
         Ok(self.moment(&cells.text(), hall, at, intake))
     }
@@ -291,7 +296,7 @@ impl Table<'_> {
         let id = self.field(record, "id");
         let known = (!id.is_empty()).then(|| id.parse::<PerformanceId>());
         if matches!(known, Some(Err(_))) {
-            wrong.push(("id", format!("{} is no id of a performance: leave it empty", Quoted(id))));
+            wrong.push(("id", format!("{} is not a performance id: leave it empty", Quoted(id))));
         }
         let doors_minutes = self.number(record, "doors_minutes", &mut wrong);
         let on_sale_days = self.number(record, "on_sale_days", &mut wrong);
@@ -348,7 +353,12 @@ impl Table<'_> {
             Err(unknown) => unknown,
         };
         let given = given.filter(|_given| self.only[0].is_some()).ok_or(unknown)?;
-        self.note("event", at, || format!("{} is sold as {}", Quoted(word), Quoted(given)), intake);
+        self.note(
+            "event",
+            at,
+            || format!("{} is imported as the event {}", Quoted(word), Quoted(given)),
+            intake,
+        );
         intake.event(given)
     }
 
@@ -366,7 +376,12 @@ impl Table<'_> {
             Err(unknown) => unknown,
         };
         let given = given.filter(|_given| self.only[1].is_some()).ok_or(unknown)?;
-        self.note("hall", at, || format!("{} is taken for {}", Quoted(&word), Quoted(given)), intake);
+        self.note(
+            "hall",
+            at,
+            || format!("{} is imported as the hall {}", Quoted(&word), Quoted(given)),
+            intake,
+        );
         intake.hall(given)
     }
 
@@ -385,8 +400,13 @@ impl Table<'_> {
         ];
         for (column, fewer) in without {
             if moments::read_moment(text, fewer).is_err() {
-                let words =
-                    || format!("{} is read as {}, and others alike", Quoted(text), moments::in_words(&read));
+                let words = || {
+                    format!(
+                        "{} is read as {}; the same applies to similar rows",
+                        Quoted(text),
+                        moments::in_words(&read)
+                    )
+                };
                 self.note(column, at, words, intake);
             }
         }
@@ -422,7 +442,7 @@ impl Table<'_> {
         }
         let number = counts::whole(text, name);
         if number.is_none() {
-            wrong.push((name, format!("{} is no whole number", Quoted(text))));
+            wrong.push((name, format!("{} is not a whole number", Quoted(text))));
         }
         number
     }
@@ -440,11 +460,11 @@ impl Table<'_> {
             .or_else(|| currency_named(self.unit.as_deref()?))
             .or_else(given)
             .or_else(|| currency_beside(self.field(record, "prices")));
-        let remedy = "fill in a column currency, or give --currency without one";
+        let remedy = "fill in a currency column, or use --currency if there is no such column";
         match (currency_code(&currency.unwrap_or_default()), &self.unit) {
             (none, _) if none.is_empty() => Err(format!("the prices have no currency: {remedy}")),
             (code, Some(unit)) if units(&format!("0 {unit}"), &code).is_err() => Err(format!(
-                "the column of prices is in {}, another currency than {}: correct its name, {remedy}",
+                "the column of prices is in {}, but the currency is {}: correct its name, {remedy}",
                 Quoted(unit),
                 Quoted(&code)
             )),
@@ -476,7 +496,8 @@ impl Table<'_> {
                 (Ok(amount), Some((_event, hall))) => {
                     let categories = &intake.map(hall).categories;
                     let keys: Vec<String> = categories.iter().map(|category| category.key.clone()).collect();
-                    let words = || format!("{} is what every place costs: {}", Quoted(text), keys.join(", "));
+                    let words =
+                        || format!("{} applies to every price category: {}", Quoted(text), keys.join(", "));
                     self.note("prices", at, words, intake);
                     let price = |category: String| PriceForm { category, concession: None, amount };
                     Ok((Vec::new(), keys.into_iter().map(price).collect()))
@@ -495,7 +516,7 @@ impl Table<'_> {
         } else {
             // Report this only for the first row: all rows have the same problem.
             if of.is_some() && self.told.insert("no prices") {
-                let words = "there are no prices: add the columns currency and prices, or give --currency and --prices";
+                let words = "there are no prices: add the columns currency and prices, or use --currency and --prices";
                 wrong.push(("prices", words.to_owned()));
             }
             return None;
@@ -560,7 +581,10 @@ pub fn prices(text: &str, currency: &str) -> Result<Prices, String> {
     let mut prices = Vec::new();
     for item in text.split([';', '\n']).map(str::trim).filter(|item| !item.is_empty()) {
         let (what, amount) = item.rsplit_once(['=', ':']).ok_or_else(|| {
-            format!("{} is no price: write stalls=45.00, and a semicolon between two", Quoted(item))
+            format!(
+                "{} is not a valid price: write stalls=45.00, and separate prices with semicolons",
+                Quoted(item)
+            )
         })?;
         let (category, concession) = match what.trim().rsplit_once('/') {
             Some((category, concession)) => (category.trim(), Some(concession.trim().to_owned())),
@@ -673,9 +697,9 @@ mod tests {
                 ("a/b", Some("senior"), 350)
             ]
         );
-        assert!(prices("stalls 45", "USD").unwrap_err().contains("is no price"));
+        assert!(prices("stalls 45", "USD").unwrap_err().contains("is not a valid price"));
         assert_eq!(prices("stalls=45,00; floor=$20", "USD").unwrap().1[1].amount, 2_000);
-        assert!(prices("stalls=45 or so", "USD").unwrap_err().contains("is no amount"));
+        assert!(prices("stalls=45 or so", "USD").unwrap_err().contains("is not a valid USD amount"));
         assert_eq!(prices("", "USD").unwrap().1, []);
     }
 }

@@ -28,7 +28,7 @@ pub fn ask_for_proof(app: &App, account: Account, read_in: Language) {
     }
     tokio::spawn(async move {
         if let Err(failure) = addresses::ask_for_proof(&replica, &account, &language).await {
-            tracing::warn!(account = %account.id, %failure, "an account is not asked to prove its address");
+            tracing::warn!(account = %account.id, %failure, "failed to queue the e-mail address confirmation");
         }
     });
 }
@@ -47,7 +47,7 @@ pub fn tell_of_sign_in(
     let (began, device) = (signed_in.claims, (agent(headers), Network::of(address)));
     tokio::spawn(async move {
         if let Err(failure) = devices::tell_of_sign_in(&replica, &began, device, &language).await {
-            tracing::warn!(account = %began.account, %failure, "an account is not told of a sign-in");
+            tracing::warn!(account = %began.account, %failure, "failed to queue the new-device sign-in alert");
         }
     });
 }

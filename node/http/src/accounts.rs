@@ -154,8 +154,8 @@ impl FromRequestParts<App> for Subject {
     post, path = routes::ACCOUNTS.path, tag = "accounts",
     request_body = SignUp,
     responses((
-        status = 201, description = "The account was made", body = AccountBody,
-        headers(("Location" = String, description = "Its address"), ("ETag" = String, description = "Its version")),
+        status = 201, description = "The new account", body = AccountBody,
+        headers(("Location" = String, description = "URL of the account"), ("ETag" = String, description = "The account's version")),
     )),
 )]
 async fn sign_up(
@@ -192,8 +192,8 @@ async fn sign_up(
     params(("id" = String, Path, description = "`me` or an account's id")),
     responses(
         (status = 200, description = "The account", body = AccountBody,
-            headers(("ETag" = String, description = "Its version"))),
-        (status = 304, description = "It is what you have"),
+            headers(("ETag" = String, description = "The account's version"))),
+        (status = 304, description = "Not modified"),
     ),
 )]
 async fn read(State(app): State<App>, subject: Subject, has: IfNoneMatch) -> Result<Response, Problem> {
@@ -211,11 +211,11 @@ async fn read(State(app): State<App>, subject: Subject, has: IfNoneMatch) -> Res
     patch, path = routes::ACCOUNT_PATCH.path, tag = "accounts",
     params(
         ("id" = String, Path, description = "`me` or an account's id"),
-        ("If-Match" = String, Header, description = "The ETag of the version that is changed, or `*`"),
+        ("If-Match" = String, Header, description = "The account's current ETag, or `*`"),
     ),
     request_body = AccountPatch,
-    responses((status = 200, description = "The account as it is", body = AccountBody,
-        headers(("ETag" = String, description = "Its version")))),
+    responses((status = 200, description = "The updated account", body = AccountBody,
+        headers(("ETag" = String, description = "The account's version")))),
 )]
 async fn update(
     State(app): State<App>,
@@ -255,7 +255,7 @@ async fn update(
     delete, path = routes::ACCOUNT_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "`me` or an account's id")),
     request_body = Deletion,
-    responses((status = 204, description = "It is gone")),
+    responses((status = 204, description = "The account was deleted")),
 )]
 async fn delete(
     State(app): State<App>,
@@ -285,8 +285,8 @@ async fn delete(
     put, path = routes::ACCOUNT_ROLES.path, tag = "accounts",
     params(("id" = String, Path, description = "An account's id")),
     request_body = RolesBody,
-    responses((status = 200, description = "The account as it is", body = AccountBody,
-        headers(("ETag" = String, description = "Its version")))),
+    responses((status = 200, description = "The updated account", body = AccountBody,
+        headers(("ETag" = String, description = "The account's version")))),
 )]
 async fn set_roles(
     State(app): State<App>,

@@ -176,7 +176,7 @@ impl Whose {
 #[utoipa::path(
     operation_id = "read_analytics",
     get, path = routes::ANALYTICS.path, tag = "organizing", params(AnalyticsQuery),
-    responses((status = 200, description = "How sales went", body = AnalyticsBody)),
+    responses((status = 200, description = "The sales figures", body = AnalyticsBody)),
 )]
 async fn read(
     State(app): State<App>,
@@ -189,7 +189,7 @@ async fn read(
         Some(text) => {
             let named: AccountId = text.parse().map_err(|wrong| strange("organizer", &format!("{wrong}")))?;
             if !is_operator && named != signed.account {
-                return Err(Problem::forbidden("only operators see the sales of other organizers"));
+                return Err(Problem::forbidden("only operators can view the sales of other organizers"));
             }
             Whose::Of(named)
         }
@@ -201,7 +201,7 @@ async fn read(
     let (from, to) = (day("from", &query.from)?, day("to", &query.to)?);
     let period = Period { from: from.map_or(0, day_of), until: to.map_or(Day::MAX, day_of) };
     if period.from > period.until {
-        return Err(strange("to", "the last day comes before the first"));
+        return Err(strange("to", "the last day is before the first day"));
     }
     let currency = said(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();
     let currency = currency.map_err(|wrong| strange("currency", &format!("{wrong}")))?;
@@ -235,7 +235,7 @@ fn day(parameter: &str, text: &Option<String>) -> Result<Option<Date>, Problem> 
     let Some(text) = said(text) else { return Ok(None) };
     match moments::read_day(text, None) {
         Ok(day) => Ok(Some(day)),
-        Err(Unclear::NoDay(_)) => Err(strange(parameter, "write a day such as 2026-12-01")),
+        Err(Unclear::NoDay(_)) => Err(strange(parameter, "enter a date such as 2026-12-01")),
         Err(unclear) => Err(strange(parameter, &unclear.to_string())),
     }
 }

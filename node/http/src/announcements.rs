@@ -76,8 +76,7 @@ impl From<Announcement> for AnnouncementBody {
 /// # Errors
 /// `not-found` if it is not.
 pub fn sends(app: &App) -> Result<(), Problem> {
-    let nobody =
-        || Problem::new(kinds::NOT_FOUND).detail("nobody is written to: the settings name no mail server");
+    let nobody = || Problem::new(kinds::NOT_FOUND).detail("e-mail is disabled: no mail server is configured");
     app.settings.cluster.mail.is_sent().then_some(()).ok_or_else(nobody)
 }
 
@@ -95,12 +94,12 @@ pub fn announced(
     let showing = app.selling.showing(performance).ok_or_else(|| Problem::not_found("performance"))?;
     let event = &showing.event;
     if event.stamp.owner != by.account && !by.roles.contains(Role::Operator) {
-        tracing::info!(account = %by.account, event = %event.id, "refused: an announcement about another's event");
+        tracing::info!(account = %by.account, event = %event.id, "announcement rejected: the event belongs to another organizer");
         return Err(Problem::forbidden("this belongs to another organizer"));
     }
     let text = visible(&form.text).trim().to_owned();
     if !(1..=TEXT_CHARS_MAX).contains(&text.chars().count()) {
-        return Err(Problem::invalid("/text", &format!("takes 1 to {TEXT_CHARS_MAX} characters")));
+        return Err(Problem::invalid("/text", &format!("must have 1 to {TEXT_CHARS_MAX} characters")));
     }
     let reply_to = match form.reply_to.as_deref().map(str::trim).filter(|address| !address.is_empty()) {
         Some(address) => address
@@ -146,7 +145,7 @@ pub fn written(app: &App, by: &Signed, performance: PerformanceId) -> Result<Vec
     operation_id = "list_announcements",
     get, path = routes::PERFORMANCE_ANNOUNCEMENTS.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance")),
-    responses((status = 200, description = "The latest first", body = List<AnnouncementBody>)),
+    responses((status = 200, description = "The announcements, newest first", body = List<AnnouncementBody>)),
 )]
 async fn list(
     State(app): State<App>,
@@ -167,7 +166,7 @@ async fn list(
     post, path = routes::PERFORMANCE_ANNOUNCEMENTS_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance")),
     request_body = AnnouncementForm,
-    responses((status = 202, description = "It is on its way")),
+    responses((status = 202, description = "The announcement is queued")),
 )]
 async fn write(
     State(app): State<App>,
@@ -192,7 +191,7 @@ async fn write(
     post, path = routes::EVENT_ANNOUNCEMENTS_POST.path, tag = "organizing",
     params(("id" = String, Path, description = "The event")),
     request_body = AnnouncementForm,
-    responses((status = 202, description = "It is on its way")),
+    responses((status = 202, description = "The announcement is queued")),
 )]
 async fn write_for_event(
     State(app): State<App>,

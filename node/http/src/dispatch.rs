@@ -303,7 +303,7 @@ fn answered(group: GroupId, response: RpcResponse) -> Asked<Response> {
         Reply::Overloaded => Problem::from(Failure::Overloaded).into_response(),
         Reply::Moved => return Asked::Moved(moving(group)),
         Reply::Failed(why) => {
-            tracing::error!(%group, why, "a request was not answered by its home");
+            tracing::error!(%group, why, "forwarded request failed on the group's leader");
             Problem::new(kinds::INTERNAL).into_response()
         }
         Reply::Answer(_)

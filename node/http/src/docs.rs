@@ -23,7 +23,9 @@ pub(crate) fn page(document: &Value) -> String {
     page.contents(&groups);
     page.0.push_str("<main><h1>Marquee API</h1>");
     page.prose(text(&document["info"]["description"]));
-    page.0.push_str("<p>For programs: <a href=\"/openapi.json\">/openapi.json</a> (OpenAPI 3.1).</p>");
+    page.0.push_str(
+        "<p>Machine-readable version: <a href=\"/openapi.json\">/openapi.json</a> (OpenAPI 3.1).</p>",
+    );
     for group in &groups {
         page.group(document, group);
     }
@@ -146,8 +148,8 @@ impl Page {
 
     fn problems(&mut self) {
         self.0.push_str(concat!(
-            "<section id=\"problems\"><h2>problems</h2><p>Whatever fails is answered with ",
-            "<code>application/problem+json</code>. Programs look at <code>code</code>.</p><dl>",
+            "<section id=\"problems\"><h2>problems</h2><p>Every error is returned as ",
+            "<code>application/problem+json</code>. Clients should match on <code>code</code>.</p><dl>",
         ));
         for kind in kinds::ALL {
             self.html(format_args!(

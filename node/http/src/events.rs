@@ -205,7 +205,7 @@ pub(crate) fn list_events(
     if let (Some(kind), Some(asked)) = (kind, asked)
         && kind != asked
     {
-        return Err(strange("kind", &format!("here it can only be {kind}")));
+        return Err(strange("kind", &format!("must be {kind} on this route")));
     }
     let place = Place { city: &query.city, zip: &query.zip, radius_km: &query.radius_km };
     let filter = EventFilter {
@@ -247,7 +247,7 @@ impl From<EventCursor> for Cursor {
 fn moment(parameter: &str, text: &Option<String>) -> Result<Option<Moment>, Problem> {
     let Some(text) = said(text) else { return Ok(None) };
     let wrong =
-        || strange(parameter, "write a day such as 2026-12-01, or an instant such as 2026-12-01T19:30:00Z");
+        || strange(parameter, "enter a date such as 2026-12-01, or a timestamp such as 2026-12-01T19:30:00Z");
     if let Ok(at) = text.parse::<Timestamp>() {
         // No performance predates 1970, so clamp earlier times.
         return Ok(Some(Moment::Instant(u64::try_from(at.as_millisecond()).unwrap_or(0))));
@@ -299,7 +299,7 @@ async fn list_movies(
 /// Get an event
 #[utoipa::path(
     operation_id = "read_event",
-    get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::EVENT.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
 async fn read(
@@ -316,7 +316,7 @@ async fn read(
 ///
 /// Alias of `GET /v1/events/{id}`.
 #[utoipa::path(
-    get, path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::EVENT_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The event's id")),
     responses((status = 200, description = "The event", body = EventBody)),
 )]
 async fn details(
@@ -330,7 +330,7 @@ async fn details(
 
 /// Get a movie
 #[utoipa::path(
-    get, path = routes::MOVIE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::MOVIE.path, tag = "catalog", params(("id" = String, Path, description = "The movie's id")),
     responses((status = 200, description = "The movie", body = EventBody)),
 )]
 async fn read_movie(
@@ -347,7 +347,7 @@ async fn read_movie(
 ///
 /// Alias of `GET /v1/movies/{id}`.
 #[utoipa::path(
-    get, path = routes::MOVIE_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::MOVIE_DETAILS.path, tag = "catalog", params(("id" = String, Path, description = "The movie's id")),
     responses((status = 200, description = "The movie", body = EventBody)),
 )]
 async fn movie_details(
@@ -407,7 +407,7 @@ async fn movie_performances(
 #[utoipa::path(
     operation_id = "create_event",
     post, path = routes::EVENTS_POST.path, tag = "organizing", request_body = EventForm,
-    responses((status = 201, description = "It is made", body = EventBody)),
+    responses((status = 201, description = "The new event", body = EventBody)),
 )]
 async fn create(
     State(app): State<App>,
@@ -423,7 +423,7 @@ async fn create(
 /// Creates an event of kind `movie`.
 #[utoipa::path(
     post, path = routes::MOVIES_POST.path, tag = "organizing", request_body = EventForm,
-    responses((status = 201, description = "It is made", body = EventBody)),
+    responses((status = 201, description = "The new movie", body = EventBody)),
 )]
 async fn create_movie(
     State(app): State<App>,
@@ -446,7 +446,7 @@ async fn create_one(
     if let Some(kind) = kind
         && facts.kind != kind
     {
-        return Err(Problem::invalid("/kind", &format!("here it can only be {kind}")));
+        return Err(Problem::invalid("/kind", &format!("must be {kind} on this route")));
     }
     let created = writer.create(key.key(), Action::CreateEvents { events: vec![(form.key, facts)] }).await?;
     let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
@@ -460,7 +460,7 @@ async fn create_one(
 /// Creates all the events or none. Validation errors are reported for all of them at once.
 #[utoipa::path(
     post, path = routes::EVENTS_BATCH.path, tag = "organizing", request_body = EventBatch,
-    responses((status = 201, description = "All are made, in the order of the request", body = List<EventBody>)),
+    responses((status = 201, description = "The new events, in request order", body = List<EventBody>)),
 )]
 async fn create_batch(
     State(app): State<App>,
@@ -492,8 +492,8 @@ async fn create_batch(
 #[utoipa::path(
     operation_id = "update_event",
     put, path = routes::EVENT_PUT.path, tag = "organizing", request_body = EventForm,
-    params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
-    responses((status = 200, description = "It is written", body = EventBody)),
+    params(("id" = String, Path, description = "The event's id"), ("If-Match" = String, Header, description = "The event's current ETag")),
+    responses((status = 200, description = "The updated event", body = EventBody)),
 )]
 async fn put(
     State(app): State<App>,
@@ -519,8 +519,8 @@ async fn put(
 /// Update a movie
 #[utoipa::path(
     put, path = routes::MOVIE_PUT.path, tag = "organizing", request_body = EventForm,
-    params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
-    responses((status = 200, description = "It is written", body = EventBody)),
+    params(("id" = String, Path, description = "The movie's id"), ("If-Match" = String, Header, description = "The movie's current ETag")),
+    responses((status = 200, description = "The updated movie", body = EventBody)),
 )]
 async fn put_movie(
     State(app): State<App>,
@@ -539,8 +539,8 @@ async fn put_movie(
 /// Fails while the event has performances.
 #[utoipa::path(
     operation_id = "delete_event",
-    delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
-    responses((status = 204, description = "It is gone")),
+    delete, path = routes::EVENT_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The event's id")),
+    responses((status = 204, description = "The event was deleted")),
 )]
 async fn delete(
     State(app): State<App>,
@@ -558,8 +558,8 @@ async fn delete(
 ///
 /// Fails while the movie has performances.
 #[utoipa::path(
-    delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
-    responses((status = 204, description = "It is gone")),
+    delete, path = routes::MOVIE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The movie's id")),
+    responses((status = 204, description = "The movie was deleted")),
 )]
 async fn delete_movie(
     State(app): State<App>,

@@ -100,7 +100,7 @@ struct OwnReview {
 /// only as a hash and is not included.
 #[utoipa::path(
     get, path = routes::ACCOUNT_EXPORT.path, tag = "accounts",
-    responses((status = 200, description = "All of it", body = Everything)),
+    responses((status = 200, description = "The exported data", body = Everything)),
 )]
 async fn export(State(app): State<App>, caller: Caller) -> Result<Response, Problem> {
     answer(&app, caller.account()?).await

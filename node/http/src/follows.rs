@@ -65,7 +65,7 @@ impl FollowBody {
 #[utoipa::path(
     operation_id = "list_follows",
     get, path = routes::FOLLOWS.path, tag = "accounts",
-    responses((status = 200, description = "All of it", body = List<FollowBody>)),
+    responses((status = 200, description = "All followed events, venues and performers", body = List<FollowBody>)),
 )]
 async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<FollowBody>>, Problem> {
     let by = caller.account()?;
@@ -84,7 +84,7 @@ async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<
         ("kind" = String, Path, description = "`event`, `venue` or `performer`"),
         ("id" = String, Path, description = "An id, or a performer's name"),
     ),
-    responses((status = 204, description = "You follow it")),
+    responses((status = 204, description = "Followed")),
 )]
 async fn follow(
     State(app): State<App>,
@@ -129,7 +129,7 @@ pub fn news_language(app: &App, language: Language) -> String {
 #[utoipa::path(
     post, path = routes::EVENT_NOTIFY.path, tag = "accounts",
     params(("id" = String, Path, description = "The event")),
-    responses((status = 204, description = "You will be told")),
+    responses((status = 204, description = "Subscribed")),
 )]
 async fn notify(
     State(app): State<App>,
@@ -146,7 +146,7 @@ async fn notify(
 #[utoipa::path(
     delete, path = routes::EVENT_NOTIFY_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "The event")),
-    responses((status = 204, description = "You will not be told")),
+    responses((status = 204, description = "Unsubscribed")),
 )]
 async fn notify_no_more(
     State(app): State<App>,
@@ -165,7 +165,7 @@ async fn notify_no_more(
 #[utoipa::path(
     post, path = routes::MOVIE_NOTIFY.path, tag = "accounts",
     params(("id" = String, Path, description = "The movie")),
-    responses((status = 204, description = "You will be told")),
+    responses((status = 204, description = "Subscribed")),
 )]
 async fn notify_of_movie(
     app: State<App>,
@@ -181,7 +181,7 @@ async fn notify_of_movie(
 #[utoipa::path(
     delete, path = routes::MOVIE_NOTIFY_DELETE.path, tag = "accounts",
     params(("id" = String, Path, description = "The movie")),
-    responses((status = 204, description = "You will not be told")),
+    responses((status = 204, description = "Unsubscribed")),
 )]
 async fn notify_of_movie_no_more(
     app: State<App>,
@@ -198,7 +198,7 @@ async fn notify_of_movie_no_more(
         ("kind" = String, Path, description = "`event`, `venue` or `performer`"),
         ("id" = String, Path, description = "An id, or a performer's name"),
     ),
-    responses((status = 204, description = "You do not follow it")),
+    responses((status = 204, description = "Unfollowed")),
 )]
 async fn unfollow(
     State(app): State<App>,
@@ -219,6 +219,6 @@ fn named(Path((kind, id)): &Path<(String, String)>) -> Result<Followed, Problem>
             .parse()
             .map(Followed::Performer)
             .map_err(|wrong| Problem::new(kinds::INVALID).detail(format!("the performer {wrong}"))),
-        _ => Err(Problem::new(kinds::NOT_FOUND).detail("events, venues and performers can be followed")),
+        _ => Err(Problem::new(kinds::NOT_FOUND).detail("only events, venues and performers can be followed")),
     }
 }

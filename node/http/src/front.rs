@@ -148,7 +148,7 @@ async fn handled(front: &GroupServer, servers: &Arc<GroupServers>, request: Requ
     match tokio::time::timeout(front.app.settings.limits.request_timeout, handler).await {
         Ok(Ok(response)) => response,
         Ok(Err(panic)) => {
-            tracing::error!(panic = words(&*panic), "a handler panicked");
+            tracing::error!(panic = words(&*panic), "request handler panicked; returning 500");
             Problem::new(kinds::INTERNAL).into_response()
         }
         Err(_elapsed) => Problem::new(kinds::TIMED_OUT).into_response(),
@@ -157,7 +157,7 @@ async fn handled(front: &GroupServer, servers: &Arc<GroupServers>, request: Requ
 
 fn words(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<&str>().copied();
-    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no words")
+    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no panic message")
 }
 
 /// Adds the request id, the security headers and the default `Cache-Control`.

@@ -84,7 +84,7 @@ impl GroupServers {
         let Some(server) = self.server(group) else { return answering::not_home(None).into() };
         let venue = venue_asked_for(&server, &request);
         let Some(request) = to_request(request) else {
-            return Reply::Failed("a request that is none".to_owned()).into();
+            return Reply::Failed("malformed forwarded HTTP request".to_owned()).into();
         };
         match answer_at_home(&server, venue, request).await {
             Ok(response) => to_reply(response).await,

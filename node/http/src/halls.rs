@@ -125,7 +125,7 @@ impl HallBody {
 #[utoipa::path(
     operation_id = "list_halls",
     get, path = routes::VENUE_HALLS.path, tag = "catalog", params(("id" = String, Path, description = "The venue's id")),
-    responses((status = 200, description = "All its halls", body = List<HallBody>)),
+    responses((status = 200, description = "All halls of the venue", body = List<HallBody>)),
 )]
 async fn list(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> Result<Response, Problem> {
     let list = {
@@ -144,7 +144,7 @@ async fn list(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> 
     operation_id = "create_hall",
     post, path = routes::VENUE_HALLS_POST.path, tag = "organizing", request_body = HallForm,
     params(("id" = String, Path, description = "The venue's id")),
-    responses((status = 201, description = "It is made", body = HallBody)),
+    responses((status = 201, description = "The new hall", body = HallBody)),
 )]
 async fn create(
     State(app): State<App>,
@@ -174,7 +174,7 @@ pub(crate) async fn make(
 /// Get a hall
 #[utoipa::path(
     operation_id = "read_hall",
-    get, path = routes::HALL.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::HALL.path, tag = "catalog", params(("id" = String, Path, description = "The hall's id")),
     responses((status = 200, description = "The hall", body = HallBody)),
 )]
 async fn read(State(app): State<App>, Id(id): Id<HallId>, has: IfNoneMatch) -> Result<Response, Problem> {
@@ -186,8 +186,8 @@ async fn read(State(app): State<App>, Id(id): Id<HallId>, has: IfNoneMatch) -> R
 #[utoipa::path(
     operation_id = "rename_hall",
     put, path = routes::HALL_PUT.path, tag = "organizing", request_body = HallName,
-    params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
-    responses((status = 200, description = "It has the name", body = HallBody)),
+    params(("id" = String, Path, description = "The hall's id"), ("If-Match" = String, Header, description = "The hall's current ETag")),
+    responses((status = 200, description = "The renamed hall", body = HallBody)),
 )]
 async fn put(
     State(app): State<App>,
@@ -219,8 +219,8 @@ pub(crate) async fn change(
 /// Fails while the hall has performances.
 #[utoipa::path(
     operation_id = "delete_hall",
-    delete, path = routes::HALL_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
-    responses((status = 204, description = "It is gone")),
+    delete, path = routes::HALL_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The hall's id")),
+    responses((status = 204, description = "The hall was deleted")),
 )]
 async fn delete(
     State(app): State<App>,

@@ -161,7 +161,7 @@ async fn read(
         ("id" = String, Path, description = "The hold"),
         ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
     ),
-    responses((status = 204, description = "The seats are free")),
+    responses((status = 204, description = "The hold was released")),
 )]
 async fn release(
     State(app): State<App>,
@@ -185,7 +185,7 @@ async fn release(
         ("id" = String, Path, description = "The hold"),
         ("x-hold-token" = Option<String>, Header, description = "The hold's token"),
     ),
-    responses((status = 200, description = "The hold lasts longer", body = ExtensionBody)),
+    responses((status = 200, description = "The hold was extended", body = ExtensionBody)),
 )]
 async fn extend(
     State(app): State<App>,

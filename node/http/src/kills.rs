@@ -64,7 +64,7 @@ pub(crate) struct KilledSeats {
     operation_id = "list_kills",
     get, path = routes::PERFORMANCE_KILLS.path, tag = "organizing",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "All of them", body = List<KilledSeats>)),
+    responses((status = 200, description = "All seats that are off sale", body = List<KilledSeats>)),
 )]
 async fn list(
     State(app): State<App>,
@@ -88,7 +88,7 @@ async fn list(
 #[utoipa::path(
     post, path = routes::PERFORMANCE_KILLS_POST.path, tag = "organizing", request_body = KillForm,
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 204, description = "They are out of sale")),
+    responses((status = 204, description = "The seats are off sale")),
 )]
 async fn kill(
     State(app): State<App>,
@@ -109,7 +109,7 @@ async fn kill(
 #[utoipa::path(
     delete, path = routes::PERFORMANCE_KILLS_DELETE.path, tag = "organizing", request_body = ReviveForm,
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 204, description = "They are on sale")),
+    responses((status = 204, description = "The seats are on sale")),
 )]
 async fn revive(
     State(app): State<App>,
@@ -146,7 +146,8 @@ pub(crate) fn seats(tag: Tag, ids: &[String]) -> Result<Vec<SeatIndex>, Problem>
         let index = id.rsplit_once('-').and_then(|(_tag, index)| index.parse().ok());
         // Accept only the exact id that this tag produces for the index.
         index.filter(|index| tag.seat(*index).to_string() == *id).ok_or_else(|| {
-            Problem::new(kinds::UNKNOWN_SEAT).error(format!("/seats/{nth}"), format!("there is no seat {id}"))
+            Problem::new(kinds::UNKNOWN_SEAT)
+                .error(format!("/seats/{nth}"), format!("seat {id} does not exist"))
         })
     };
     ids.iter().enumerate().map(seat).collect()

@@ -181,7 +181,7 @@ impl Limits {
         }
         shares.take(address).map(Some).ok_or_else(|| {
             Problem::new(kinds::RATE_LIMITED)
-                .detail(format!("at most {} {what} at once from one network", shares.max()))
+                .detail(format!("at most {} concurrent {what} are allowed per network", shares.max()))
                 .with("limit", what)
                 .retry_after(SHARE_WAIT)
         })
@@ -375,7 +375,9 @@ impl Buckets {
     fn refused(&self, wait: Duration) -> Problem {
         let Self { name, rate: RateLimit { per_minute, burst }, .. } = self;
         Problem::new(kinds::RATE_LIMITED)
-            .detail(format!("by {name}: at most {burst} at once and {per_minute} a minute"))
+            .detail(format!(
+                "the {name} limit allows a burst of {burst} requests and {per_minute} per minute"
+            ))
             .with("limit", *name)
             .retry_after(wait)
     }
@@ -405,7 +407,7 @@ mod tests {
         }
         let wait = buckets.take("ann", at(0)).unwrap_err();
         assert!(wait > at(490) && wait <= at(500), "{wait:?}");
-        assert!(buckets.take("bob", at(0)).is_ok(), "limits are each one's own");
+        assert!(buckets.take("bob", at(0)).is_ok(), "each client has its own bucket");
         assert!(buckets.take("ann", at(499)).is_err());
         assert!(buckets.take("ann", at(501)).is_ok());
         assert!(buckets.take("ann", at(501)).is_err());
@@ -458,17 +460,23 @@ mod tests {
             attempt.map(|attempt| _ = attempt.judge(error.map_or(Ok(()), Err))).is_ok()
         };
         let wrong = || Some(service::Error::CredentialsWrong);
-        assert!((0..99).all(|nth| is_let(&format!("{nth}"), 1, false, None)), "an office signs in");
+        assert!(
+            (0..99).all(|nth| is_let(&format!("{nth}"), 1, false, None)),
+            "successful sign-ins are not limited"
+        );
         assert!(is_let("ann", 2, false, wrong()) && is_let("ann", 2, false, wrong()));
-        assert!(!is_let("ann", 2, false, None), "who guesses is stopped");
-        assert!(is_let("bob", 2, false, None) && is_let("ann", 3, false, None), "and nobody else is");
+        assert!(!is_let("ann", 2, false, None), "repeated failures are blocked");
+        assert!(
+            is_let("bob", 2, false, None) && is_let("ann", 3, false, None),
+            "other accounts and networks are not blocked"
+        );
         // An attacker with many networks hits the per-account limit, but cannot lock out Ann's known browser.
         let tries = (4..99).filter(|last| is_let("ann", *last, false, wrong())).count();
         assert_eq!((tries, is_let("ann", 100, false, None)), (8, false));
         assert!(is_let("ann", 100, true, wrong()) && is_let("ann", 101, true, wrong()));
-        assert!(!is_let("ann", 102, true, None), "it may not guess either");
+        assert!(!is_let("ann", 102, true, None), "a known browser is limited too");
         let many = (0..99).filter(|nth| is_let(&format!("{nth}"), 103, false, wrong())).count();
-        assert_eq!(many, 10, "of a network that tries everybody");
+        assert_eq!(many, 10, "a network that tries many accounts is limited");
     }
 
     #[test]

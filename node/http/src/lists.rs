@@ -82,7 +82,7 @@ pub async fn edit(app: &App, account: AccountId, typed: &str, edit: ListEdit) ->
     if !(1..=LIST_NAME_CHARS_MAX).contains(&name.chars().count()) || name.contains(char::is_control) {
         return Err(Problem::invalid(
             "/list",
-            &format!("name the list in one line of 1 to {LIST_NAME_CHARS_MAX} characters"),
+            &format!("the list name must be one line of 1 to {LIST_NAME_CHARS_MAX} characters"),
         ));
     }
     if name.eq_ignore_ascii_case(WATCHLIST) {
@@ -100,7 +100,7 @@ pub async fn edit(app: &App, account: AccountId, typed: &str, edit: ListEdit) ->
 /// Get your watchlist and other lists
 #[utoipa::path(
     get, path = routes::LISTS.path, tag = "accounts",
-    responses((status = 200, description = "All of them", body = List<ListBody>)),
+    responses((status = 200, description = "All your lists", body = List<ListBody>)),
 )]
 async fn own_lists(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<ListBody>>, Problem> {
     let account = caller.account()?.account;
@@ -116,7 +116,7 @@ async fn own_lists(State(app): State<App>, caller: Caller) -> Result<axum::Json<
 #[utoipa::path(
     put, path = routes::LIST_ADD.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
-    responses((status = 204, description = "It is so")),
+    responses((status = 204, description = "The event is on the list")),
 )]
 async fn add_to_list(
     State(app): State<App>,
@@ -131,7 +131,7 @@ async fn add_to_list(
 #[utoipa::path(
     delete, path = routes::LIST_REMOVE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name"), ("event" = String, Path, description = "The event")),
-    responses((status = 204, description = "It is so")),
+    responses((status = 204, description = "The event is not on the list")),
 )]
 async fn remove_from_list(
     State(app): State<App>,
@@ -148,7 +148,7 @@ async fn remove_from_list(
 #[utoipa::path(
     put, path = routes::LIST_SHARE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name")),
-    responses((status = 204, description = "It is so")),
+    responses((status = 204, description = "The list is shared")),
 )]
 async fn share_list(
     State(app): State<App>,
@@ -165,7 +165,7 @@ async fn share_list(
 #[utoipa::path(
     delete, path = routes::LIST_UNSHARE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name")),
-    responses((status = 204, description = "It is so")),
+    responses((status = 204, description = "The list is private")),
 )]
 async fn unshare_list(
     State(app): State<App>,
@@ -180,7 +180,7 @@ async fn unshare_list(
 #[utoipa::path(
     delete, path = routes::LIST_DELETE.path, tag = "accounts",
     params(("list" = String, Path, description = "The list's name")),
-    responses((status = 204, description = "It is so")),
+    responses((status = 204, description = "The list was deleted")),
 )]
 async fn delete_list(
     State(app): State<App>,

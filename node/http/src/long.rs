@@ -71,8 +71,8 @@ where
     Body::from_stream(pieces.map(|piece| match piece {
         Ok(piece) => Ok(Bytes::from(piece)),
         Err(problem) => {
-            tracing::warn!(code = problem.code(), "a long answer was broken off");
-            Err(io::Error::other("the answer was broken off"))
+            tracing::warn!(code = problem.code(), "streamed response failed; aborting the connection");
+            Err(io::Error::other("the response was aborted"))
         }
     }))
 }
@@ -113,11 +113,11 @@ mod tests {
         let body = body(Ends { head: "head".to_owned(), ..Ends::default() }, known(vec![0; 900], 3), write);
         let mut pieces = body.into_data_stream();
         assert_eq!(pieces.next().await.unwrap().unwrap(), "head");
-        assert_eq!(WRITTEN.load(Ordering::Relaxed), 0, "the head does not wait for rows");
+        assert_eq!(WRITTEN.load(Ordering::Relaxed), 0, "the header does not wait for rows");
         pieces.next().await.unwrap().unwrap();
         assert_eq!(WRITTEN.load(Ordering::Relaxed), 3);
         drop(pieces);
-        assert_eq!(WRITTEN.load(Ordering::Relaxed), 3, "nobody is there to read more");
+        assert_eq!(WRITTEN.load(Ordering::Relaxed), 3, "nothing is rendered after the client disconnects");
     }
 
     #[tokio::test]
@@ -125,6 +125,6 @@ mod tests {
         let batches = stream::iter([Ok(vec![1]), Err(Problem::new(kinds::OVERLOADED)), Ok(vec![2])]);
         let body = body(Ends::around("GAP", "aGAPb"), batches, numbers);
         let collected = axum::body::to_bytes(body, usize::MAX).await;
-        assert!(collected.unwrap_err().to_string().contains("broken off"));
+        assert!(collected.unwrap_err().to_string().contains("was aborted"));
     }
 }

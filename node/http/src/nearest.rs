@@ -119,7 +119,7 @@ impl NodeBody {
 /// serve customers, nearest first.
 #[utoipa::path(
     get, path = routes::NEAREST.path, tag = "node", params(NearestQuery),
-    responses((status = 200, description = "The nearest node, and where to go on if it does not answer", body = NearestBody)),
+    responses((status = 200, description = "The nearest node and its alternatives", body = NearestBody)),
 )]
 async fn nearest(
     State(app): State<App>,
@@ -127,7 +127,7 @@ async fn nearest(
     Query(query): Query<NearestQuery>,
 ) -> Result<Response, Problem> {
     let named = match (said(&query.point), said(&query.zip)) {
-        (Some(_), Some(_)) => return Err(strange("zip", "write a point or a zip code, not both")),
+        (Some(_), Some(_)) => return Err(strange("zip", "use either point or zip, not both")),
         (Some(point), None) => Some(Geography::at_point(parse_point("point", point)?)),
         // Military postal codes have no location, so fall back to the IP address.
         (None, Some(zip)) => zip_point(&app, zip)?.map(Geography::at_zip),
@@ -151,7 +151,7 @@ pub(crate) fn parse_point(parameter: &str, text: &str) -> Result<Point, Problem>
     point.ok_or_else(|| {
         strange(
             parameter,
-            "write latitude (-90 to 90) and longitude (-180 to 180) in degrees, such as 40.7,-74.0",
+            "enter latitude (-90 to 90) and longitude (-180 to 180) in degrees, such as 40.7,-74.0",
         )
     })
 }

@@ -190,7 +190,7 @@ struct ReadForm {
     operation_id = "mark_notifications_read",
     post, path = routes::NOTIFICATIONS_READ.path, tag = "accounts",
     request_body = ReadForm,
-    responses((status = 204, description = "They are read")),
+    responses((status = 204, description = "The notifications are marked as read")),
 )]
 async fn read(
     State(app): State<App>,
@@ -265,7 +265,7 @@ pub async fn want(app: &App, by: &Signed, unwanted: Unwanted) -> Result<(), Prob
 /// Get your e-mail preferences
 #[utoipa::path(
     get, path = routes::NOTIFICATION_CHOICES.path, tag = "accounts",
-    responses((status = 200, description = "Your choices", body = ChoicesBody)),
+    responses((status = 200, description = "Your e-mail preferences", body = ChoicesBody)),
 )]
 async fn chosen(State(app): State<App>, caller: Caller) -> Result<axum::Json<ChoicesBody>, Problem> {
     Ok(axum::Json(unwanted(&app, caller.account()?).await?.into()))
@@ -275,7 +275,7 @@ async fn chosen(State(app): State<App>, caller: Caller) -> Result<axum::Json<Cho
 #[utoipa::path(
     put, path = routes::NOTIFICATION_CHOICES_PUT.path, tag = "accounts",
     request_body = ChoicesBody,
-    responses((status = 200, description = "Your choices", body = ChoicesBody)),
+    responses((status = 200, description = "Your e-mail preferences", body = ChoicesBody)),
 )]
 async fn choose(
     State(app): State<App>,

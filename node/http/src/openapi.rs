@@ -15,14 +15,13 @@ use super::problem::{FieldError, PROBLEM_JSON, ProblemBody};
 use super::routing::Route;
 use super::{bounds, routes};
 
-const DESCRIPTION: &str = "\
-Find what is on, pick seats, buy and give back tickets.\n\n\
-**Errors** are problem documents (RFC 9457) with a stable `code`; their `detail` says what to do. \
-**Changes** take an `Idempotency-Key`: a request that is sent again with the same key gets the first answer. \
-That is kept for the next 65,000 changes at least, of sales for the next 900,000: repeat within minutes. \
-**Lists** come in pages: send `next` back as `cursor`. \
-**Reads** have an `ETag`; **updates** name it in `If-Match` and fail with 412 if somebody was faster. \
-Instants are RFC 3339 in UTC, money is an integer of minor units (cents) with its ISO 4217 currency.";
+const DESCRIPTION: &str = "Find events, choose seats, and buy or cancel tickets.\n\n**Errors** are problem documents (RFC 9457) \
+ with a stable `code`; their `detail` explains what to do. **Writes** accept an `Idempotency-Key`: a \
+ retry with the same key returns the first response. Responses are retained for at least the next 65,000 \
+ writes (900,000 for sales), so retry within minutes. **Lists** are paginated: send `next` back as \
+ `cursor`. **Reads** return an `ETag`; **updates** send it in `If-Match` and fail with 412 if the \
+ resource has changed. Timestamps are RFC 3339 in UTC. Money is an integer in minor units (cents) with an \
+ ISO 4217 currency.";
 
 /// Reads that return 304 when `If-None-Match` has their current `ETag`.
 static CONDITIONAL_READS: &[&Route] = &[
@@ -58,16 +57,16 @@ static CONDITIONAL_READS: &[&Route] = &[
     info(title = "Marquee", description = DESCRIPTION),
     components(schemas(ProblemBody<'_>, FieldError)),
     tags(
-        (name = "catalog", description = "Venues, events and performances: what there is to see."),
+        (name = "catalog", description = "Browse and search venues, events and performances."),
         (name = "selling", description = "Seats, holds, bookings and tickets."),
         (name = "performances", description = "Waiting lists: be notified when seats become available."),
         (name = "reviews", description = "Ratings and reviews of events, replies and moderation."),
-        (name = "accounts", description = "Sign up, sign in, and what is known of you."),
-        (name = "support", description = "Help: ask for it, and give it."),
-        (name = "organizing", description = "For organizers: list, price, cancel and watch."),
-        (name = "box office", description = "Tills, doors and allotments. A member's key is sent like an access token."),
-        (name = "cluster", description = "For operators: nodes, groups and where venues are decided."),
-        (name = "node", description = "The node itself."),
+        (name = "accounts", description = "Sign-up, sessions, profile and notifications."),
+        (name = "support", description = "Conversations between customers and support."),
+        (name = "organizing", description = "For organizers: manage venues, events, prices and sales."),
+        (name = "box office", description = "Tills, doors and allotments. Send a member key as a bearer token, like an access token."),
+        (name = "cluster", description = "For operators: nodes, replication groups and venue placement."),
+        (name = "node", description = "Node health, nearest-node lookup and incoming webhooks."),
     ),
 )]
 struct Base;
@@ -111,15 +110,15 @@ pub(crate) fn complete(document: &utoipa::openapi::OpenApi) -> Result<Value, ser
     document["components"]["securitySchemes"] = json!({
         "access_token": {
             "type": "http", "scheme": "bearer",
-            "description": "The access_token of POST /v1/sessions. Guests need none.",
+            "description": "The access_token returned by POST /v1/sessions. Guests do not need one.",
         },
     });
     // Authentication is optional at this level; routes that require it return 401.
     document["security"] = json!([{}, {"access_token": []}]);
     document["components"]["parameters"]["IdempotencyKey"] = json!({
         "name": "Idempotency-Key", "in": "header", "required": false,
-        "description": "Visible characters, best a UUID. The request can be repeated with it; a guest repeats one with a key of less \
-                        than 21 characters from the same IP address.",
+        "description": "Makes the request safe to retry. Use visible ASCII characters, preferably a UUID. A guest whose \
+         key is shorter than 21 characters must retry from the same IP address.",
         "schema": {"type": "string", "minLength": 1, "maxLength": KEY_BYTES_MAX, "pattern": "^[!-~]+$"},
     });
     let problem = json!({

@@ -120,7 +120,7 @@ pub struct OpenPaymentBody {
 #[utoipa::path(
     operation_id = "list_pending_payments",
     get, path = routes::PAYMENTS.path, tag = "cluster", params(ListQuery),
-    responses((status = 200, description = "What waits", body = OpenPaymentsBody)),
+    responses((status = 200, description = "The pending payments and refunds", body = OpenPaymentsBody)),
 )]
 async fn list(
     State(app): State<App>,
@@ -251,7 +251,7 @@ pub struct DifferenceBody {
 #[utoipa::path(
     operation_id = "reconcile_payments",
     post, path = routes::PAYMENTS_RECONCILIATION.path, tag = "cluster", params(ReconcileQuery),
-    responses((status = 200, description = "What differed", body = ReconciliationBody)),
+    responses((status = 200, description = "The differences found", body = ReconciliationBody)),
 )]
 async fn reconcile(
     State(app): State<App>,
@@ -277,7 +277,7 @@ async fn reconcile(
     let since = Timestamp::now() - SignedDuration::from_hours(24 * days as i64);
     let after = query.after.map(EventId::new);
     let compared = app.outbox.reconcile(app.selling.gateway(), since, after, !query.plan).await?;
-    tracing::info!(account = %by.account, events = compared.events, differences = compared.differences.len(), "an operator compares the gateway with the books");
+    tracing::info!(account = %by.account, events = compared.events, differences = compared.differences.len(), "operator ran a payment reconciliation");
     let differences = compared.differences.into_iter().map(|difference| DifferenceBody {
         order_id: difference.order,
         intent: difference.intent.to_string(),
@@ -340,7 +340,7 @@ pub struct WalletBody {
 /// domains.
 #[utoipa::path(
     post, path = routes::PAYMENTS_DOMAINS.path, tag = "cluster", request_body = DomainsForm,
-    responses((status = 200, description = "Each domain", body = Vec<DomainBody>)),
+    responses((status = 200, description = "The status of each domain", body = Vec<DomainBody>)),
 )]
 async fn register(
     State(app): State<App>,
@@ -354,9 +354,9 @@ async fn register(
         None => app.geo.all().iter().filter_map(|node| secure_host(&node.url)).collect(),
     };
     if domains.len() > DOMAINS_MAX {
-        return Err(Problem::invalid("/domains", &format!("at most {DOMAINS_MAX} at a time")));
+        return Err(Problem::invalid("/domains", &format!("at most {DOMAINS_MAX} domains per request")));
     }
-    tracing::info!(account = %by.account, ?domains, "an operator registers domains at the gateway");
+    tracing::info!(account = %by.account, ?domains, "operator is registering domains with the payment gateway");
     let gateway = app.selling.gateway();
     let registered = domains.into_iter().map(|domain| {
         let outbox = app.outbox.clone();
@@ -389,7 +389,7 @@ async fn apple_pay(State(app): State<App>) -> Result<Response, Problem> {
     let path = app.settings.cluster.payments.apple_pay_file.as_ref();
     let path = path.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let file = tokio::fs::read(path).await.map_err(|error| {
-        tracing::error!(path = %path.display(), %error, "the file for Apple Pay cannot be read");
+        tracing::error!(path = %path.display(), %error, "failed to read the Apple Pay domain verification file; returning 404");
         Problem::new(kinds::NOT_FOUND)
     })?;
     Ok(([(header::CONTENT_TYPE, HeaderValue::from_static("text/plain"))], file).into_response())

@@ -350,7 +350,7 @@ fn known(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
 /// Get a performance
 #[utoipa::path(
     operation_id = "read_performance",
-    get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::PERFORMANCE.path, tag = "catalog", params(("id" = String, Path, description = "The performance's id")),
     responses((status = 200, description = "The performance", body = PerformanceBody)),
 )]
 async fn read(
@@ -373,7 +373,7 @@ async fn read(
 #[utoipa::path(
     operation_id = "create_performance",
     post, path = routes::PERFORMANCES.path, tag = "organizing", request_body = PerformanceForm,
-    responses((status = 201, description = "It is made", body = PerformanceBody)),
+    responses((status = 201, description = "The new performance", body = PerformanceBody)),
 )]
 async fn create(
     State(app): State<App>,
@@ -403,7 +403,7 @@ fn named<T: std::str::FromStr<Err: std::fmt::Display>>(
     pointer: &str,
     text: Option<&str>,
 ) -> Result<T, Problem> {
-    let text = text.ok_or_else(|| Problem::invalid(pointer, "must be said"))?;
+    let text = text.ok_or_else(|| Problem::invalid(pointer, "is required"))?;
     text.parse().map_err(|error: T::Err| Problem::invalid(pointer, &error.to_string()))
 }
 
@@ -413,8 +413,8 @@ fn named<T: std::str::FromStr<Err: std::fmt::Display>>(
 #[utoipa::path(
     operation_id = "update_performance",
     put, path = routes::PERFORMANCE_PUT.path, tag = "organizing", request_body = PerformanceForm,
-    params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
-    responses((status = 200, description = "It is written", body = PerformanceBody)),
+    params(("id" = String, Path, description = "The performance's id"), ("If-Match" = String, Header, description = "The performance's current ETag")),
+    responses((status = 200, description = "The updated performance", body = PerformanceBody)),
 )]
 async fn put(
     State(app): State<App>,
@@ -433,7 +433,7 @@ async fn put(
             [("/event_id", &form.event_id, event), ("/hall_id", &form.hall_id, hall)]
         {
             if written.as_ref().is_some_and(|written| *written != is) {
-                faults.add(pointer, "cannot be changed: make another performance");
+                faults.add(pointer, "cannot be changed: create a new performance instead");
             }
         }
         form.offer(&app, known.hall, known.schedule.on_sale_from_ms, faults)
@@ -449,8 +449,8 @@ async fn put(
 /// Possible only if it never had an order. Otherwise, cancel it.
 #[utoipa::path(
     operation_id = "delete_performance",
-    delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
-    responses((status = 204, description = "It is gone")),
+    delete, path = routes::PERFORMANCE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 204, description = "The performance was deleted")),
 )]
 async fn delete(
     State(app): State<App>,
@@ -470,8 +470,8 @@ async fn delete(
 #[utoipa::path(
     operation_id = "cancel_performance",
     post, path = routes::PERFORMANCE_CANCELLATION.path, tag = "organizing", request_body = CancellationForm,
-    params(("id" = String, Path, description = "Its id")),
-    responses((status = 200, description = "It is called off", body = PerformanceBody)),
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The cancelled performance", body = PerformanceBody)),
 )]
 async fn cancel(
     State(app): State<App>,
@@ -494,8 +494,8 @@ async fn cancel(
 /// sales is omitted, it moves by the same amount as the start.
 #[utoipa::path(
     post, path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
-    params(("id" = String, Path, description = "Its id")),
-    responses((status = 200, description = "It has the time", body = PerformanceBody)),
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The rescheduled performance", body = PerformanceBody)),
 )]
 async fn reschedule(
     State(app): State<App>,

@@ -112,7 +112,8 @@ struct LeftOut {
     get, path = routes::HALL_PLAN.path, tag = "catalog",
     params(("id" = String, Path, description = "The hall's id"), SeatMapQuery),
     responses((status = 200, description = "The plan", body = Object, headers(
-        ("X-Left-Out" = String, description = "What the plan does not say, if there is such: `accessible=4, companion=4, restricted_view=2, standing=1000`"),
+        ("X-Left-Out" = String, description = "Features missing from the plan, if any: `accessible=4, companion=4, restricted_view=2, \
+         standing=1000`"),
     ))),
 )]
 async fn read(
@@ -144,7 +145,7 @@ async fn read(
         ("If-Match" = String, Header, description = "The hall's ETag"),
         DryRun,
     ),
-    responses((status = 200, description = "The hall; with `dry_run` a `PlanPreview`", body = PlanReplacement)),
+    responses((status = 200, description = "The updated hall, or a `PlanPreview` with `dry_run`", body = PlanReplacement)),
 )]
 async fn put(
     State(app): State<App>,
@@ -174,8 +175,8 @@ async fn put(
     post, path = routes::VENUE_HALL_PLANS.path, tag = "organizing", request_body = Object,
     params(("id" = String, Path, description = "The venue's id"), Called),
     responses(
-        (status = 201, description = "It is made", body = HallOfPlan),
-        (status = 200, description = "With `dry_run`", body = PlanPreview),
+        (status = 201, description = "The new hall", body = HallOfPlan),
+        (status = 200, description = "The preview, with `dry_run`", body = PlanPreview),
     ),
 )]
 async fn create(

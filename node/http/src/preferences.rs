@@ -255,7 +255,7 @@ async fn put_preferences(
 /// Get your mobile number and recent messages
 #[utoipa::path(
     get, path = routes::PHONE.path, tag = "accounts",
-    responses((status = 200, description = "Your phone", body = PhoneBody)),
+    responses((status = 200, description = "Your mobile number and recent messages", body = PhoneBody)),
 )]
 async fn read_phone(State(app): State<App>, caller: Caller) -> Result<axum::Json<PhoneBody>, Problem> {
     let (profile, written) = profile(&app, caller.account()?)?;
@@ -269,7 +269,7 @@ async fn read_phone(State(app): State<App>, caller: Caller) -> Result<axum::Json
 #[utoipa::path(
     put, path = routes::PHONE_PUT.path, tag = "accounts",
     request_body = PhoneForm,
-    responses((status = 202, description = "The code is on its way, unless the number is proved already")),
+    responses((status = 202, description = "A code is being sent, unless the number is already verified")),
 )]
 async fn put_phone(
     State(app): State<App>,
@@ -285,7 +285,7 @@ async fn put_phone(
 #[utoipa::path(
     post, path = routes::PHONE_PROOF.path, tag = "accounts",
     request_body = PhoneProof,
-    responses((status = 204, description = "SMS goes to this number")),
+    responses((status = 204, description = "The number is verified")),
 )]
 async fn prove_phone(
     State(app): State<App>,
@@ -301,7 +301,7 @@ async fn prove_phone(
 /// Remove your mobile number
 #[utoipa::path(
     delete, path = routes::PHONE_DELETE.path, tag = "accounts",
-    responses((status = 204, description = "No more SMS comes")),
+    responses((status = 204, description = "The number was removed")),
 )]
 async fn delete_phone(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
     change(&app, caller.account()?, ProfileChange::RemovePhone).await?;

@@ -59,7 +59,7 @@ pub async fn pdf(
 ) -> Result<Response, Problem> {
     let printed = booklet(app, order, only, asker, query.paper()?, texts).await?;
     let bytes = printed.ok_or_else(|| {
-        let words = "there is no ticket that is valid and not somebody else's";
+        let words = "the order has no valid ticket that you hold";
         Problem::not_found("ticket").detail(words)
     })?;
     Ok(document(bytes))

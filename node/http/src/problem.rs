@@ -194,14 +194,14 @@ impl Problem {
     pub fn internal(error: &(dyn std::error::Error + 'static)) -> Self {
         let causes: Vec<_> =
             std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string).collect();
-        tracing::error!(%error, causes = causes.join("; "), "a request failed");
+        tracing::error!(%error, causes = causes.join("; "), "request failed with an internal error");
         Self::new(kinds::INTERNAL)
     }
 
     /// Logs a result of the wrong type, which indicates a bug, and returns an internal error.
     #[must_use]
     pub fn unexpected(answer: &dyn fmt::Debug) -> Self {
-        tracing::error!(?answer, "an answer does not fit its question");
+        tracing::error!(?answer, "request failed: a command returned an unexpected type of result");
         Self::new(kinds::INTERNAL)
     }
 
@@ -336,10 +336,10 @@ mod tests {
             body,
             serde_json::json!({
                 "type": "/docs#problem-seats-taken",
-                "title": "Somebody else has some of the seats",
+                "title": "Some of the seats are no longer available",
                 "status": 409,
-                "detail": "2 of the seats are taken. Choose others than those in \"seats\"; a held seat may come \
-                           back within minutes.",
+                "detail": "2 of the seats are taken. Choose seats other than those in \"seats\"; held seats may \
+                 become available again within minutes.",
                 "code": "seats-taken",
                 "seats": [12, 13],
             })

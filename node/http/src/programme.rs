@@ -99,7 +99,7 @@ async fn list_drafts(
 /// performances and delete it like any other event.
 #[utoipa::path(
     post, path = routes::DRAFTS_POST.path, tag = "organizing", request_body = EventForm,
-    responses((status = 201, description = "It is made", body = EventBody)),
+    responses((status = 201, description = "The new draft", body = EventBody)),
 )]
 async fn create_draft(
     State(app): State<App>,
@@ -121,7 +121,7 @@ async fn create_draft(
 /// unchanged; an event cannot become a draft again.
 #[utoipa::path(
     post, path = routes::DRAFTS_PUBLICATION.path, tag = "organizing", request_body = PublicationForm,
-    responses((status = 200, description = "The events, in the order of the request", body = List<EventBody>)),
+    responses((status = 200, description = "The events, in request order", body = List<EventBody>)),
 )]
 async fn publish(
     State(app): State<App>,
@@ -230,7 +230,7 @@ fn bodies(app: &App, ids: &[EventId]) -> Vec<EventBody> {
 /// rejected so that a mistyped year does not publish immediately.
 fn coming(text: &str, now_ms: u64) -> Result<u64, String> {
     if text.parse::<Timestamp>().is_err() {
-        return Err("must be an instant with its offset, such as 2026-12-01T10:00:00-05:00".to_owned());
+        return Err("must be a timestamp with a UTC offset, such as 2026-12-01T10:00:00-05:00".to_owned());
     }
     let at_ms = checks::instant(text, &TimeZone::UTC)?;
     if at_ms > now_ms { Ok(at_ms) } else { Err("lies in the past".to_owned()) }

@@ -80,7 +80,7 @@ pub async fn wish(
     post, path = routes::PERFORMANCE_RETURNS_POST.path, tag = "performances",
     params(("id" = String, Path, description = "The performance")),
     request_body = ReturnsForm,
-    responses((status = 202, description = "You will be written to")),
+    responses((status = 202, description = "You are on the waitlist")),
 )]
 async fn ask(
     State(app): State<App>,
@@ -101,7 +101,7 @@ async fn ask(
 #[utoipa::path(
     delete, path = routes::PERFORMANCE_RETURNS_DELETE.path, tag = "performances",
     params(("id" = String, Path, description = "The performance")),
-    responses((status = 204, description = "You will not be written to")),
+    responses((status = 204, description = "You are no longer on the waitlist")),
 )]
 async fn ask_no_more(
     State(app): State<App>,

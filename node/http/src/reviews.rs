@@ -239,7 +239,7 @@ async fn put_own(
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_OWN_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id")),
-    responses((status = 204, description = "It is gone")),
+    responses((status = 204, description = "The review was deleted")),
 )]
 async fn delete_own(
     State(app): State<App>,
@@ -274,7 +274,7 @@ async fn put_answer(
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_ANSWER_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
-    responses((status = 204, description = "It is gone")),
+    responses((status = 204, description = "The reply was deleted")),
 )]
 async fn delete_answer(
     State(app): State<App>,
@@ -310,7 +310,7 @@ async fn hide(
 #[utoipa::path(
     delete, path = routes::EVENT_REVIEW_HIDDEN_DELETE.path, tag = "reviews",
     params(("id" = String, Path, description = "The event's id"), ("number" = u64, Path, description = "The review's number")),
-    responses((status = 204, description = "It is shown")),
+    responses((status = 204, description = "The review is visible")),
 )]
 async fn show(
     State(app): State<App>,

@@ -82,7 +82,7 @@ fn api(app: &App) -> Routes {
 /// Check that the node is running
 ///
 /// For load balancers and for scripts that wait for the node to start.
-#[utoipa::path(get, path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "It does")))]
+#[utoipa::path(get, path = routes::HEALTH.path, tag = "node", responses((status = 204, description = "The node is running")))]
 async fn health() -> axum::http::StatusCode {
     axum::http::StatusCode::NO_CONTENT
 }

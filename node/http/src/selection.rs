@@ -46,7 +46,7 @@ pub(crate) struct SeatWish {
 #[derive(Deserialize, ToSchema)]
 #[serde(untagged)]
 #[schema(as = SeatWish)]
-#[allow(dead_code, reason = "describes what is read by hand, which tells mistakes better")]
+#[allow(dead_code, reason = "schema only; a custom deserializer gives better error messages")]
 pub(crate) enum SeatWishSchema {
     /// The seat's id, at the price of the performance's first concession.
     #[schema(example = "k7m2-118")]
@@ -155,9 +155,10 @@ impl Shop {
             (Some(seats), None, None) => self.seats(seats),
             (None, Some(wish), None) => self.best(wish),
             (None, None, Some(areas)) => self.areas(areas),
-            _none_or_several => {
-                Err(Problem::invalid("", "write exactly one of \"seats\", \"best_available\" and \"areas\""))
-            }
+            _none_or_several => Err(Problem::invalid(
+                "",
+                "specify exactly one of \"seats\", \"best_available\" and \"areas\"",
+            )),
         }
     }
 
@@ -182,7 +183,7 @@ impl Shop {
             // The quantity was checked against the seats-per-hold limit above.
             None => vec![0; wish.quantity as usize],
             Some(keys) if keys.len() as u64 != wish.quantity => {
-                let words = "name one concession for each seat, or none at all";
+                let words = "list one concession per seat, or omit this field";
                 return Err(Problem::invalid(&pointer("concessions"), words));
             }
             Some(keys) => {
@@ -218,7 +219,7 @@ impl Shop {
         let wishes = areas.iter().enumerate().map(|(at, wish)| {
             if wish.quantity == 0 {
                 return Err(Problem::new(kinds::EMPTY_SELECTION)
-                    .error(format!("/areas/{at}/quantity"), "at least one"));
+                    .error(format!("/areas/{at}/quantity"), "must be at least 1"));
             }
             let area = self.map.area_index(&wish.area).ok_or_else(|| {
                 Problem::new(kinds::UNKNOWN_AREA)
@@ -238,7 +239,7 @@ impl Shop {
 
     fn check_quantity(&self, quantity: u64, pointer: &str) -> Result<(), Problem> {
         if quantity == 0 {
-            return Err(Problem::new(kinds::EMPTY_SELECTION).error(pointer, "at least one"));
+            return Err(Problem::new(kinds::EMPTY_SELECTION).error(pointer, "select at least one seat"));
         }
         // The ledger enforces the limit anyway, so skip the lookup for small selections.
         if quantity <= FEW_PLACES {
@@ -247,7 +248,7 @@ impl Shop {
         let max = self.selling.places_max();
         if quantity > u64::from(max) {
             return Err(Problem::new(kinds::TOO_MANY_PLACES)
-                .error(pointer, format!("at most {max} places at once"))
+                .error(pointer, format!("at most {max} seats per hold"))
                 .with("max", max));
         }
         Ok(())

@@ -50,7 +50,7 @@ pub async fn serve(
         let share = match app.limits.connection(peer.ip()) {
             Ok(share) => share,
             Err(_problem) => {
-                tracing::debug!(%peer, "refused: its network has too many connections");
+                tracing::debug!(%peer, "connection rejected: too many connections from its network");
                 refuse(stream, acceptor.is_some());
                 continue;
             }
@@ -65,7 +65,10 @@ pub async fn serve(
     drop(listener);
     let finished = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(limits.shutdown_timeout, finished).await.is_err() {
-        tracing::warn!(connections = connections.len(), "requests in flight did not finish in time");
+        tracing::warn!(
+            connections = connections.len(),
+            "shutdown timeout reached; dropping requests in flight"
+        );
     }
 }
 
@@ -99,7 +102,7 @@ async fn accept(
                 // the only remedy is to wait for connections to close.
                 if !matches!(error.kind(), io::ErrorKind::ConnectionAborted | io::ErrorKind::ConnectionReset)
                 {
-                    tracing::warn!(%error, "cannot accept a connection");
+                    tracing::warn!(%error, "failed to accept a connection; will retry");
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             }
@@ -119,7 +122,7 @@ async fn connection<S>(
 {
     // Otherwise Nagle's algorithm delays a small response until the previous one is acknowledged.
     if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, "cannot set TCP_NODELAY");
+        tracing::debug!(%error, "failed to set TCP_NODELAY");
     }
     let Some(acceptor) = acceptor else {
         return exchange(stream, peer.ip(), service, head_timeout, stopping).await;
@@ -127,7 +130,7 @@ async fn connection<S>(
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
         Ok(Ok(stream)) => exchange(stream, peer.ip(), service, head_timeout, stopping).await,
         Ok(Err(error)) => tracing::debug!(%error, %peer, "the TLS handshake failed"),
-        Err(_elapsed) => tracing::debug!(%peer, "the TLS handshake took too long"),
+        Err(_elapsed) => tracing::debug!(%peer, "the TLS handshake timed out"),
     }
 }
 
@@ -181,6 +184,6 @@ async fn exchange<I, S>(
     };
     if let Err(error) = ended {
         // Clients disconnect in many ways, and none of them is a server fault.
-        tracing::debug!(%error, "a connection broke");
+        tracing::debug!(%error, "connection closed with an error");
     }
 }

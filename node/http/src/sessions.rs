@@ -112,7 +112,7 @@ pub fn agent(headers: &HeaderMap) -> UserAgent {
 #[utoipa::path(
     operation_id = "list_sessions",
     get, path = routes::SESSIONS.path, tag = "accounts",
-    responses((status = 200, description = "Those that go on", body = Stays)),
+    responses((status = 200, description = "The active sessions", body = Stays)),
 )]
 async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<Stays>, Problem> {
     let by = caller.account()?;
@@ -126,7 +126,7 @@ async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<Stays
 #[utoipa::path(
     delete, path = routes::SESSION.path, tag = "accounts",
     params(("id" = String, Path, description = "The session")),
-    responses((status = 204, description = "It has ended")),
+    responses((status = 204, description = "The session has ended")),
 )]
 async fn end(State(app): State<App>, Path(id): Path<String>, caller: Caller) -> Result<StatusCode, Problem> {
     let by = caller.account()?;
@@ -144,7 +144,7 @@ async fn end(State(app): State<App>, Path(id): Path<String>, caller: Caller) -> 
     post, path = routes::SESSIONS_POST.path, tag = "accounts",
     request_body = SignIn,
     responses((status = 201, description = "The session's tokens", body = SessionBody,
-        headers(("Location" = String, description = "Where it is ended")))),
+        headers(("Location" = String, description = "URL to delete in order to sign out")))),
 )]
 async fn sign_in(
     State(app): State<App>,
@@ -205,7 +205,7 @@ async fn refresh(
 /// Ends the current session. Its tokens are no longer accepted.
 #[utoipa::path(
     delete, path = routes::SESSION_CURRENT.path, tag = "accounts",
-    responses((status = 204, description = "It has ended")),
+    responses((status = 204, description = "The session has ended")),
 )]
 async fn sign_out(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
     let by = caller.account()?;
@@ -218,7 +218,7 @@ async fn sign_out(State(app): State<App>, caller: Caller) -> Result<StatusCode, 
 /// Ends all your sessions, including the current one.
 #[utoipa::path(
     delete, path = routes::SESSIONS_DELETE.path, tag = "accounts",
-    responses((status = 204, description = "All have ended")),
+    responses((status = 204, description = "All sessions have ended")),
 )]
 async fn sign_out_everywhere(State(app): State<App>, caller: Caller) -> Result<StatusCode, Problem> {
     app.accounts().end_sessions(caller.account()?, false).await?;

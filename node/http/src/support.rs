@@ -236,7 +236,7 @@ pub async fn begin(
 ) -> Result<ConversationId, Problem> {
     let subject = bookings::short(&question.subject, "/subject", SUBJECT_CHARS_MAX)?.trim().to_owned();
     if subject.is_empty() {
-        return Err(Problem::invalid("/subject", "must say what it is about"));
+        return Err(Problem::invalid("/subject", "must contain a subject"));
     }
     let mut text = text_of(&question.message)?;
     if caller.account_id().is_none() {
@@ -267,13 +267,13 @@ async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<Boo
         Ok(number) => match app.selling.numbered(number).await {
             Ok(found) => found,
             Err(failure) => {
-                tracing::warn!(%number, %failure, "a question comes without its booking");
+                tracing::warn!(%number, %failure, "failed to look up the booking of a support request; opening the conversation without it");
                 return Ok((None, Some(number)));
             }
         },
         Err(_longer) => service::order_named(named),
     };
-    let unknown = || Problem::invalid("/order_id", "is no booking's number; leave it out if you have none");
+    let unknown = || Problem::invalid("/order_id", "is not a known booking number; omit it if you have none");
     Ok((Some(found.ok_or_else(unknown)?), None))
 }
 
@@ -284,7 +284,7 @@ async fn order_of(app: &App, named: &str) -> Result<(Option<OrderId>, Option<Boo
 pub fn text_of(message: &str) -> Result<String, Problem> {
     let text = visible(message).trim().to_owned();
     match text.chars().count() {
-        0 => Err(Problem::invalid("/message", "must say something")),
+        0 => Err(Problem::invalid("/message", "must contain a message")),
         1..=TEXT_CHARS_MAX => Ok(text),
         _more => Err(Problem::invalid("/message", &format!("at most {TEXT_CHARS_MAX} characters"))),
     }
@@ -361,9 +361,7 @@ async fn list(
     };
     let listed = service::list_to_help(&app.replica, by, wish).await?;
     if listed.silent > 0 {
-        return Err(
-            Problem::new(kinds::NOT_HOME).detail("a part of the conversations cannot be read just now")
-        );
+        return Err(Problem::new(kinds::NOT_HOME).detail("some conversations are temporarily unavailable"));
     }
     let items = listed.conversations.iter().map(|one| ConversationBody::new(one, true)).collect();
     Ok(axum::Json(List::new(items, listed.next)))
@@ -382,7 +380,7 @@ struct WaitingBody {
 /// Support gets the total. Organizers get the number about bookings for their events. Everyone else gets 0.
 #[utoipa::path(
     get, path = routes::SUPPORT_WAITING.path, tag = "support",
-    responses((status = 200, description = "The number", body = WaitingBody)),
+    responses((status = 200, description = "The count", body = WaitingBody)),
 )]
 async fn waiting(
     State(app): State<App>,
@@ -402,7 +400,7 @@ async fn waiting(
     get, path = routes::CONVERSATION.path, tag = "support",
     params(
         ("id" = String, Path, description = "The conversation"),
-        ("x-conversation-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),
     ),
     responses((status = 200, description = "The conversation", body = ConversationBody)),
 )]
@@ -423,9 +421,9 @@ async fn read(
     post, path = routes::CONVERSATION_MESSAGES.path, tag = "support", request_body = MessageForm,
     params(
         ("id" = String, Path, description = "The conversation"),
-        ("x-conversation-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),
     ),
-    responses((status = 201, description = "The conversation after it", body = ConversationBody)),
+    responses((status = 201, description = "The updated conversation", body = ConversationBody)),
 )]
 async fn say(
     State(app): State<App>,
@@ -438,7 +436,7 @@ async fn say(
     let text = text_of(&form.message)?;
     let (said, helper) = find(&app, id, &caller, &headers).await?;
     let by = match helper {
-        None if form.note => return Err(Problem::forbidden("only those who help leave notes")),
+        None if form.note => return Err(Problem::forbidden("only support agents can add internal notes")),
         None => Author::Requester,
         Some(account) if form.note => Author::Note(account),
         Some(account) => Author::Agent(account),
@@ -457,9 +455,9 @@ async fn say(
     patch, path = routes::CONVERSATION_PATCH.path, tag = "support", request_body = ChangeForm,
     params(
         ("id" = String, Path, description = "The conversation"),
-        ("x-conversation-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-conversation-token" = Option<String>, Header, description = "A guest's conversation token"),
     ),
-    responses((status = 200, description = "The conversation after it", body = ConversationBody)),
+    responses((status = 200, description = "The updated conversation", body = ConversationBody)),
 )]
 async fn change(
     State(app): State<App>,
@@ -471,7 +469,9 @@ async fn change(
     let state = form.state.as_deref().map(standing).transpose()?;
     let (said, helper) = find(&app, id, &caller, &headers).await?;
     if helper.is_none() && (form.assignee.is_some() || state.is_some_and(|state| state != Standing::Closed)) {
-        return Err(Problem::forbidden("who asked can close the conversation, and write into it again"));
+        return Err(Problem::forbidden(
+            "the requester can only close the conversation, or reopen it by adding a message",
+        ));
     }
     let assignee = match form.assignee.as_deref() {
         None => None,
@@ -538,7 +538,7 @@ impl From<service::Error> for Problem {
         match error {
             Of::Unknown | Of::Refused(Refusal::Unknown) => Self::new(kinds::UNKNOWN_CONVERSATION),
             Of::UnknownOrder => Self::new(kinds::UNKNOWN_ORDER),
-            Of::Forbidden => Self::forbidden("this takes the role support, or an event of your own"),
+            Of::Forbidden => Self::forbidden("this requires the support role, or an event of your own"),
             Of::Refused(Refusal::Unfit) => Self::new(kinds::INVALID).detail(detail),
             Of::Refused(Refusal::Full) => Self::new(kinds::CONVERSATION_FULL).detail(detail),
             Of::Refused(Refusal::TooMany) => Self::new(kinds::TOO_MANY_CONVERSATIONS).detail(detail),

@@ -160,8 +160,8 @@ async fn keys(State(app): State<App>, has: IfNoneMatch) -> impl IntoResponse {
     get, path = routes::TICKET.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket, or an offer's"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token, or a transfer's token"),
     ),
     responses((status = 200, description = "The ticket", body = LoneTicketBody)),
 )]
@@ -183,10 +183,10 @@ async fn read(
     get, path = routes::TICKET_QR.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
     ),
-    responses((status = 200, description = "The picture", content_type = "image/svg+xml", body = String)),
+    responses((status = 200, description = "The QR code", content_type = "image/svg+xml", body = String)),
 )]
 async fn picture(
     State(app): State<App>,
@@ -209,8 +209,8 @@ async fn picture(
     get, path = routes::TICKET_PDF.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
         PaperQuery,
     ),
     responses((status = 200, description = "The ticket", content_type = "application/pdf")),
@@ -238,11 +238,11 @@ async fn ticket_pdf(
     post, path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
     ),
     request_body = Transfer,
-    responses((status = 200, description = "The ticket after it", body = LoneTicketBody)),
+    responses((status = 200, description = "The updated ticket", body = LoneTicketBody)),
 )]
 async fn transfer(
     State(app): State<App>,
@@ -268,10 +268,10 @@ async fn transfer(
     delete, path = routes::TICKET_TRANSFER_DELETE.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
     ),
-    responses((status = 200, description = "The ticket after it", body = LoneTicketBody)),
+    responses((status = 200, description = "The updated ticket", body = LoneTicketBody)),
 )]
 async fn call_back(
     State(app): State<App>,
@@ -295,7 +295,7 @@ async fn call_back(
     post, path = routes::TICKET_ACCEPTANCE.path, tag = "selling",
     params(("id" = String, Path, description = "The ticket")),
     request_body = Acceptance,
-    responses((status = 200, description = "The ticket after it", body = LoneTicketBody)),
+    responses((status = 200, description = "The updated ticket", body = LoneTicketBody)),
 )]
 async fn accept(
     State(app): State<App>,
@@ -323,8 +323,8 @@ async fn accept(
 #[utoipa::path(
     get, path = routes::MY_TICKETS.path, tag = "selling",
     params(
-        ("limit" = Option<usize>, Query, description = "Of how many orders: 50 unless it is said"),
-        ("cursor" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<usize>, Query, description = "Maximum number of orders. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
     responses((status = 200, description = "A page of tickets", body = List<LoneTicketBody>)),
 )]
@@ -374,8 +374,8 @@ pub async fn accepted(
         return Ok(());
     }
     if token.is_none() || token != invitation(&order, index) {
-        tracing::info!(ticket = %id, account = ?holder.account, "refused: the offer does not stand");
-        return Err(unknown().detail("the offer was accepted, taken back or made to somebody else"));
+        tracing::info!(ticket = %id, account = ?holder.account, "ticket acceptance rejected: the token matches no pending transfer");
+        return Err(unknown().detail("the transfer was already accepted, cancelled or replaced"));
     }
     Ok(app.selling.accept(key, (id, ticket.serial), holder, secret).await?)
 }
@@ -397,7 +397,7 @@ pub fn find(app: &App, id: TicketId, asker: &Asker) -> Result<(Order, u8, Hand),
         return Err(unknown());
     }
     let Some(hand) = app.selling.hand(&order, index, asker) else {
-        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "refused: the ticket is another's");
+        tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket access denied: the ticket does not belong to the caller");
         return Err(unknown());
     };
     Ok((order, index, hand))
@@ -412,8 +412,8 @@ pub fn may_pass_on(app: &App, id: TicketId, asker: &Asker) -> Result<(), Problem
     if hand.may_pass_on() {
         return Ok(());
     }
-    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "refused: passing on another's ticket");
-    Err(Problem::forbidden("only who has the ticket and support give it to somebody else"))
+    tracing::info!(ticket = %id, account = ?asker.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
+    Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
 }
 
 fn answer(app: &App, id: TicketId, asker: &Asker) -> Result<axum::Json<LoneTicketBody>, Problem> {

@@ -153,11 +153,11 @@ pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) ->
     sends(app)?;
     let text = visible(&form.text).trim().to_owned();
     if !(1..=TEXT_CHARS_MAX).contains(&text.chars().count()) {
-        return Err(Problem::invalid("/text", &format!("takes 1 to {TEXT_CHARS_MAX} characters")));
+        return Err(Problem::invalid("/text", &format!("must have 1 to {TEXT_CHARS_MAX} characters")));
     }
     if !DAYS.contains(&form.days) {
         let (before, after) = (-DAYS.start(), DAYS.end());
-        let detail = format!("must be from {before} days before to {after} days after the date");
+        let detail = format!("must be from {before} days before to {after} days after the performance");
         return Err(Problem::invalid("/days", &detail));
     }
     let minute = minute_of(&form.time).map_err(|words| Problem::invalid("/time", &words))?;
@@ -186,7 +186,7 @@ pub fn timed(app: &App, by: &Signed, event: EventId, form: &TimedMessageForm) ->
     let known = categories_of(&catalog, event);
     let unknown = form.categories.iter().position(|key| known.iter().all(|known| known.key != *key));
     if let Some(nth) = unknown {
-        let detail = "is no price category of the event's dates";
+        let detail = "is not a price category of the event's performances";
         return Err(Problem::invalid(&format!("/categories/{nth}"), detail));
     }
     let (days, categories) = (form.days, form.categories.clone());
@@ -198,7 +198,7 @@ fn check(catalog: &CatalogIndex, by: &Signed, event: EventId) -> Result<(), Prob
     if event.stamp.owner == by.account || by.roles.contains(Role::Operator) {
         return Ok(());
     }
-    tracing::info!(account = %by.account, event = %event.id, "refused: a message about another's event");
+    tracing::info!(account = %by.account, event = %event.id, "scheduled message rejected: the event belongs to another organizer");
     Err(Problem::forbidden("this belongs to another organizer"))
 }
 
@@ -270,7 +270,7 @@ fn named(Path((event, message)): Path<(String, String)>) -> Result<(EventId, Str
     operation_id = "list_scheduled_messages",
     get, path = routes::EVENT_MESSAGES.path, tag = "organizing",
     params(("id" = String, Path, description = "The event")),
-    responses((status = 200, description = "By their time", body = List<TimedMessageBody>)),
+    responses((status = 200, description = "The messages, in sending order", body = List<TimedMessageBody>)),
 )]
 async fn list(
     State(app): State<App>,
@@ -341,7 +341,7 @@ async fn change(
     operation_id = "delete_scheduled_message",
     delete, path = routes::EVENT_MESSAGE_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The event"), ("message" = String, Path, description = "The message")),
-    responses((status = 204, description = "It does not go out any more")),
+    responses((status = 204, description = "The message was deleted")),
 )]
 async fn delete(
     State(app): State<App>,

@@ -90,10 +90,10 @@ impl Renewed {
         match found.and_then(|contents| self.files.pair(&contents)) {
             Ok(pair) => {
                 *self.served.write() = Arc::new(pair);
-                tracing::info!(file = %self.files.certificates.display(), "the HTTPS certificate was replaced");
+                tracing::info!(file = %self.files.certificates.display(), "reloaded the HTTPS certificate");
             }
             Err(error) => {
-                tracing::warn!(%error, "the HTTPS certificate has changed and cannot be used: the one before is served on");
+                tracing::warn!(%error, "failed to load the changed HTTPS certificate; still serving the previous one");
             }
         }
     }

@@ -124,11 +124,13 @@ impl Place<'_> {
     pub(crate) fn filter(&self, app: &App) -> Result<PlaceFilter, Problem> {
         let radius_km = match said(self.radius_km) {
             None => RADIUS_KM_USUAL,
-            Some(text) => {
-                text.parse().ok().filter(|radius| (0.0..=RADIUS_KM_MAX).contains(radius)).ok_or_else(
-                    || strange("radius_km", &format!("write kilometres from 0 to {RADIUS_KM_MAX}")),
-                )?
-            }
+            Some(text) => text
+                .parse()
+                .ok()
+                .filter(|radius| (0.0..=RADIUS_KM_MAX).contains(radius))
+                .ok_or_else(|| {
+                    strange("radius_km", &format!("enter a distance from 0 to {RADIUS_KM_MAX} kilometers"))
+                })?,
         };
         let near = |zip: &str| {
             let found = crate::places::of_zip(zip, &*app.replica.catalog_copy().read());
@@ -263,7 +265,7 @@ async fn list_theaters(
 /// Get a venue
 #[utoipa::path(
     operation_id = "read_venue",
-    get, path = routes::VENUE.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::VENUE.path, tag = "catalog", params(("id" = String, Path, description = "The venue's id")),
     responses((status = 200, description = "The venue", body = VenueBody)),
 )]
 async fn read(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> Result<Response, Problem> {
@@ -273,7 +275,7 @@ async fn read(State(app): State<App>, Id(id): Id<VenueId>, has: IfNoneMatch) -> 
 
 /// Get a theater
 #[utoipa::path(
-    get, path = routes::THEATER.path, tag = "catalog", params(("id" = String, Path, description = "Its id")),
+    get, path = routes::THEATER.path, tag = "catalog", params(("id" = String, Path, description = "The venue's id")),
     responses((status = 200, description = "The venue", body = VenueBody)),
 )]
 async fn read_theater(app: State<App>, id: Id<VenueId>, has: IfNoneMatch) -> Result<Response, Problem> {
@@ -283,8 +285,8 @@ async fn read_theater(app: State<App>, id: Id<VenueId>, has: IfNoneMatch) -> Res
 /// List a venue's events
 #[utoipa::path(
     get, path = routes::VENUE_EVENTS.path, tag = "catalog",
-    params(("id" = String, Path, description = "Its id"), EventQuery, Page),
-    responses((status = 200, description = "A page of events by their next performance there", body = List<EventBody>)),
+    params(("id" = String, Path, description = "The venue's id"), EventQuery, Page),
+    responses((status = 200, description = "A page of events, sorted by their next performance at the venue", body = List<EventBody>)),
 )]
 async fn events(
     State(app): State<App>,
@@ -304,8 +306,8 @@ async fn events(
 /// List a theater's movies
 #[utoipa::path(
     get, path = routes::THEATER_MOVIES.path, tag = "catalog",
-    params(("id" = String, Path, description = "Its id"), EventQuery, Page),
-    responses((status = 200, description = "A page of movies by their next performance there", body = List<EventBody>)),
+    params(("id" = String, Path, description = "The venue's id"), EventQuery, Page),
+    responses((status = 200, description = "A page of movies, sorted by their next performance at the venue", body = List<EventBody>)),
 )]
 async fn theater_movies(
     State(app): State<App>,
@@ -328,7 +330,7 @@ async fn theater_movies(
 #[utoipa::path(
     operation_id = "create_venue",
     post, path = routes::VENUES_POST.path, tag = "organizing", request_body = VenueForm,
-    responses((status = 201, description = "It is made", body = VenueBody)),
+    responses((status = 201, description = "The new venue", body = VenueBody)),
 )]
 async fn create(
     State(app): State<App>,
@@ -349,8 +351,8 @@ async fn create(
 #[utoipa::path(
     operation_id = "update_venue",
     put, path = routes::VENUE_PUT.path, tag = "organizing", request_body = VenueForm,
-    params(("id" = String, Path, description = "Its id"), ("If-Match" = String, Header, description = "Its ETag")),
-    responses((status = 200, description = "It is written", body = VenueBody)),
+    params(("id" = String, Path, description = "The venue's id"), ("If-Match" = String, Header, description = "The venue's current ETag")),
+    responses((status = 200, description = "The updated venue", body = VenueBody)),
 )]
 async fn put(
     State(app): State<App>,
@@ -376,8 +378,8 @@ async fn put(
 /// Fails while the venue has performances.
 #[utoipa::path(
     operation_id = "delete_venue",
-    delete, path = routes::VENUE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "Its id")),
-    responses((status = 204, description = "It is gone")),
+    delete, path = routes::VENUE_DELETE.path, tag = "organizing", params(("id" = String, Path, description = "The venue's id")),
+    responses((status = 204, description = "The venue was deleted")),
 )]
 async fn delete(
     State(app): State<App>,

@@ -215,9 +215,7 @@ pub const fn reach(receivers: Receivers) -> Option<Reach> {
 pub fn own<'a>(app: &'a App, caller: &Caller) -> Result<Webhooks<'a>, Problem> {
     let by = caller.require(Role::Organizer)?;
     if reach(app.settings.cluster.webhooks.receivers).is_none() {
-        return Err(
-            Problem::new(kinds::NOT_FOUND).detail("the settings say that no programs are told of sales")
-        );
+        return Err(Problem::new(kinds::NOT_FOUND).detail("webhooks are disabled in the configuration"));
     }
     Ok(Webhooks::of(&app.replica, by.account))
 }
@@ -229,7 +227,7 @@ pub fn own<'a>(app: &'a App, caller: &Caller) -> Result<Webhooks<'a>, Problem> {
 pub fn address(app: &App, url: &str) -> Result<String, Problem> {
     let url = visible(url).trim().to_owned();
     if url.len() > URL_BYTES_MAX {
-        return Err(Problem::invalid("/url", &format!("takes at most {URL_BYTES_MAX} characters")));
+        return Err(Problem::invalid("/url", &format!("must have at most {URL_BYTES_MAX} characters")));
     }
     let reach = reach(app.settings.cluster.webhooks.receivers).unwrap_or(Reach::Public);
     marquee_webhooks::check(&url, reach).map_err(|unfit| Problem::invalid("/url", &unfit.to_string()))?;
@@ -244,14 +242,14 @@ pub fn chosen(words: &[String]) -> Result<Kinds, Problem> {
     let known = Kind::ALL.map(Kind::word).join(", ");
     let kinds: Option<Kinds> = words.iter().map(|word| Kind::by_word(word)).collect();
     let kinds = kinds.filter(|kinds| !kinds.are_none() && words.len() <= Kind::ALL.len());
-    kinds.ok_or_else(|| Problem::invalid("/kinds", &format!("takes some of these: {known}")))
+    kinds.ok_or_else(|| Problem::invalid("/kinds", &format!("must list one or more of: {known}")))
 }
 
 /// List webhook endpoints
 #[utoipa::path(
     operation_id = "list_webhook_endpoints",
     get, path = routes::WEBHOOK_ENDPOINTS.path, tag = "organizing",
-    responses((status = 200, description = "The first added first", body = List<EndpointBody>)),
+    responses((status = 200, description = "The endpoints, oldest first", body = List<EndpointBody>)),
 )]
 async fn list(State(app): State<App>, caller: Caller) -> Result<axum::Json<List<EndpointBody>>, Problem> {
     let items = own(&app, &caller)?.list()?.into_iter().map(EndpointBody::from).collect();
@@ -304,7 +302,7 @@ async fn read(
     operation_id = "update_webhook_endpoint",
     patch, path = routes::WEBHOOK_ENDPOINT_PATCH.path, tag = "organizing", request_body = EndpointPatch,
     params(("id" = String, Path, description = "The endpoint")),
-    responses((status = 200, description = "The endpoint as it is from then on", body = EndpointBody)),
+    responses((status = 200, description = "The updated endpoint", body = EndpointBody)),
 )]
 async fn change(
     State(app): State<App>,
@@ -327,7 +325,7 @@ async fn change(
     operation_id = "delete_webhook_endpoint",
     delete, path = routes::WEBHOOK_ENDPOINT_DELETE.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
-    responses((status = 204, description = "It hears of nothing any more")),
+    responses((status = 204, description = "The endpoint was deleted")),
 )]
 async fn remove(
     State(app): State<App>,
@@ -344,7 +342,7 @@ async fn remove(
 #[utoipa::path(
     post, path = routes::WEBHOOK_SECRET.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
-    responses((status = 200, description = "The endpoint with its next secret", body = EndpointBody)),
+    responses((status = 200, description = "The endpoint with its new secret", body = EndpointBody)),
 )]
 async fn roll(
     State(app): State<App>,
@@ -363,7 +361,7 @@ async fn roll(
 #[utoipa::path(
     post, path = routes::WEBHOOK_TEST.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint")),
-    responses((status = 202, description = "It is on its way")),
+    responses((status = 202, description = "The test is queued")),
 )]
 async fn test(State(app): State<App>, Path(id): Path<String>, caller: Caller) -> Result<StatusCode, Problem> {
     own(&app, &caller)?.test(named(&id)?).await?;
@@ -377,7 +375,7 @@ async fn test(State(app): State<App>, Path(id): Path<String>, caller: Caller) ->
 #[utoipa::path(
     get, path = routes::WEBHOOK_DELIVERIES.path, tag = "organizing",
     params(("id" = String, Path, description = "The endpoint"), Page),
-    responses((status = 200, description = "The latest first", body = List<DeliveryBody>)),
+    responses((status = 200, description = "The deliveries, newest first", body = List<DeliveryBody>)),
 )]
 async fn log(
     State(app): State<App>,
@@ -400,9 +398,9 @@ async fn log(
     post, path = routes::WEBHOOK_DELIVERY_REPLAY.path, tag = "organizing",
     params(
         ("id" = String, Path, description = "The endpoint"),
-        ("delivery" = String, Path, description = "What it was told"),
+        ("delivery" = String, Path, description = "The delivery's id"),
     ),
-    responses((status = 202, description = "It is on its way")),
+    responses((status = 202, description = "The delivery is queued")),
 )]
 async fn replay(
     State(app): State<App>,
@@ -421,7 +419,7 @@ async fn replay(
 #[utoipa::path(
     post, path = routes::WEBHOOK_REPLAY.path, tag = "organizing", request_body = ReplayForm,
     params(("id" = String, Path, description = "The endpoint")),
-    responses((status = 202, description = "It is on its way", body = ReplayBody)),
+    responses((status = 202, description = "The deliveries are queued", body = ReplayBody)),
 )]
 async fn replay_since(
     State(app): State<App>,
@@ -429,10 +427,9 @@ async fn replay_since(
     caller: Caller,
     Json(form): Json<ReplayForm>,
 ) -> Result<(StatusCode, axum::Json<ReplayBody>), Problem> {
-    let since: Timestamp = form
-        .since
-        .parse()
-        .map_err(|_no_instant| Problem::invalid("/since", "takes an instant such as 2026-12-05T19:30:00Z"))?;
+    let since: Timestamp = form.since.parse().map_err(|_no_instant| {
+        Problem::invalid("/since", "must be a timestamp such as 2026-12-05T19:30:00Z")
+    })?;
     let since_ms = u64::try_from(since.as_millisecond()).unwrap_or_default();
     let count = own(&app, &caller)?.replay_since(named(&id)?, since_ms).await?;
     Ok((StatusCode::ACCEPTED, axum::Json(ReplayBody { count })))

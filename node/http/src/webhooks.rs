@@ -24,8 +24,8 @@ pub(crate) fn router(app: &App) -> Routes {
 /// Other messages, and reports about e-mails that Marquee did not send, are accepted and ignored.
 #[utoipa::path(
     post, path = routes::WEBHOOK_MAIL.path, tag = "node",
-    request_body(content = String, content_type = "message/rfc822", description = "The whole message"),
-    responses((status = 204, description = "It is known")),
+    request_body(content = String, content_type = "message/rfc822", description = "The complete message"),
+    responses((status = 204, description = "The report was processed")),
 )]
 async fn take_back(
     State(app): State<App>,
@@ -36,9 +36,9 @@ async fn take_back(
     let given = headers.get(AUTHORIZATION).and_then(|value| password(value.to_str().ok()?));
     // Comparing the hashes takes constant time.
     if given.is_none_or(|given| blake3::hash(&given) != blake3::hash(secret.expose().as_bytes())) {
-        tracing::warn!("who tells of letters that came back has another password");
+        tracing::warn!("bounce webhook rejected: wrong password");
         return Err(Problem::new(kinds::WEBHOOK_NOT_BELIEVED)
-            .detail("the password of cluster.mail.webhook_secret does not come with it"));
+            .detail("the password is missing or does not match cluster.mail.webhook_secret"));
     }
     bouncing::take_back(&app.replica, &app.request_secret, &message).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -59,8 +59,8 @@ fn password(authorization: &str) -> Option<Vec<u8>> {
 #[utoipa::path(
     post, path = routes::WEBHOOK.path, tag = "node",
     params(("gateway" = String, Path, description = "The gateway's name, such as `stripe`")),
-    request_body(content = String, description = "As the gateway documents it"),
-    responses((status = 204, description = "All of it is known")),
+    request_body(content = String, description = "The payload, in the gateway's own format"),
+    responses((status = 204, description = "The delivery was recorded")),
 )]
 async fn deliver(
     State(app): State<App>,
@@ -78,7 +78,7 @@ impl From<WebhookRefused> for Problem {
             WebhookRefused::UnknownGateway => Self::new(kinds::NOT_FOUND),
             WebhookRefused::NotYet => Self::new(kinds::NOT_HOME),
             WebhookRefused::NotBelieved(error) => {
-                tracing::warn!(%error, "a webhook is not believed");
+                tracing::warn!(%error, "payment webhook rejected: verification failed");
                 Self::new(kinds::WEBHOOK_NOT_BELIEVED).detail(error.to_string())
             }
         }

@@ -42,13 +42,13 @@ pub struct Signer {
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidKey {
     /// The key cannot be parsed.
-    #[error("is no private key in PEM: `marquee mail key` makes one")]
+    #[error("is not a PEM private key; generate one with `marquee mail key`")]
     Pem,
     /// The key uses an algorithm that DKIM does not support.
-    #[error("is a key of a kind that letters are not signed with: it must be RSA or Ed25519")]
+    #[error("uses an algorithm that DKIM does not support; it must be RSA or Ed25519")]
     Kind,
     /// Key generation failed.
-    #[error("no key could be made: {0}")]
+    #[error("failed to generate a key: {0}")]
     Made(String),
 }
 
@@ -263,7 +263,7 @@ pub(super) mod tests {
             let signer = Signer::new("example.com", "marquee", &new_key(kind).unwrap()).unwrap();
             let (record, signed) =
                 (signer.record(), signer.signed(LETTER.as_bytes(), 1_700_000_000).unwrap());
-            assert!(signed.ends_with(LETTER.as_bytes()), "not a byte of it changes");
+            assert!(signed.ends_with(LETTER.as_bytes()), "signing must not change the e-mail");
             assert!(is_sound(&signed, &record), "{}", String::from_utf8_lossy(&signed));
             let signed = String::from_utf8(signed).unwrap();
             assert!(signed.lines().all(|line| line.len() < 100), "{signed}");
@@ -278,7 +278,7 @@ pub(super) mod tests {
             }
             assert!(
                 is_sound(signed.replace("Hello  Ann", "Hello Ann").as_bytes(), &record),
-                "blanks are relaxed"
+                "whitespace changes are tolerated"
             );
         }
     }

@@ -73,14 +73,15 @@ impl std::fmt::Debug for ServerOptions {
 pub enum InvalidMailbox {
     /// The sender is not a valid mailbox.
     #[error(
-        "{from:?} is no sender: write an address, or a name and an address: Marquee <tickets@example.com>"
+        "invalid sender {from:?}: use an e-mail address, optionally with a name, such as Marquee \
+         <tickets@example.com>"
     )]
     From {
         /// The configured sender.
         from: String,
     },
     /// A server URL is invalid.
-    #[error("{url} is no mail server: {source}")]
+    #[error("invalid SMTP server URL {url}: {source}")]
     Server {
         /// The configured URL.
         url: String,
@@ -88,7 +89,7 @@ pub enum InvalidMailbox {
         source: Error,
     },
     /// The DKIM key is invalid.
-    #[error("the key of cluster.mail.dkim {0}")]
+    #[error("the key in cluster.mail.dkim {0}")]
     Key(#[from] InvalidKey),
 }
 
@@ -207,7 +208,11 @@ impl Post {
                             because
                         }
                     };
-                    tracing::warn!(server = server.name, because, "a mail server did not take a letter");
+                    tracing::warn!(
+                        server = server.name,
+                        because,
+                        "SMTP server did not accept an e-mail; trying the next server, if any"
+                    );
                 }
                 (None, Some(next)) => tokio::time::sleep_until(next).await,
                 (None, None) => return Err(refusal),
@@ -327,7 +332,7 @@ mod tests {
         let post = Post::new(&options(&[format!("smtp://{gone}"), catcher.smtp_url()])).unwrap();
         post.send(&letter("zoe@example.org")).await.unwrap();
         let caught = catcher.messages();
-        let [caught] = &*caught else { panic!("one was sent: {caught:?}") };
+        let [caught] = &*caught else { panic!("expected one e-mail: {caught:?}") };
         assert_eq!(caught.to, ["zoe@example.org"]);
         assert_eq!(caught.subject, "Für Zoë Bcc: eve@example.org");
         assert_eq!(caught.text.replace('\r', ""), "Hello\n.\nQUIT\n");
@@ -351,7 +356,7 @@ mod tests {
         assert_eq!(
             (&*caught.reply_to, &*caught.unsubscribe, caught.to.len()),
             ("", "", 1),
-            "no text becomes a header"
+            "field values must not inject headers"
         );
     }
 
@@ -439,7 +444,10 @@ mod tests {
         let servers = vec![with_rate(&slow.url, 1), with_rate(&quick.url, 10_000)];
         let post = Post::new(&PostOptions { servers, ..options(&[]) }).unwrap();
         assert_eq!(send_all(&post, 4).await, []);
-        assert!(!quick.taken.lock().is_empty(), "nobody waits for the first while the second has room");
+        assert!(
+            !quick.taken.lock().is_empty(),
+            "the second server should be used while the first is rate limited"
+        );
     }
 
     #[tokio::test]
@@ -458,9 +466,13 @@ mod tests {
         let gone = Post::new(&options(&["smtp://127.0.0.1:1".to_owned()])).unwrap();
         assert_eq!(send_all(&gone, 5).await.len(), 5);
         assert!(gone.is_down());
-        assert_eq!(gone.rest_of("zoe@example.org"), None, "the domain has nothing to do with it");
+        assert_eq!(
+            gone.rest_of("zoe@example.org"),
+            None,
+            "a server outage must not count against the domain"
+        );
         let room = tokio::time::timeout(Duration::from_millis(50), gone.room()).await;
-        assert!(room.is_err(), "what is to be sent waits until the server is tried again");
+        assert!(room.is_err(), "`room` should wait until the server's cooldown ends");
         assert!(gone.check().await[0].1.is_err() && post.check().await[0].1.is_ok());
     }
 }

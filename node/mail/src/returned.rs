@@ -267,7 +267,11 @@ Hello
 
     fn read(message: &str) -> Option<Return> {
         let read = Return::read(message.as_bytes());
-        assert_eq!(Return::read(message.replace('\n', "\r\n").as_bytes()), read, "however lines end");
+        assert_eq!(
+            Return::read(message.replace('\n', "\r\n").as_bytes()),
+            read,
+            "LF and CRLF should parse alike"
+        );
         read
     }
 
@@ -316,7 +320,7 @@ Hello
             "From: ann@example.org\nMIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=x\n\n--x\n\
              Content-Type: message/rfc822\n\n{POSTFIX}\n--x--\n"
         );
-        assert_eq!(read(&forwarded), None, "a report that somebody sends on is about another letter");
+        assert_eq!(read(&forwarded), None, "a forwarded report is about a different e-mail");
     }
 
     #[test]

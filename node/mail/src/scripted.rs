@@ -1,7 +1,7 @@
 //! An SMTP server for tests that accepts a set number of e-mails, stores their exact bytes, and rejects the
 //! rest. It also rejects all recipients at `gone.example`.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "test support code reports failures by panicking")]
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

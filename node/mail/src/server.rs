@@ -124,7 +124,7 @@ impl Server {
         let sent = match sent {
             Ok(Ok(_taken)) => Ok(()),
             Ok(Err(error)) => Err(refusal(&error)),
-            Err(_elapsed) => Err(Refusal::Server("it does not answer".to_owned())),
+            Err(_elapsed) => Err(Refusal::Server("timed out".to_owned())),
         };
         let outcome = match &sent {
             Err(Refusal::Server(_because)) => CallOutcome::Failed,
@@ -138,9 +138,9 @@ impl Server {
     pub(super) async fn check(&self) -> Result<(), String> {
         match tokio::time::timeout(self.timeout, self.transport.test_connection()).await {
             Ok(Ok(true)) => Ok(()),
-            Ok(Ok(false)) => Err("it ended the connection".to_owned()),
+            Ok(Ok(false)) => Err("the server closed the connection".to_owned()),
             Ok(Err(error)) => Err(error.to_string()),
-            Err(_elapsed) => Err("it does not answer".to_owned()),
+            Err(_elapsed) => Err("timed out".to_owned()),
         }
     }
 }

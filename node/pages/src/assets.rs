@@ -336,7 +336,10 @@ mod tests {
         for (name, asset) in ASSETS.by_name.iter().filter(|(name, _asset)| name.starts_with(EDITOR)) {
             let is_first = named.contains(&name.as_str()) || kills.contains(&name.as_str());
             let says = asset.text().contains("from \"../texts.js\"");
-            assert!(!says || is_first || name == "editor/tool-words.js", "{name} says what may not be there");
+            assert!(
+                !says || is_first || name == "editor/tool-words.js",
+                "{name} uses translations that may not be loaded"
+            );
         }
         let said = ASSETS.by_name["texts/hall-en.js"].text();
         assert!(said.contains("editor-state-saved") && !said.contains("editor-fault"), "{said}");

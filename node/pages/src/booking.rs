@@ -310,7 +310,7 @@ pub(super) async fn come(
 ) -> Result<Response, Problem> {
     let (_proved, standing) = order_of(&visit, id)?;
     if standing != Standing::Buyer {
-        return Err(Problem::forbidden("only who bought says whether they come"));
+        return Err(Problem::forbidden("only the buyer can confirm attendance"));
     }
     visit.app.selling.note_coming(id).await?;
     Ok(go_to(&format!("/bookings/{id}#moved")))

@@ -95,7 +95,7 @@ impl Wanted {
                 Self::Bookings => recovery::find_bookings(&replica, to, language).await,
             };
             if let Err(failure) = written {
-                tracing::warn!(%failure, "somebody who asked for an e-mail does not get it");
+                tracing::warn!(%failure, "failed to queue a recovery e-mail; the visitor must request it again");
             }
         });
         Ok(())

@@ -136,7 +136,7 @@ async fn bookings(visit: &Visit) -> Option<Vec<OwnBooking>> {
             Some(own.take(SHOWN).collect())
         }
         Ok(Err(failure)) => {
-            tracing::warn!(%failure, "an article does without the visitor's bookings");
+            tracing::warn!(%failure, "failed to load the visitor's bookings; showing the help article without them");
             None
         }
         Err(_elapsed) => None,

@@ -268,9 +268,8 @@ impl Letters {
     ) -> Result<Option<Words>, Problem> {
         let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(None) };
         if self.0.now_ms().saturating_sub(written_ms) < OTHERWISE_MS {
-            return Err(
-                Problem::not_found("order").detail("whose card was declined may be about to pay otherwise")
-            );
+            return Err(Problem::not_found("order")
+                .detail("delaying the declined-payment e-mail in case the buyer pays another way"));
         }
         let ids = self.0.replica.snapshot()?.messages().orders(&to, BOOKINGS).map_err(Failure::from)?;
         let here = ids.into_iter().filter(|id| id.partition() == order.id.partition()).collect();

@@ -102,9 +102,9 @@ const WRONG_FIELDS: [(&str, &str); 12] = [
     (WRONG_KIND, "wrong-kind"),
     (WRONG_DATE, "wrong-date"),
     (UNKNOWN_PLACE, "unknown-place"),
-    ("must say what it is about", "wrong-subject"),
-    ("must say something", "wrong-message"),
-    ("is no booking's number; leave it out if you have none", "wrong-booking"),
+    ("must contain a subject", "wrong-subject"),
+    ("must contain a message", "wrong-message"),
+    ("is not a known booking number; omit it if you have none", "wrong-booking"),
 ];
 
 /// Validation errors for the filters of the event list.

@@ -106,12 +106,12 @@ async fn read(folder: &Path, name: &str) -> Option<String> {
     let path = folder.join(name);
     let size = tokio::fs::metadata(&path).await.ok()?.len();
     if size > BYTES_MAX {
-        tracing::error!(path = %path.display(), size, "a page of the seller's is not shown: it is longer than {BYTES_MAX} bytes");
+        tracing::error!(path = %path.display(), size, "not showing a seller page: the file is larger than {BYTES_MAX} bytes");
         return None;
     }
     let text = tokio::fs::read(&path).await;
     let text = text.map_err(
-        |error| tracing::error!(path = %path.display(), %error, "a page of the seller's cannot be read"),
+        |error| tracing::error!(path = %path.display(), %error, "not showing a seller page: failed to read the file"),
     );
     // Some editors write a byte order mark.
     text.ok().map(|bytes| String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())

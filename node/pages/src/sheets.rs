@@ -99,7 +99,10 @@ mod tests {
     fn no_sheet_can_close_its_style_element() {
         for (name, sheet) in &*SHEETS {
             assert!(!sheet.is_empty() && !sheet.contains('<'), "{name}");
-            assert!(sheet.starts_with("@layer "), "{name} would win over every layer");
+            assert!(
+                sheet.starts_with("@layer "),
+                "{name} is not in a layer, so it would override all layers"
+            );
         }
     }
 
@@ -113,7 +116,7 @@ mod tests {
                 asked += 1;
             }
         }
-        assert!(asked >= SHEETS.len() - 1, "some sheet is in no page");
+        assert!(asked >= SHEETS.len() - 1, "a sheet is not used by any page");
     }
 
     fn walk(folder: &str) -> Vec<std::path::PathBuf> {

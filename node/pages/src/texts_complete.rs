@@ -35,11 +35,11 @@ fn messages(language: Language) -> BTreeMap<String, Shape> {
     for (name, text) in files(language) {
         for entry in fluent_syntax::parser::parse(text).unwrap().body {
             if let Entry::Message(message) = entry {
-                let pattern = message.value.expect("a message says something");
+                let pattern = message.value.expect("every message has a value");
                 let mut shape = Shape { variables: BTreeSet::new(), is_cut: false };
                 look(&pattern, &mut shape);
                 let before = messages.insert(message.id.name.clone(), shape);
-                assert_eq!(before, None, "{} is said again in {name}", message.id.name);
+                assert_eq!(before, None, "{} is defined again in {name}", message.id.name);
             }
         }
     }
@@ -116,7 +116,7 @@ fn every_language_has_every_message_with_the_same_variables() {
         for (key, shape) in &english {
             assert_eq!(others.get(key), Some(shape), "{key} in {}", language.tag());
         }
-        assert_eq!(others.len(), english.len(), "{} says what English does not", language.tag());
+        assert_eq!(others.len(), english.len(), "{} has messages that English lacks", language.tag());
     }
 }
 
@@ -171,7 +171,7 @@ fn every_problem_message_has_an_explanation_and_a_known_code() {
         if key.starts_with("search") || ["other", "sent-before"].contains(&key) || key.ends_with("-words") {
             continue;
         }
-        assert!(english.contains_key(&format!("problem-{key}-words")), "{key} does not say what to do");
+        assert!(english.contains_key(&format!("problem-{key}-words")), "{key} has no explanatory text");
         assert!(marquee_http::kinds::by_code(key).is_some(), "no problem has the code {key}");
     }
 }
@@ -230,7 +230,7 @@ fn without_code(template: &str) -> String {
             "{%" => "%}",
             _comment => "#}",
         };
-        let length = rest[start..].find(end).expect("what is opened is closed");
+        let length = rest[start..].find(end).expect("every template tag is closed");
         rest = &rest[start + length + 2..];
     }
     bare + rest

@@ -427,10 +427,10 @@ pub enum WebhookError {
     #[error("the signature does not match")]
     Forged,
     /// The timestamp is too old or in the future, which may indicate a replay.
-    #[error("signed more than {tolerance_s} s away from the present", tolerance_s = super::signature::TOLERANCE.as_secs())]
+    #[error("the signature's timestamp is more than {tolerance_s} s from the current time", tolerance_s = super::signature::TOLERANCE.as_secs())]
     Stale,
     /// The signature is valid, but the body is not in the documented format.
-    #[error("the body is not what the gateway documents")]
+    #[error("the body is not in the gateway's documented format")]
     Malformed(#[source] serde_json::Error),
 }
 

@@ -125,10 +125,10 @@ impl HttpAnswer {
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidOptions {
     /// The base URL lacks a scheme or host, or has a query.
-    #[error("{0:?} is no base URL such as https://api.example.com")]
+    #[error("invalid base URL {0:?}: expected a URL such as https://api.example.com")]
     BaseUrl(String),
     /// The API key contains bytes that are not allowed in an HTTP header.
-    #[error("the API key holds characters that no key has")]
+    #[error("the API key contains invalid characters")]
     ApiKey,
     /// The webhook secret is not in the documented format.
     #[error(transparent)]

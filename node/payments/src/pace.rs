@@ -102,7 +102,7 @@ mod tests {
             assert!(refused < taken / 4, "{allowed}: {refused} refused, {taken} taken");
         }
         let (taken, refused) = minute(u32::MAX);
-        assert!(taken > 100_000 && refused == 0, "nobody is held back who is not refused");
+        assert!(taken > 100_000 && refused == 0, "no limit should apply without a rejection");
     }
 
     #[test]

@@ -31,7 +31,7 @@ pub struct StandardWebhook {
 
 /// The secret is not `whsec_` followed by at least 24 bytes in base64.
 #[derive(Debug, thiserror::Error)]
-#[error("a webhook secret is whsec_ followed by base64 of at least 24 bytes")]
+#[error("a webhook secret must be whsec_ followed by at least 24 bytes in base64")]
 pub struct InvalidWebhookSecret;
 
 impl StandardWebhook {

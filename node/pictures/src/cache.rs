@@ -28,14 +28,17 @@ impl DiskCache {
     /// Reads a file and marks it as recently used.
     pub fn read(&self, name: &str) -> Option<Vec<u8>> {
         let read = self.folder.touch(name, SystemTime::now()).and_then(|()| self.folder.read(name));
-        read.inspect_err(|error| tracing::warn!(%error, "the cache of pictures cannot be read")).ok()?
+        read.inspect_err(
+            |error| tracing::warn!(%error, "failed to read from the image cache; treating it as a miss"),
+        )
+        .ok()?
     }
 
     /// Writes a file without syncing it. A file torn by a crash fails its checksum.
     pub fn write(&self, name: &str, content: &[u8]) {
         let placed = self.folder.place(name, content, |file| file.set_modified(SystemTime::now()));
         if let Err(error) = placed.and_then(|()| self.count(content.len() as u64 + BLOCK_BYTES)) {
-            tracing::warn!(%error, "the cache of pictures cannot be written");
+            tracing::warn!(%error, "failed to write to the image cache; continuing without caching");
         }
     }
 

@@ -57,7 +57,7 @@ impl Folder {
         let Some(stored) = unless_missing(fs::read(&path))? else { return Ok(None) };
         let content = self.open(name, stored);
         if content.is_none() {
-            tracing::warn!(file = %path.display(), "a picture's file has rotted");
+            tracing::warn!(file = %path.display(), "removing a corrupt image file");
             self.remove_untouched(name, asked)?;
         }
         Ok(content)
@@ -114,7 +114,7 @@ impl Folder {
         let Some(key) = &self.key else { return Ok([content, checksum(name, content).as_bytes()].concat()) };
         let (nonce, mut stored) = (random::<NONCE_LEN>()?, content.to_vec());
         key.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(name), &mut stored)
-            .map_err(|_unspecified| io::Error::other("the file cannot be encrypted"))?;
+            .map_err(|_unspecified| io::Error::other("failed to encrypt the file"))?;
         stored.extend(nonce);
         Ok(stored)
     }
@@ -143,7 +143,7 @@ fn random<const BYTES: usize>() -> io::Result<[u8; BYTES]> {
     let mut bytes = [0; BYTES];
     SystemRandom::new()
         .fill(&mut bytes)
-        .map_err(|_unspecified| io::Error::other("there is no randomness"))?;
+        .map_err(|_unspecified| io::Error::other("failed to get random bytes from the operating system"))?;
     Ok(bytes)
 }
 

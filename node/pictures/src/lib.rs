@@ -59,19 +59,19 @@ pub enum Encoding {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
     /// SVG, which could run scripts under the node's origin.
-    #[error("SVG drawings are not taken: export it as PNG")]
+    #[error("SVG images are not supported: export it as PNG")]
     Svg,
     /// HEIC or AVIF, whose decoders are video codecs.
-    #[error("HEIC and AVIF are not read: export it as JPEG")]
+    #[error("HEIC and AVIF images are not supported: export it as JPEG")]
     Heif,
     /// Any other format, such as HTML, PDF or TIFF, or an empty file.
-    #[error("this is no JPEG, PNG, WebP or GIF: export it as one of them")]
+    #[error("this is not a JPEG, PNG, WebP or GIF image: export it in one of these formats")]
     Unknown,
     /// The header declares too many pixels. Nothing was decoded.
-    #[error("it is too large, at most {MEGAPIXELS_MAX} megapixels of 8-bit colour are read: scale it down")]
+    #[error("the image exceeds {MEGAPIXELS_MAX} megapixels at 8-bit color: scale it down")]
     TooManyPixels,
     /// The format is recognized, but the data is corrupt or truncated.
-    #[error("the picture is damaged or cut short: export it again")]
+    #[error("the image is damaged or truncated: export it again")]
     Damaged,
 }
 

@@ -1,6 +1,6 @@
 //! Tests of image decoding, rendering, storage and caching.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests report failures by panicking")]
 
 use std::fs;
 use std::io::Cursor;

@@ -59,7 +59,7 @@ static TYPEFACES: LazyLock<Vec<Typeface>> =
 #[expect(clippy::expect_used, reason = "see above")]
 impl Typeface {
     fn load(bytes: &'static [u8]) -> Self {
-        let face = Face::parse(bytes, 0).expect("the font is whole");
+        let face = Face::parse(bytes, 0).expect("embedded fonts are valid");
         Self { bytes, face, font: OnceLock::new() }
     }
 
@@ -96,7 +96,7 @@ impl Typeface {
 
     /// Shapes a text. Glyphs are ordered left to right and measured in the units of [`Self::face`].
     pub(super) fn shaped(&self, text: &str, is_rtl: bool) -> GlyphBuffer {
-        let face = rustybuzz::Face::from_slice(self.bytes, 0).expect("the font is whole");
+        let face = rustybuzz::Face::from_slice(self.bytes, 0).expect("embedded fonts are valid");
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
         buffer.guess_segment_properties();
@@ -110,7 +110,7 @@ impl Typeface {
 
     /// Returns the font for embedding in a PDF.
     pub(super) fn font(&self) -> Font {
-        self.font.get_or_init(|| Font::new(self.bytes.into(), 0).expect("the font is whole")).clone()
+        self.font.get_or_init(|| Font::new(self.bytes.into(), 0).expect("embedded fonts are valid")).clone()
     }
 }
 

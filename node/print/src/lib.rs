@@ -31,12 +31,12 @@ pub enum PrintError {
     #[error("the code does not fit into a QR code: {0}")]
     Code(#[from] qrcode::types::QrError),
     /// The PDF could not be written.
-    #[error("the PDF cannot be written: {0}")]
+    #[error("failed to write the PDF: {0}")]
     Pdf(String),
     /// The content cannot be encoded for a receipt printer.
-    #[error("the receipt printer cannot print this: {0}")]
+    #[error("failed to build the receipt printer job: {0}")]
     Escpos(String),
     /// The image could not be rendered.
-    #[error("the picture cannot be painted: {0}")]
+    #[error("failed to render the image: {0}")]
     Picture(String),
 }

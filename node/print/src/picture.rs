@@ -72,7 +72,8 @@ fn painted(
 ) -> Result<Vec<u8>, PrintError> {
     let refused = PrintError::Picture;
     let tree = usvg::Tree::from_str(svg, options).map_err(|error| refused(error.to_string()))?;
-    let mut pixels = Pixmap::new(width, height).ok_or_else(|| refused("no memory".to_owned()))?;
+    let mut pixels =
+        Pixmap::new(width, height).ok_or_else(|| refused("failed to allocate the image".to_owned()))?;
     resvg::render(&tree, Transform::default(), &mut pixels.as_mut());
     pixels.encode_png().map_err(|error| refused(error.to_string()))
 }

@@ -71,7 +71,7 @@ pub enum Paper {
 
 /// The error for an unknown paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("write one of: a4 home receipt")]
+#[error("must be one of: a4, home, receipt")]
 pub struct UnknownPaper;
 
 impl FromStr for Paper {
@@ -164,7 +164,7 @@ fn page(
     draw: impl FnOnce(&mut Pen<'_, '_>) -> Result<(), PrintError>,
 ) -> Result<(), PrintError> {
     let size = Size::from_wh(width, height)
-        .ok_or_else(|| PrintError::Pdf(format!("no page is {width} by {height} points large")))?;
+        .ok_or_else(|| PrintError::Pdf(format!("invalid page size: {width} by {height} points")))?;
     let mut page = document.start_page_with(PageSettings::new(size));
     let mut surface = page.surface();
     let mut part = TagGroup::new(Tag::Section);

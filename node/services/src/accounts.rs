@@ -60,17 +60,17 @@ pub enum Error {
     #[error("the current password is wrong")]
     PasswordWrong,
     /// The refresh token belongs to no session, or was reused, which ended its session.
-    #[error("the refresh token is not valid any more")]
+    #[error("the refresh token is no longer valid")]
     RefreshInvalid,
     /// The link has already been used or has expired.
-    #[error("the link was used already, or is too old")]
+    #[error("the link has already been used or has expired")]
     LinkOver,
     /// The link belongs to a different account than the caller's.
     #[error("the link is for another account")]
     LinkOfAnother,
     /// The account cannot be deleted because it owns an event with upcoming performances, which would be left
     /// without an organizer.
-    #[error("{title:?} is on sale still, or about to take place")]
+    #[error("{title:?} is still on sale or has upcoming performances")]
     Sells {
         /// The event that has upcoming performances.
         event: EventId,
@@ -181,7 +181,9 @@ pub(crate) async fn is_free(
         match holder {
             Ok(Some(holder)) if Some(holder.id) != of => return Err(Refusal::EmailTaken.into()),
             Ok(_) => {}
-            Err(failure) => tracing::warn!(%failure, "not everybody was asked whether an address is free"),
+            Err(failure) => {
+                tracing::warn!(%failure, "could not check every group for a duplicate e-mail address; continuing")
+            }
         }
     }
     Ok(())
@@ -203,13 +205,13 @@ pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
             for orders in by_venue(&orders) {
                 let command = marquee_ledger::Command::Anonymise { orders, account: Some(deletion.account) };
                 if let Err(refusal) = replica.ledger(Request { key: None, command }).await?.result {
-                    return Err(contradiction(format!("orders are not anonymised: {refusal}")));
+                    return Err(contradiction(format!("failed to anonymize orders: {refusal}")));
                 }
             }
             for event in &deletion.reviews {
                 let command = reviews::Command::Remove { event: *event, account: deletion.account };
                 if let Err(refusal) = replica.reviews(command).await? {
-                    return Err(contradiction(format!("a review is not removed: {refusal}")));
+                    return Err(contradiction(format!("failed to remove a review: {refusal}")));
                 }
             }
             // Remove the messages that were in flight when the account was deleted.
@@ -220,7 +222,7 @@ pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
             let command =
                 Command::FinishDeletion { account: deletion.account, orders, reviews: deletion.reviews };
             if let Err(refusal) = replica.accounts(None, command).await? {
-                return Err(contradiction(format!("a deletion is not finished: {refusal}")));
+                return Err(contradiction(format!("failed to finish an account deletion: {refusal}")));
             }
         }
     }
@@ -291,7 +293,7 @@ impl<'a> Service<'a> {
         let hash = known.as_ref().map(|(_, credential)| credential.password.clone());
         let checked = self.passwords.check(password, hash).await?;
         let (Some((account, credential)), Checked::Right { rehash }) = (known, checked) else {
-            tracing::info!("refused: a sign-in with a wrong e-mail address or password");
+            tracing::info!("sign-in rejected: wrong e-mail address or password");
             return Err(Error::CredentialsWrong);
         };
         let session = SessionId::random(self.replica.now_ms());
@@ -338,7 +340,7 @@ impl<'a> Service<'a> {
         match self.replica.accounts(key, Command::RefreshSession(refresh)).await? {
             Ok(Outcome::Session(continued)) => Ok(self.signed_in(&continued, &next)),
             Ok(Outcome::Reused) => {
-                tracing::warn!(account = %token.account, "a refresh token came a second time: its session was ended");
+                tracing::warn!(account = %token.account, "refresh token reused; its session was ended");
                 Err(Error::RefreshInvalid)
             }
             Ok(other) => Err(unexpected(&other)),
@@ -384,7 +386,7 @@ impl<'a> Service<'a> {
     /// [`Error::Forbidden`], whether or not the account exists.
     pub fn read(&self, by: &Claims, account: AccountId) -> Result<Account, Error> {
         if by.account != account && !by.roles.may_act_as(Role::Support) {
-            return Err(forbidden(by, "this is somebody else's account"));
+            return Err(forbidden(by, "this account belongs to someone else"));
         }
         known(self.replica, account)
     }
@@ -411,7 +413,7 @@ impl<'a> Service<'a> {
             if is_critical && !by.roles.may_act_as(Role::Operator) {
                 return Err(forbidden(
                     by,
-                    "only operators change other people's e-mail addresses and passwords",
+                    "only operators can change other people's e-mail addresses and passwords",
                 ));
             }
         }
@@ -463,7 +465,7 @@ impl<'a> Service<'a> {
         match self.replica.accounts(None, Command::Update(update)).await? {
             Ok(Outcome::Updated { .. }) => {
                 if !is_own {
-                    tracing::info!(account = %id, by = %by.account, email = email.is_some(), name, zip, password, "somebody else's account was changed");
+                    tracing::info!(account = %id, by = %by.account, email = email.is_some(), name, zip, password, "account changed by staff");
                 }
                 if let Some(email) = email {
                     choices::drop_at(self.replica, id, &account.email, &email).await;
@@ -473,7 +475,7 @@ impl<'a> Service<'a> {
                     && let Err(failure) =
                         addresses::ask_for_proof(self.replica, &changed, &patch.language).await
                 {
-                    tracing::warn!(account = %id, %failure, "an account's next address has to be written to again");
+                    tracing::warn!(account = %id, %failure, "failed to queue the verification e-mail for a new e-mail address; it must be requested again");
                 }
                 Ok(changed)
             }
@@ -539,10 +541,7 @@ impl<'a> Service<'a> {
             false => {
                 may_manage(by, &account)?;
                 if account.roles != Roles::default() && !by.roles.may_act_as(Role::Operator) {
-                    return Err(forbidden(
-                        by,
-                        "only operators delete accounts that are more than a customer's",
-                    ));
+                    return Err(forbidden(by, "only operators can delete accounts that have roles"));
                 }
                 None
             }
@@ -552,7 +551,9 @@ impl<'a> Service<'a> {
         match self.replica.support(None, support::Command::Forget { account: id }).await {
             Ok(Ok(_forgotten)) => {}
             Ok(Err(refusal)) => {
-                return Err(contradiction(format!("conversations are not forgotten: {refusal}")).into());
+                return Err(
+                    contradiction(format!("failed to delete support conversations: {refusal}")).into()
+                );
             }
             // A group at an older feature level has no conversations.
             Err(Failure::TooNew { .. }) => {}
@@ -602,13 +603,13 @@ impl<'a> Service<'a> {
         roles: Roles,
     ) -> Result<Account, Error> {
         if !by.roles.may_act_as(Role::Operator) {
-            return Err(forbidden(by, "only operators give roles"));
+            return Err(forbidden(by, "only operators can assign roles"));
         }
         if by.account == id && !roles.contains(Role::Operator) {
-            return Err(forbidden(by, "another operator must take this role from you"));
+            return Err(forbidden(by, "only another operator can remove your operator role"));
         }
         self.replica.accounts(None, Command::SetRoles { account: id, version, roles }).await??;
-        tracing::info!(account = %id, by = %by.account, bits = roles.bits(), "roles were given");
+        tracing::info!(account = %id, by = %by.account, bits = roles.bits(), "account roles changed");
         known(self.replica, id)
     }
 
@@ -620,7 +621,7 @@ impl<'a> Service<'a> {
         match self.passwords.check(password, Some(credential.password)).await? {
             Checked::Right { .. } => Ok(credential.number),
             Checked::Wrong => {
-                tracing::info!(account = %id, "refused: the current password is wrong");
+                tracing::info!(account = %id, "request rejected: the current password is wrong");
                 Err(Error::PasswordWrong)
             }
         }
@@ -651,7 +652,7 @@ fn may_manage(by: &Claims, account: &Account) -> Result<(), Error> {
     let needed = if is_staff { Role::Operator } else { Role::Support };
     match by.roles.may_act_as(needed) {
         true => Ok(()),
-        false => Err(forbidden(by, "only operators change accounts of support and operators")),
+        false => Err(forbidden(by, "only operators can change support and operator accounts")),
     }
 }
 
@@ -666,7 +667,7 @@ fn forbidden(by: &Claims, why: &'static str) -> Error {
 }
 
 pub(crate) fn unexpected(outcome: &Outcome) -> Error {
-    Error::Replica(contradiction(format!("an outcome of another kind: {outcome:?}")))
+    Error::Replica(contradiction(format!("an account command returned an unexpected outcome: {outcome:?}")))
 }
 
 fn contradiction(what: String) -> Failure {

@@ -66,7 +66,7 @@ impl Service<'_> {
     pub async fn prove_address(&self, by: &Claims, link: Option<AccountLink>) -> Result<Account, Error> {
         let link = link.ok_or(Error::LinkOver)?;
         if link.account != by.account {
-            tracing::info!(account = %by.account, "refused: a link that is for another account");
+            tracing::info!(account = %by.account, "e-mail verification rejected: the link is for another account");
             return Err(Error::LinkOfAnother);
         }
         let account = known(self.replica, by.account)?;
@@ -106,7 +106,7 @@ impl Service<'_> {
         let command = Command::KeepAddress { account: account.id, email: email.clone(), password };
         match self.replica.accounts(None, command).await? {
             Ok(Outcome::Updated { .. }) => {
-                tracing::info!(account = %account.id, "an account keeps its address");
+                tracing::info!(account = %account.id, "e-mail address change reverted");
                 choices::drop_at(self.replica, account.id, &account.email, &email).await;
                 Ok(email)
             }
@@ -125,7 +125,9 @@ impl Service<'_> {
         let command = Command::ProveAddress { account: account.id, email: account.email.clone() };
         match self.replica.accounts(None, command).await {
             Ok(_) | Err(Failure::TooNew { .. }) => {}
-            Err(failure) => tracing::warn!(account = %account.id, %failure, "an address is not proved yet"),
+            Err(failure) => {
+                tracing::warn!(account = %account.id, %failure, "failed to mark an e-mail address as verified")
+            }
         }
     }
 }

@@ -95,7 +95,7 @@ async fn deliver_announcements(worker: &Worker, replica: &Replica, slot: &Slot) 
             match worker.try_round(bring(replica, &announcement, &mut bringing.telling)).await {
                 Ok(()) => _ = under_way.remove(&announcement.id),
                 Err(failure) => {
-                    tracing::warn!(by = %announcement.by, %failure, "an announcement is written later");
+                    tracing::warn!(by = %announcement.by, %failure, "failed to queue an announcement for all recipients; will retry");
                     bringing.retry_at = Some(Instant::now() + RETRY.delay(bringing.failures));
                     bringing.failures += 1;
                 }

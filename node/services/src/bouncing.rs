@@ -91,7 +91,7 @@ pub async fn take_back(replica: &Replica, secret: &SecretKey, message: &[u8]) ->
         marquee_mail::Return::Bounced { because, is_lasting } => Return::Bounced { because, is_lasting },
         marquee_mail::Return::Complaint => Return::Complaint,
     };
-    tracing::info!(message = %letter.id, "a letter came back, or its reader complains");
+    tracing::info!(message = %letter.id, "received a bounce or spam complaint");
     ask(replica, Command::Return { shard: letter.shard.into(), id: letter.id, news }).await
 }
 

@@ -243,7 +243,7 @@ impl Writer {
         let venue = match self.replica.directory(key.map(for_placement), placed).await? {
             Ok(directory::Outcome::Placed(venue)) => venue,
             other => {
-                let what = format!("a venue was to be placed, and the answer was {other:?}");
+                let what = format!("placing a venue returned an unexpected outcome: {other:?}");
                 return Err(Failure::Broken(marquee_ledger::Broken::Contradiction { what }));
             }
         };
@@ -263,7 +263,7 @@ impl Writer {
             | Outcome::Updated { .. }
             | Outcome::Deleted
             | Outcome::Transferred(_)) => {
-                let what = format!("one thing was to be made, and the answer was {other:?}");
+                let what = format!("expected one created object, but the outcome was {other:?}");
                 Err(Failure::Broken(marquee_ledger::Broken::Contradiction { what }).into())
             }
         }

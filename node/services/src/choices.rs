@@ -175,7 +175,8 @@ pub(crate) async fn bring(replica: &Replica, account: AccountId, from: &EmailAdd
     if from.folded() != to.folded()
         && let Err(failure) = carry(replica, account, from, to).await
     {
-        tracing::warn!(%account, %failure, "an account is written about everything at its next address");
+        tracing::warn!(%account, %failure, "failed to copy an account's e-mail preferences to its new address; it will receive all topics \
+         there");
     }
 }
 
@@ -184,7 +185,7 @@ pub(crate) async fn drop_at(replica: &Replica, account: AccountId, from: &EmailA
     if from.folded() != to.folded()
         && let Err(failure) = leave(replica, account, from).await
     {
-        tracing::warn!(%account, %failure, "what an account chose at its last address stays there");
+        tracing::warn!(%account, %failure, "failed to clear an account's e-mail preferences at its previous address");
     }
 }
 

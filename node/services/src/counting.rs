@@ -83,7 +83,7 @@ async fn count_sales(worker: &Worker, replica: &Replica, arrivals: &Arrivals) {
         let mut counted = worker.try_round(count_every(replica)).await;
         loop {
             if let Err(failure) = &counted {
-                tracing::debug!(%failure, "what was sold is counted later");
+                tracing::debug!(%failure, "failed to count sales; will retry");
                 tokio::time::sleep(PAUSE).await;
                 break;
             }
@@ -154,7 +154,7 @@ async fn count(replica: &Replica, performance: PerformanceId, clock: Clock) -> R
             // Counting is complete, or the performance was removed or moved with its venue.
             Ok(_) | Err(Refusal::UnknownPerformance | Refusal::Moved) => return Ok(()),
             Err(refusal) => {
-                tracing::error!(%performance, %refusal, "what a performance sells is not counted");
+                tracing::error!(%performance, %refusal, "the ledger rejected counting a performance's sales");
                 return Ok(());
             }
         }

@@ -36,7 +36,7 @@ async fn check_ledger(worker: &Worker, replica: &Replica, violations: &AtomicU64
                 violations.fetch_add(1, Ordering::Relaxed);
                 tracing::error!(
                     group = %replica.id(), %performance, violation,
-                    "the ledger contradicts itself: stop this node, and see `marquee ledger verify`"
+                    "the ledger is inconsistent: stop this node and run `marquee ledger verify`"
                 );
             };
             loop {

@@ -86,7 +86,7 @@ pub async fn written_about(replica: &Replica, order: &Order) -> Vec<Message> {
     let group = replica.context().group(Partition::Shard(shard_of(&to)), replica.id());
     let found = replica.context().query(group, MessagesAbout { to, order: order.id }).await;
     found.unwrap_or_else(|failure| {
-        tracing::warn!(%failure, "it is not known what a buyer was written");
+        tracing::warn!(%failure, "failed to read the messages sent to a buyer");
         Vec::new()
     })
 }
@@ -103,7 +103,7 @@ pub async fn write_again(replica: &Replica, message: &Message) -> Result<(), Fai
     // level does not track bounces.
     let right = Command::Return { shard: shard_of(&draft.to), id: draft.id, news: Return::AddressRight };
     if let Err(failure) = ask(replica, right).await {
-        tracing::debug!(%failure, "an address that letters came back from stays so");
+        tracing::debug!(%failure, "failed to clear the bounce status of an e-mail address");
     }
     tell(replica, vec![Draft { id, ..draft.clone() }]).await
 }
@@ -266,7 +266,7 @@ async fn send(
         Err(Unsent::Now { because }) => later(message, now_ms, because),
     };
     if let Sending::GivenUp { because } = &result {
-        tracing::warn!(message = %message.draft.id, because, "a message is given up");
+        tracing::warn!(message = %message.draft.id, because, "giving up on an e-mail");
     }
     result
 }
@@ -338,12 +338,16 @@ mod tests {
             (name.is_some(), written.len())
         };
         let minutes = |minutes: u64| 9 * DAY_MS + minutes * ONCE_MS;
-        assert_eq!((ask(minutes(0)), ask(minutes(0) + 1)), ((true, 1), (true, 1)), "a double click");
+        assert_eq!(
+            (ask(minutes(0)), ask(minutes(0) + 1)),
+            ((true, 1), (true, 1)),
+            "a double click sends one e-mail"
+        );
         for nth in 1..5 {
             assert_eq!(ask(minutes(nth)), (true, usize::try_from(nth).unwrap() + 1));
         }
         assert_eq!(ask(minutes(5)), (false, 5));
-        assert_eq!(ask(10 * DAY_MS), (true, 6), "tomorrow they come again");
+        assert_eq!(ask(10 * DAY_MS), (true, 6), "the limit resets the next day");
     }
 
     async fn write(replica: &Replica, draft: &Draft) {

@@ -32,7 +32,7 @@ async fn publish_on_time(worker: &Worker, replica: &Replica) {
     loop {
         let looked_ms = replica.now_ms();
         if let Err(error) = worker.try_round(publish_due(replica)).await {
-            tracing::warn!(%error, "drafts are published later");
+            tracing::warn!(%error, "failed to publish scheduled drafts; will retry");
         }
         let next = replica.catalog_copy().read().publications().find(|(at_ms, _event)| *at_ms > looked_ms);
         let pause = next

@@ -100,7 +100,7 @@ async fn relay_some(
         let result = worker.isolate(send(replica, (relay, is_down), composer, message)).await;
         let result = result.unwrap_or_else(|panicked| Ok(later(replica, message, panicked.to_string())))?;
         if let Sending::GivenUp { because } = &result {
-            tracing::warn!(%account, serial, because, "a short message is given up");
+            tracing::warn!(%account, serial, because, "giving up on an SMS or push message");
         }
         // Retry until the result is recorded, because an unrecorded message would be sent again.
         let settle = || Command::SettleShort { account, serial, result: result.clone() };
@@ -147,7 +147,7 @@ async fn send(
 
 fn later(replica: &Replica, message: &ShortMessage, because: String) -> Sending {
     if message.failures == 0 {
-        tracing::warn!(account = %message.account, because, "a short message is tried again");
+        tracing::warn!(account = %message.account, because, "failed to send an SMS or push message; will retry");
     }
     Sending::Later { next_ms: replica.now_ms() + RETRY.delay_ms(message.failures.into()), because }
 }

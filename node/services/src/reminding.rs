@@ -120,7 +120,7 @@ pub async fn remind_now(replica: &Replica, Reminded { done, under_way, silence }
                 done.insert(due.reminder(), due);
             }
             Err(failure) => {
-                tracing::warn!(performance = %due.performance, %failure, "people are reminded later");
+                tracing::warn!(performance = %due.performance, %failure, "failed to queue reminders; will retry");
             }
         }
     }
@@ -295,7 +295,7 @@ mod tests {
             let at = remind_at(&starts, None).unwrap();
             assert_eq!(at, reminded.parse::<ZonedDateTime>().unwrap(), "{starts}");
             let ahead_ms = starts.timestamp().as_millisecond() - at.timestamp().as_millisecond();
-            assert!(u64::try_from(ahead_ms).unwrap() < AHEAD_MS, "it is looked so far ahead");
+            assert!(u64::try_from(ahead_ms).unwrap() < AHEAD_MS, "the reminder must be within the lookahead");
         }
     }
 

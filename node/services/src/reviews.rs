@@ -11,7 +11,7 @@ use marquee_state::reviews::entity::{Review, Stars};
 const ORDERS: usize = 50;
 /// The default duration of an event, in minutes.
 const DURATION_MIN: u32 = 120;
-const GONE: &str = "the account is gone";
+const GONE: &str = "the account has been deleted";
 
 /// The reason a review operation failed.
 #[derive(Debug, thiserror::Error)]
@@ -20,7 +20,7 @@ pub enum Error {
     #[error("there is no such event")]
     UnknownEvent,
     /// The account had no ticket for a finished performance of the event.
-    #[error("only who had a ticket can review an event, once the performance is over")]
+    #[error("only ticket holders can review an event, after the performance has ended")]
     NotThere,
     /// The account is not allowed to do this.
     #[error("{0}")]
@@ -90,8 +90,8 @@ pub async fn answer(
 ) -> Result<Review, Error> {
     let owner = is_known(replica, event)?;
     if owner != by.account && !by.roles.may_act_as(Role::Operator) {
-        tracing::info!(account = %by.account, %event, "refused: a review of somebody else's event");
-        return Err(Error::Forbidden("only the event's organizer answers its reviews"));
+        tracing::info!(account = %by.account, %event, "review reply denied: the caller does not own the event");
+        return Err(Error::Forbidden("only the event's organizer can reply to its reviews"));
     }
     replica.reviews(Command::Answer { event, number, text }).await??;
     read(replica, event, number)
@@ -109,10 +109,10 @@ pub async fn hide(
     because: Option<String>,
 ) -> Result<Review, Error> {
     if !by.roles.may_act_as(Role::Support) {
-        tracing::info!(account = %by.account, %event, "refused: hiding a review takes support");
-        return Err(Error::Forbidden("only support hides reviews"));
+        tracing::info!(account = %by.account, %event, "hiding a review denied: the support role is required");
+        return Err(Error::Forbidden("only support staff can hide reviews"));
     }
-    tracing::info!(account = %by.account, %event, number, hidden = because.is_some(), "a review is hidden or shown");
+    tracing::info!(account = %by.account, %event, number, hidden = because.is_some(), "changing a review's visibility");
     replica.reviews(Command::Hide { event, number, by: by.account, because }).await??;
     read(replica, event, number)
 }

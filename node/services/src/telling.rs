@@ -275,14 +275,14 @@ mod tests {
         shards.finish(false);
         assert!(shards.done.is_empty());
         let failed = shards.bring(&silence, all(), bring).await;
-        assert!(failed.is_some(), "whoever is left out still waits for it");
+        assert!(failed.is_some(), "the skipped shard should still fail the pass");
         shards.finish(true);
         assert!(shards.bring(&silence, all(), bring).await.is_some());
         let (a, b, c) = ((1, "a".to_owned()), (2, "bd".to_owned()), (3, "c".to_owned()));
         assert_eq!(
             asked,
             [a.clone(), b, c.clone(), a, c],
-            "asked once while silent; nothing is written again"
+            "an unresponsive shard is tried once, and complete shards are skipped"
         );
     }
 
@@ -292,6 +292,6 @@ mod tests {
         telling.fail(Failure::Overloaded);
         telling.fail(Failure::Stopping);
         assert!(matches!(telling.finish(), Err(Failure::Overloaded)));
-        assert!(telling.finish().is_ok(), "the next one begins anew");
+        assert!(telling.finish().is_ok(), "the next pass starts without a failure");
     }
 }

@@ -106,7 +106,7 @@ pub async fn write_due(replica: &Replica, Writing(writing): &mut Writing) -> Res
         match write(replica, &one.0, one.1, telling).await {
             Ok(()) => _ = writing.remove(&named(&one)),
             Err(failure) => {
-                tracing::warn!(by = %one.0.by, performance = %one.1, %failure, "ticket holders are written to later");
+                tracing::warn!(by = %one.0.by, performance = %one.1, %failure, "failed to queue a scheduled message for ticket holders; will retry");
             }
         }
     }

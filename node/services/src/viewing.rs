@@ -36,7 +36,7 @@ impl Views {
             stream::iter(gathered).for_each_concurrent(AT_ONCE, |(performance, views)| async move {
                 let command = Command::CountViews { performance, views };
                 if let Err(failure) = replica.ledger(Request { key: None, command }).await {
-                    tracing::debug!(%performance, views, %failure, "views are not counted");
+                    tracing::debug!(%performance, views, %failure, "failed to record seat map views; dropping them");
                 }
             });
         counted.await;

@@ -110,7 +110,7 @@ pub async fn call_now(replica: &Replica, free: &mut BTreeSet<PerformanceId>) -> 
                 }
             };
             if let Err(failure) = called {
-                tracing::warn!(%performance, %failure, "who waits for tickets hears of them later");
+                tracing::warn!(%performance, %failure, "failed to notify a waitlist; will retry");
             }
         }
         if wished.len() < READ {

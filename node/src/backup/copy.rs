@@ -55,13 +55,13 @@ pub fn copy(source: Source) -> io::Result<mpsc::Receiver<Bytes>> {
     std::thread::Builder::new().name("marquee-backup".to_owned()).spawn(move || {
         // This lowers only this thread's priority. If it fails, the backup competes equally with sales.
         if let Err(error) = rustix::process::setpriority_process(None, PRIORITY) {
-            tracing::debug!(%error, "a backup is made at the usual priority");
+            tracing::debug!(%error, "failed to lower the backup's priority; continuing at normal priority");
         }
         let mut out = Out { pieces, runtime };
         if let Err(stopped) = copy_all(&source, &mut out)
             && let Stopped::Failed(why) = stopped
         {
-            tracing::error!(why, "a backup failed");
+            tracing::error!(why, "backup failed");
             // The receiver may be gone by now.
             let _ = out.put(&Piece::Failed(why));
         }
@@ -120,7 +120,7 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
         keys: source.keys.shared().map_err(|error| failed(&error))?,
     }))?;
     let Some(first) = source.replicas.first() else {
-        return Err(Stopped::Failed("the node holds no group".to_owned()));
+        return Err(Stopped::Failed("the node has no replicas".to_owned()));
     };
     let open: BTreeSet<GroupId> = source.replicas.iter().map(Replica::id).collect();
     if let Some(closed) = first.group().votes()?.difference(&open).next() {
@@ -152,13 +152,13 @@ fn copy_all(source: &Source, out: &mut Out) -> Result<(), Stopped> {
 /// Copies the image files. A file is stored before any command references it and deleted days after the last
 /// reference, so the current files cover the state just copied.
 fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped> {
-    let failed = |error: io::Error| Stopped::Failed(format!("the pictures cannot be read: {error}"));
+    let failed = |error: io::Error| Stopped::Failed(format!("cannot read the image files: {error}"));
     // Run this on the runtime's threads. A thread started from here would inherit the low priority.
     let fetching = Arc::clone(store);
     let fetching =
         out.runtime.spawn(async move { tokio::time::timeout(REPLENISH_MAX, fetching.replenish()).await });
     if !matches!(out.runtime.block_on(fetching), Ok(Ok(0))) {
-        tracing::warn!("a backup lacks pictures whose files no node gave");
+        tracing::warn!("the backup omits images that no node could supply");
     }
     for file in store.kept().list().map_err(failed)? {
         let Ok(hash) = file.name.parse::<PictureHash>() else { continue };
@@ -166,7 +166,7 @@ fn copy_pictures(store: &Arc<PictureStore>, out: &mut Out) -> Result<(), Stopped
             Ok(Some(master)) => out.put(&Piece::Picture(master.into()))?,
             Ok(None) => {}
             // Continue on error: a failing disk is when the backup of the sales matters most.
-            Err(error) => tracing::error!(%hash, %error, "a backup lacks a picture that cannot be read"),
+            Err(error) => tracing::error!(%hash, %error, "the backup omits an unreadable image"),
         }
     }
     Ok(())

@@ -33,10 +33,10 @@ pub enum FolderError {
         source: io::Error,
     },
     /// The target directory is not empty.
-    #[error("{} is not empty; name a new folder for each backup", .0.display())]
+    #[error("{} is not empty; use a new directory for each backup", .0.display())]
     Taken(PathBuf),
     /// The backup does not exist or was interrupted.
-    #[error("{} has no whole backup: there is no backup.json in it", .0.display())]
+    #[error("{} is not a complete backup: backup.json is missing", .0.display())]
     Missing(PathBuf),
     /// A file is corrupt or cannot be decrypted.
     #[error("{}: {why}", path.display())]
@@ -47,7 +47,7 @@ pub enum FolderError {
         why: String,
     },
     /// The backup was made by a newer version.
-    #[error("{} was made by a later version ({version}): restore it with that one", path.display())]
+    #[error("{} was made by a later version ({version}); restore it with that version", path.display())]
     Later {
         /// The backup file.
         path: PathBuf,
@@ -55,10 +55,10 @@ pub enum FolderError {
         version: String,
     },
     /// The key file is malformed.
-    #[error("{} is no key of a backup: it must hold 64 hexadecimal digits", .0.display())]
+    #[error("{} is not a backup key: it must contain 64 hexadecimal digits", .0.display())]
     NoKey(PathBuf),
     /// The node reported an error during the backup.
-    #[error("the node cannot copy its state: {0}")]
+    #[error("the node failed to copy its state: {0}")]
     Failed(String),
 }
 
@@ -328,7 +328,7 @@ pub fn read<E: From<FolderError>>(
                 | Piece::End,
                 _,
             ) => {
-                return Err(damaged("its pieces are out of order".to_owned()).into());
+                return Err(damaged("the records are out of order".to_owned()).into());
             }
         }
         show(&piece)?;
@@ -336,7 +336,7 @@ pub fn read<E: From<FolderError>>(
     match contents {
         Some(contents) if is_whole => Ok(contents),
         Some(_) | None => {
-            Err(damaged("its end is missing: the node stopped while it was made".to_owned()).into())
+            Err(damaged("the end marker is missing: the node stopped during the backup".to_owned()).into())
         }
     }
 }

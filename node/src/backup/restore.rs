@@ -35,7 +35,7 @@ pub enum RestoreFailed {
     #[error(transparent)]
     Folder(#[from] FolderError),
     /// The data directory already contains a node's data.
-    #[error("{} has a node's data already; name a new folder", .0.display())]
+    #[error("{} already contains a node's data; use a new directory", .0.display())]
     Taken(PathBuf),
     /// The data directory cannot be written.
     #[error("{}: {source}", path.display())]
@@ -59,12 +59,12 @@ pub enum RestoreFailed {
     Belonging(#[from] BelongingError),
     /// No backup contains the directory, which records the group that owns each venue.
     #[error(
-        "none of these backups has the cluster's directory, group {DIRECTORY}: name one of a node that holds it as well \
-         (--from may be repeated)"
+        "none of these backups contains the cluster's directory (group {DIRECTORY}); add the backup of a \
+         node that holds it (--from can be repeated)"
     )]
     NoDirectory,
     /// The backups come from different clusters.
-    #[error("these backups are of different clusters")]
+    #[error("these backups are from different clusters")]
     Strangers,
 }
 

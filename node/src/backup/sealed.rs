@@ -23,13 +23,13 @@ const FRAME_BYTES_MAX: usize = 64 << 20;
 /// Error returned when an encrypted file cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SealError {
-    #[error("it is no backup")]
+    #[error("not a backup file")]
     Foreign,
-    #[error("the key does not open it: it is another backup's, or the file was damaged at its beginning")]
+    #[error("cannot decrypt the file: the key is wrong, or the start of the file is corrupt")]
     WrongKey,
-    #[error("it is damaged or was changed, {0} bytes from its beginning")]
+    #[error("the file is corrupt or was modified at byte {0}")]
     Damaged(u64),
-    #[error("a part of it is missing: it ends {0} bytes from its beginning")]
+    #[error("the file is truncated at byte {0}")]
     Short(u64),
     #[error(transparent)]
     Io(#[from] io::Error),
@@ -43,7 +43,7 @@ fn file_key(secret: &[u8; 32], salt: &[u8]) -> io::Result<LessSafeKey> {
 }
 
 fn refused(_unspecified: ring::error::Unspecified) -> io::Error {
-    io::Error::other("the cryptography refuses")
+    io::Error::other("a cryptographic operation failed")
 }
 
 fn nonce(number: u64, is_last: bool) -> Nonce {

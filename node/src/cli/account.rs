@@ -56,7 +56,12 @@ pub(super) fn create(
         if json {
             output::json(&told);
         } else {
-            output::line(&format!("{} is {} ({})", told.email, told.id, told.roles.join(", ")));
+            output::line(&format!(
+                "Created account {} with id {} (roles: {})",
+                told.email,
+                told.id,
+                told.roles.join(", ")
+            ));
         }
         Ok(ExitCode::SUCCESS)
     })

@@ -24,5 +24,5 @@ pub(super) fn restart_frugal() {
         Ok(program) => Command::new(program).arg0(name).args(arguments).envs(unset).exec(),
         Err(error) => error,
     };
-    tracing::warn!(%error, "the allocator keeps its usual options, and this node takes more memory than it needs");
+    tracing::warn!(%error, "failed to restart with low-memory allocator options; this node will use more memory than necessary");
 }

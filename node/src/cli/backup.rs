@@ -54,7 +54,8 @@ pub(super) fn back_up(
         });
     } else {
         output::text(&format!(
-            "{folder} has all of {node}: {orders} orders with {tickets} valid tickets, {size:.1} MB. It was read again and is whole.\n",
+            "Backed up {node} to {folder}: {orders} orders, {tickets} valid tickets, {size:.1} MB. The \
+             backup was read back and verified.\n",
             folder = folder.display(),
             node = description.node,
             orders = found.values().map(|found| found.orders).sum::<u64>(),
@@ -63,7 +64,8 @@ pub(super) fn back_up(
         ));
         if key_made {
             output::text(&format!(
-                "{} opens it: keep this key elsewhere. Who has both can read everything; without the key nobody can.\n",
+                "Generated the encryption key {}. Store it separately: anyone with both key and backup \
+                 can read all data, and the backup cannot be restored without the key.\n",
                 key.path.display()
             ));
         }
@@ -77,7 +79,7 @@ fn told_violations(found: &FoundAll) -> ExitCode {
     for (group, found) in found.iter().filter(|(_, found)| found.violations > 0) {
         let first = found.first_violation.as_deref().unwrap_or_default();
         output::error(&format!(
-            "the ledger of {group} was not whole when it was copied: {} violations, such as: {first}",
+            "the ledger of {group} had {} violations when it was backed up, such as: {first}",
             found.violations
         ));
         status = ExitCode::from(VIOLATED);
@@ -142,7 +144,7 @@ pub(super) fn restore(
         describe(&folder)?;
         let path = KeyFile::path_for(&folder, key.map(Path::to_owned));
         if !path.exists() {
-            let words = format!("{} is not there: name the backup's key with --key", path.display());
+            let words = format!("{} does not exist; specify the backup's key with --key", path.display());
             return Err(Failed::usage(words));
         }
         folders.push((folder, KeyFile::read(path)?));
@@ -166,24 +168,25 @@ pub(super) fn restore(
         return Ok(told_violations(found));
     }
     output::text(&format!(
-        "{data_dir} has {node} again, with {orders} orders and {tickets_valid} valid tickets.\n"
+        "Restored {node} to {data_dir}: {orders} orders, {tickets_valid} valid tickets.\n"
     ));
     if let Some(cluster) = cluster {
         output::text(&format!(
-            "It begins the cluster {cluster:?} anew, alone: let other nodes join it with empty data folders. Nodes of the \
-             former cluster cannot speak to it; stop them, or they sell the same seats.\n"
+            "This node starts the cluster {cluster:?} again as its only member. Join other nodes with \
+             empty data directories. Nodes of the old cluster cannot connect to it: stop them, or they \
+             will sell the same seats.\n"
         ));
     }
     if !missing.is_empty() {
         let missing = missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         output::text(&format!(
-            "No backup has {missing}: the venues there cannot sell. If another node's backup has them, begin again with both (--from \
-             may be repeated).\n"
+            "No backup contains {missing}, so the venues there cannot sell. If another node's backup \
+             contains them, restore again from both backups (--from can be repeated).\n"
         ));
     }
     let config = config.map_or_else(|| "node.toml".to_owned(), |config| config.display().to_string());
     output::text(&format!(
-        "What was sold after the backup is not there: look into the payment gateway's list.\n\nWhat comes next:\n  \
+        "Sales made after the backup are missing; check the payment gateway's records.\n\nNext step:\n  \
          marquee serve --config {config}\n"
     ));
     Ok(told_violations(found))

@@ -17,16 +17,16 @@ pub(super) fn confirm(settings: Settings, json: bool) -> Result<ExitCode, Failed
     }
     for TimeSet { group, was_ahead_ms } in &set {
         output::line(&match was_ahead_ms {
-            0 => format!("{group} goes by this machine's clock."),
+            0 => format!("{group} uses this machine's clock."),
             ahead => format!(
-                "{group} was {} minutes ahead, and goes by this machine's clock now.",
+                "{group} was {} minutes ahead and now uses this machine's clock.",
                 ahead.div_ceil(60_000)
             ),
         });
     }
     if set.is_empty() {
         return Err(Failed::new(
-            "no group is at home at this node: say it where `marquee cluster groups` shows their homes",
+            "this node leads no group; run this command on a leader (see `marquee cluster groups`)",
         ));
     }
     Ok(ExitCode::SUCCESS)

@@ -138,15 +138,16 @@ async fn written(node: &Node, command: &Command) -> Result<String, Failed> {
             drop(catalog);
             let known = known.ok_or_else(|| Failed::usage(format!("there is no hall {}", Quoted(hall))))?;
             let map = replica.seat_map(known.id, known.latest_map())?;
-            let map =
-                map.ok_or_else(|| Failed::new(format!("the seat map of {} is not here", Quoted(hall))))?;
+            let map = map.ok_or_else(|| {
+                Failed::new(format!("the seat map of {} is not available on this node", Quoted(hall)))
+            })?;
             let written = match format {
                 HallFormat::Pretix => {
                     // Warn on standard error, because standard output carries the plan.
                     let lost = Lost::of(&map);
                     if lost != Lost::default() {
                         output::notice(&format!(
-                            "A plan of pretix has no words for {lost}. --format drawing has all of it."
+                            "A pretix plan cannot represent {lost}. Use --format drawing to keep everything."
                         ));
                     }
                     serde_json::to_string_pretty(&pretix::write(&known.name, &map))?

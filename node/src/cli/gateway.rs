@@ -18,7 +18,7 @@ pub(super) fn run(
         let asked = signals::asked_to_stop()?;
         let listener = TcpListener::bind(listen).await?;
         let server = start_at(listener, node, public_url)?;
-        output::line(&format!("the sandbox gateway is at {}", server.base_url()));
+        output::line(&format!("the sandbox gateway is listening at {}", server.base_url()));
         asked.await;
         server.stop().await;
         Ok(ExitCode::SUCCESS)

@@ -96,7 +96,7 @@ pub(super) fn run(settings: Settings, wanted: &Wanted) -> Result<ExitCode, Faile
         // Print this before any errors, which a wrong guess may have caused.
         if let Some(guess) = guess {
             output::notice(&format!(
-                "{} is not UTF-8, and is read as {guess}; --encoding names another",
+                "{} is not UTF-8; reading it as {guess} (override with --encoding)",
                 source.name
             ));
         }
@@ -157,8 +157,8 @@ fn checked(sources: &[Source], settings: &Settings) -> Result<Checked, Failed> {
 fn told(checked: Result<Checked, Vec<Mistake>>) -> Result<Checked, Failed> {
     checked.map_err(|mistakes| {
         let mut words = match mistakes.len() {
-            1 => "there is a mistake; nothing was imported".to_owned(),
-            count => format!("there are {count} mistakes; nothing was imported"),
+            1 => "found 1 error; nothing was imported".to_owned(),
+            count => format!("found {count} errors; nothing was imported"),
         };
         for mistake in mistakes {
             // Writing to a string does not fail.
@@ -203,14 +203,14 @@ fn writer(node: &Node, by: AccountId) -> Writer {
 
 pub(super) async fn owner_of(node: &Node, email: &str) -> Result<AccountId, Failed> {
     let forms = EmailAddress::known_as(email)
-        .map_err(|error| Failed::usage(format!("the owner {email:?}: {error}")))?;
+        .map_err(|error| Failed::usage(format!("invalid owner {email:?}: {error}")))?;
     let replica = &node.app().replica;
     let found = replica.context().account_known_as(replica.id(), &forms).await?;
     match found {
         Some(account) if account.roles.may_act_as(Role::Organizer) => Ok(account.id),
         Some(_customer) => Err(Failed::usage(format!("{email} is not an organizer's account"))),
         None => Err(Failed::usage(format!(
-            "there is no account {email}; make it with: marquee account create --role organizer"
+            "there is no account {email}; create it with: marquee account create --role organizer"
         ))),
     }
 }
@@ -260,8 +260,8 @@ fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Che
     let lines = [
         (if wanted.dry_run { "would create" } else { "created" }, report.created),
         (if wanted.dry_run { "would update" } else { "updated" }, report.updated),
-        ("left as they are, though they differ (--update writes them anew)", report.left),
-        ("there already", report.unchanged),
+        ("different but left unchanged (use --update to overwrite)", report.left),
+        ("already present", report.unchanged),
     ];
     for (word, counts) in lines {
         let Counts { venues, halls, events, performances } = counts;
@@ -272,7 +272,7 @@ fn tell(report: &Report, plan: &Plan<'_>, pictures: PictureReport, checked: &Che
         }
     }
     if let Some(added) = pictures_added {
-        output::line(&format!("pictures added: {added}"));
+        output::line(&format!("images added: {added}"));
     }
 }
 

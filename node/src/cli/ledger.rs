@@ -16,8 +16,8 @@ use crate::node::store_options;
 
 /// Exit status if the ledger has violations.
 const VIOLATED: u8 = 3;
-const REMEDY: &str =
-    "Keep this folder as it is. Let the node join its cluster anew, or restore a backup if it stands alone.";
+const REMEDY: &str = "Keep this directory unchanged. Join the node to its cluster again with an empty data directory, or \
+     restore a backup if it is standalone.";
 
 /// JSON report for one group.
 #[derive(Serialize)]
@@ -66,7 +66,7 @@ pub(super) fn verify(settings: &Settings, json: bool) -> Result<ExitCode, Failed
         reports.insert(group, report);
     }
     if reports.is_empty() {
-        return Err(Failed::new("the node has no group yet: it was never started"));
+        return Err(Failed::new("the node has no data yet: it has never been started"));
     }
     let violations_count: u64 = reports.values().map(|report| report.violations_count).sum();
     if json {
@@ -94,7 +94,7 @@ fn read_every_page(state: &ReadTransaction) -> Result<(), Failed> {
         state
             .open_untyped_table(table)?
             .stats()
-            .map_err(|error| Failed::new(format!("the table {name} cannot be read: {error}. {REMEDY}")))?;
+            .map_err(|error| Failed::new(format!("cannot read the table {name}: {error}. {REMEDY}")))?;
     }
     Ok(())
 }
@@ -132,7 +132,7 @@ fn words(report: &Report) -> String {
     // Writing to a string does not fail.
     _ = writeln!(
         text,
-        "{entries} entries with {answers} answers; {performances} performances, {holds} holds,"
+        "{entries} entries with {answers} responses; {performances} performances, {holds} holds,"
     );
     _ = writeln!(text, "{orders} orders with {tickets_valid} valid tickets, {tasks} tasks in the outbox.");
     if let Some(head) = report.head {
@@ -145,8 +145,10 @@ fn words(report: &Report) -> String {
         _ = writeln!(text, "… and {} more", report.violations_count - VIOLATIONS_TOLD_MAX as u64);
     }
     let verdict = match report.violations_count {
-        0 => "The ledger is whole: every seat has at most one owner, all money adds up.".to_owned(),
-        count => format!("The ledger is NOT whole: {count} violations. {REMEDY}"),
+        0 => {
+            "The ledger is consistent: every seat has at most one owner, and all amounts balance.".to_owned()
+        }
+        count => format!("The ledger is NOT consistent: {count} violations. {REMEDY}"),
     };
     _ = writeln!(text, "{verdict}");
     text

@@ -13,7 +13,7 @@ pub(super) fn start(logging: &Logging) -> Result<(), Failed> {
     // Silence `openraft` by default, because it logs every sync and every missed heartbeat. The operator's
     // filter comes later and takes precedence.
     let filter = EnvFilter::try_new(format!("openraft=off,{filter}"))
-        .map_err(|error| Failed::usage(format!("logging.filter {filter:?} cannot be understood: {error}")))?;
+        .map_err(|error| Failed::usage(format!("invalid logging.filter {filter:?}: {error}")))?;
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     // Disable colors for files and journals.
     let lines = if std::io::stderr().is_terminal() { lines } else { lines.with_ansi(false) };

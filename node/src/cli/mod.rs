@@ -312,8 +312,8 @@ impl Folder {
         if !settings.storage.data_dir.join("state.redb").is_file() {
             let folder = settings.storage.data_dir.display();
             return Err(Failed::usage(format!(
-                "{folder} is not a node's data folder: there is no state.redb in it. A demo of several nodes has a \
-                 folder for each; for a node of a cluster, name its settings with --config"
+                "{folder} is not a node's data directory: it has no state.redb. A multi-node demo has \
+                 one subdirectory per node; for a cluster member, use --config"
             )));
         }
         Ok(settings)

@@ -1,6 +1,6 @@
 //! All terminal output goes through this module.
 
-#![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command line prints")]
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "this module is the CLI's output")]
 
 use std::io::{IsTerminal, Write};
 

@@ -82,8 +82,16 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
     if asking.json {
         output::json(&told);
     } else {
-        let mut table =
-            Table::new(&["order", "", "amount#", "gateway", "payment", "since", "asked#", "last answer"]);
+        let mut table = Table::new(&[
+            "order",
+            "",
+            "amount#",
+            "gateway",
+            "payment",
+            "since",
+            "attempts#",
+            "last response",
+        ]);
         for open in &told.items {
             let amount = open.amount.to_string();
             let intent = open.intent.clone().unwrap_or_default();
@@ -99,10 +107,14 @@ async fn list(asking: &Asking, stuck: bool) -> Result<ExitCode, Failed> {
                 last.map(|last| last.said.clone()).unwrap_or_default(),
             ]);
         }
-        output::text(&if told.items.is_empty() { "Nothing waits.\n".to_owned() } else { table.text() });
+        output::text(&if told.items.is_empty() {
+            "No payments or refunds are pending.\n".to_owned()
+        } else {
+            table.text()
+        });
         if !told.unheard.is_empty() {
             output::text(&format!(
-                "Not asked, because they have no home just now: {}\n",
+                "These groups were skipped because they currently have no leader: {}\n",
                 told.unheard.join(", ")
             ));
         }
@@ -127,24 +139,24 @@ async fn calls(asking: &Asking, order: OrderId) -> Result<ExitCode, Failed> {
 
 fn calls_text(told: &OpenPaymentsBody) -> String {
     if !told.unheard.is_empty() {
-        return "The order's home does not answer just now. Ask again.\n".to_owned();
+        return "The order's home node is not responding. Try again.\n".to_owned();
     }
-    let mut table = Table::new(&["", "since", "at", "asked#", "answer", "next try"]);
+    let mut table = Table::new(&["", "since", "at", "attempts#", "response", "next attempt"]);
     for call in &told.calls {
         let about = call.refund.map_or_else(|| "payment".to_owned(), |refund| format!("refund {refund}"));
         let (asked, said) = match &call.event {
-            Some(event) => ("", format!("{} (told by itself: {event})", call.said)),
+            Some(event) => ("", format!("{} (reported by the gateway: {event})", call.said)),
             None => (&*call.tries.to_string(), call.said.clone()),
         };
         let next = call.next_try.clone().unwrap_or_default();
         table.row([about, call.since.clone(), call.at.clone(), asked.to_owned(), said, next]);
     }
     let waits = match told.items.len() {
-        0 => "Nothing of it waits.\n",
-        _ => "Something of it waits still: it is asked for again by itself.\n",
+        0 => "Nothing is pending for this order.\n",
+        _ => "A payment or refund is still pending and will be retried automatically.\n",
     };
     let calls = match told.calls.is_empty() {
-        true => "The gateway never had to be asked twice.\n".to_owned(),
+        true => "No gateway call had to be retried.\n".to_owned(),
         false => table.text(),
     };
     calls + waits
@@ -196,28 +208,29 @@ fn words(Comparison { events, orders, unread, differences }: &Comparison, plan: 
     let silent = match unread {
         0 => String::new(),
         _ => format!(
-            "{unread} events or orders could not be compared: the gateway or an order's home did not answer. Ask again.\n"
+            "{unread} events or orders could not be compared: the gateway or an order's home node did \
+             not respond. Try again.\n"
         ),
     };
     if differences.is_empty() {
-        let all = format!("The books and the gateway say the same: {events} events, {orders} paid orders.\n");
+        let all = format!("The ledger matches the gateway: {events} events, {orders} paid orders.\n");
         return all + &silent;
     }
-    let mut table = Table::new(&["order", "payment", "what", ""]);
+    let mut table = Table::new(&["order", "payment", "difference", ""]);
     for difference in differences {
         let order = difference.order_id.to_string();
         let is_in_books = matches!(&*difference.what, "not_paid" | "other_amount" | "not_refunded");
         let state = match (difference.mended, plan) {
-            (true, _) => "mended",
-            (false, true) if !is_in_books => "not in the books",
-            (false, true | false) => "look at it at the gateway",
+            (true, _) => "repaired",
+            (false, true) if !is_in_books => "missing from the ledger",
+            (false, true | false) => "review at the gateway",
         };
         table.row([order, difference.intent.clone(), difference.what.replace('_', " "), state.to_owned()]);
     }
     let mut text = table.text();
     text.push_str(&silent);
     if plan {
-        text.push_str("Nothing was done. Leave --plan out to mend the books.\n");
+        text.push_str("Nothing was changed. Run without --plan to repair the ledger.\n");
     }
     text
 }
@@ -241,7 +254,7 @@ async fn register(asking: &Asking, domains: Vec<String>) -> Result<ExitCode, Fai
                 table.row([domain.domain.clone(), wallet.name.clone(), state]);
             }
         }
-        let none = "No node of this cluster is reached by https: name the domains.\n";
+        let none = "No node in this cluster has an HTTPS public URL; specify the domains.\n";
         output::text(&if told.is_empty() { none.to_owned() } else { table.text() });
     }
     let is_taken = told.iter().all(|domain| domain.refused.is_none());
@@ -257,10 +270,7 @@ mod tests {
         let told = |differences, unread, plan| {
             words(&Comparison { events: 12, orders: 3, unread, differences }, plan)
         };
-        assert_eq!(
-            told(vec![], 0, false),
-            "The books and the gateway say the same: 12 events, 3 paid orders.\n"
-        );
+        assert_eq!(told(vec![], 0, false), "The ledger matches the gateway: 12 events, 3 paid orders.\n");
         assert!(told(vec![], 2, false).contains("2 events or orders could not be compared"));
         let difference = |what: &str, mended| DifferenceBody {
             order_id: "ord_01kc0000000000000000000000".parse().unwrap(),
@@ -269,11 +279,14 @@ mod tests {
             mended,
         };
         let planned = told(vec![difference("refund_failed", false)], 0, true);
-        assert!(planned.contains("refund failed") && planned.contains("not in the books"), "{planned}");
-        assert!(planned.contains("Leave --plan out"), "{planned}");
+        assert!(
+            planned.contains("refund failed") && planned.contains("missing from the ledger"),
+            "{planned}"
+        );
+        assert!(planned.contains("Run without --plan"), "{planned}");
         let planned = told(vec![difference("not_paid", false)], 0, true);
-        assert!(planned.contains("look at it at the gateway"), "the books have it: {planned}");
+        assert!(planned.contains("review at the gateway"), "the ledger has this order: {planned}");
         let left = told(vec![difference("paid", true), difference("paid", false)], 0, false);
-        assert!(left.contains("mended") && left.contains("look at it at the gateway"), "{left}");
+        assert!(left.contains("repaired") && left.contains("review at the gateway"), "{left}");
     }
 }

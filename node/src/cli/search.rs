@@ -95,7 +95,8 @@ fn import_places(files: &[PathBuf], folder: &Folder, json: bool) -> Result<ExitC
     match json {
         true => output::json(&serde_json::json!({"codes": codes, "cities": cities, "skipped": skipped})),
         false => output::line(&format!(
-            "Postal codes: {codes}. Towns: {cities}. Other lines: {skipped}. Restart the node to use them."
+            "Postal codes: {codes}. Towns: {cities}. Skipped lines: {skipped}. Restart the node to use \
+             them."
         )),
     }
     Ok(ExitCode::SUCCESS)
@@ -118,7 +119,7 @@ async fn rebuild(client: &mut Client) -> Result<Index, Failed> {
 fn words(index: &Index) -> String {
     let megabytes = index.bytes.map_or_else(String::new, |bytes| format!(" in {:.1} MB", bytes as f64 / 1e6));
     let progress = index.progress.as_ref().map_or_else(String::new, |progress| {
-        format!("; {} under way: {} of {}", progress.what, progress.done, progress.total)
+        format!("; {} in progress: {} of {}", progress.what, progress.done, progress.total)
     });
     format!("The search index of {} has {} documents{megabytes}{progress}.\n", index.node, index.documents)
 }
@@ -137,7 +138,8 @@ mod tests {
             commits: 3,
             progress: Some(progress),
         };
-        let told = "The search index of london-1 has 1234 documents in 5.6 MB; rebuild under way: 5 of 9.\n";
+        let told =
+            "The search index of london-1 has 1234 documents in 5.6 MB; rebuild in progress: 5 of 9.\n";
         assert_eq!(words(&index), told);
     }
 }

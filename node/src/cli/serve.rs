@@ -17,7 +17,7 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
     let settings = load(config)?;
     logging::start(&settings.logging)?;
     if check {
-        output::line(&format!("{} is fine", config.display()));
+        output::line(&format!("{} is valid", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
     // A configuration read from a pipe could not be read again after the restart.
@@ -27,7 +27,8 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
     let payments = &settings.cluster.payments;
     if payments.gateway == GatewayKind::Sandbox && payments.url.is_none() {
         tracing::warn!(
-            "tickets are paid with test cards, and no money moves: name a gateway in [cluster.payments] to sell"
+            "using the sandbox gateway, which accepts test cards and moves no money; configure a gateway \
+             in [cluster.payments] for real sales"
         );
     }
     runtime()?.block_on(async {
@@ -72,8 +73,8 @@ fn make_way(settings: &Settings, options: &StoreOptions) {
     let belonging = Belonging::read(&settings.storage.data_dir).ok().flatten();
     if !is_kept_elsewhere(settings, belonging.as_ref()) {
         tracing::error!(
-            "state.redb has damaged pages, and no other node has what was there: replace the disk, and restore a backup with \
-             `marquee restore`"
+            "state.redb has corrupt pages, and no other node has its data; replace the disk and restore \
+             a backup with `marquee restore`"
         );
         return;
     }
@@ -81,8 +82,8 @@ fn make_way(settings: &Settings, options: &StoreOptions) {
     if earlier.exists() {
         tracing::error!(
             file = %earlier.display(),
-            "state.redb is damaged, and an earlier one is still kept: remove that file if the cluster is whole, and start this \
-             node again"
+            "state.redb is corrupt, but an earlier corrupt copy is still present; if the cluster is \
+             healthy, delete that file and restart this node"
         );
         return;
     }
@@ -90,10 +91,11 @@ fn make_way(settings: &Settings, options: &StoreOptions) {
         Ok(Some(PutAside { file, pages })) => tracing::error!(
             file = %file.display(),
             pages,
-            "state.redb has damaged pages and was put aside: when this node is started again, it takes its state from the others"
+            "state.redb has corrupt pages and was moved aside; restart this node to fetch its state from \
+             the other nodes"
         ),
         Ok(None) => {}
-        Err(error) => tracing::error!(%error, "it cannot be told whether state.redb has rotted"),
+        Err(error) => tracing::error!(%error, "failed to check state.redb for corruption"),
     }
 }
 
@@ -113,7 +115,7 @@ pub(super) async fn until_asked_to_stop(
     let stopping = node.app().stopping.clone();
     let asked = tokio::spawn(async move {
         asked.await;
-        tracing::info!("stopping: requests in flight are finished");
+        tracing::info!("stopping: waiting for in-flight requests to finish");
         stopping.cancel();
     });
     let served = node.serve(listener).await;

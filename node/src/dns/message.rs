@@ -103,7 +103,7 @@ fn written(request: &Request, answer: &Answer, edns: Option<&Edns>, carrier: Car
     match response.destructive_emit(&mut encoder) {
         Ok(_info) => Some(bytes),
         Err(error) => {
-            tracing::debug!(%error, "an answer cannot be written");
+            tracing::debug!(%error, "failed to encode a DNS response");
             refusal(&request.metadata, ResponseCode::ServFail)
         }
     }

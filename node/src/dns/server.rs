@@ -47,7 +47,7 @@ pub struct Responder {
 
 /// Error returned when a DNS socket cannot be bound.
 #[derive(Debug, thiserror::Error)]
-#[error("dns.listen: cannot listen at {address} by {by}")]
+#[error("dns.listen: cannot listen on {address} ({by})")]
 pub struct BindError {
     /// The configured listen address.
     pub address: SocketAddr,
@@ -102,7 +102,7 @@ impl Responder {
     /// Serves queries until `stopping` is cancelled.
     pub async fn serve(self, stopping: CancellationToken) {
         let Self { udp, tcp, address, answering } = self;
-        tracing::info!(%address, "answering DNS");
+        tracing::info!(%address, "serving DNS");
         let datagrams = answer_datagrams(&udp, &answering);
         let connections = answer_connections(&tcp, &answering, &stopping);
         tokio::select! {
@@ -120,13 +120,13 @@ impl Answering {
             return None;
         }
         if !self.addresses.grants(Network::of(peer.ip())) || !self.everybody.grants(()) {
-            tracing::trace!(%peer, "too many questions");
+            tracing::trace!(%peer, "dropped a DNS query: rate limit exceeded");
             return None;
         }
         // A panic here leaves no inconsistent state, and one packet must not take down the server.
         let read = AssertUnwindSafe(|| reply(&self.zone, &self.geo, packet, peer, carrier));
         std::panic::catch_unwind(read).unwrap_or_else(|_panic| {
-            tracing::error!(%peer, packet = data_encoding::HEXLOWER.encode(packet), "a packet broke the DNS responder");
+            tracing::error!(%peer, packet = data_encoding::HEXLOWER.encode(packet), "panic while handling a DNS packet; dropped it");
             None
         })
     }
@@ -178,7 +178,7 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
             Ok(received) => received,
             Err(error) => {
                 // On some systems, this reports an earlier response that could not be delivered.
-                tracing::debug!(%error, "a datagram was not received");
+                tracing::debug!(%error, "failed to receive a DNS datagram");
                 tokio::task::yield_now().await;
                 continue;
             }
@@ -189,7 +189,7 @@ async fn answer_datagrams(socket: &Datagrams, answering: &Answering) {
             if let Some(answer) = answering.reply(packet, asked.addr, Carrier::Udp) {
                 // If the buffer is full, drop the response as the network might. Resolvers retry.
                 if let Err(error) = socket.answer(&answer, &asked) {
-                    tracing::debug!(peer = %asked.addr, %error, "an answer was not sent");
+                    tracing::debug!(peer = %asked.addr, %error, "failed to send a DNS response");
                 }
             }
         }
@@ -206,13 +206,13 @@ async fn answer_connections(
         let (stream, peer) = match listener.accept().await {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(%error, "a DNS connection was not accepted");
+                tracing::warn!(%error, "failed to accept a DNS connection");
                 tokio::time::sleep(ACCEPT_REST).await;
                 continue;
             }
         };
         let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
-            tracing::debug!(%peer, "too many DNS connections");
+            tracing::debug!(%peer, "closed a DNS connection: too many connections");
             continue;
         };
         let (answering, stopping) = (Arc::clone(answering), stopping.clone());
@@ -221,7 +221,7 @@ async fn answer_connections(
                 () = stopping.cancelled() => {}
                 ended = converse(stream, peer, &answering) => {
                     if let Err(error) = ended {
-                        tracing::debug!(%peer, %error, "a DNS connection ended");
+                        tracing::debug!(%peer, %error, "DNS connection failed");
                     }
                 }
             }

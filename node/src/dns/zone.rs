@@ -32,7 +32,7 @@ pub struct Zone {
 
 /// Error returned when the configured zone has an invalid name.
 #[derive(Debug, thiserror::Error)]
-#[error("dns: {name} is no name of the DNS: {reason}")]
+#[error("dns: {name} is not a valid DNS name: {reason}")]
 pub struct ZoneError {
     /// The invalid name.
     pub name: String,

@@ -141,7 +141,7 @@ async fn users_sign_up_sign_in_and_sign_out() {
     assert_eq!(ann.delete(&house, "/v1/sessions/current", None).await.status, 204);
     ann.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
     refresh(&house, &ann.refresh).await.problem(401, "refresh-invalid");
-    assert_eq!(other.get(&house, "/v1/accounts/me").await.status, 200, "another session goes on");
+    assert_eq!(other.get(&house, "/v1/accounts/me").await.status, 200, "other sessions stay valid");
     assert_eq!(other.delete(&house, "/v1/sessions", None).await.status, 204);
     other.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
     house.close().await;
@@ -163,11 +163,15 @@ async fn users_list_and_revoke_their_sessions() {
     assert_eq!(other["user_agent"], "Mozilla/5.0 (iPhone) Safari/604.1");
     let path = format!("/v1/sessions/{}", other["id"].as_str().unwrap());
 
-    assert_eq!(bob.delete(&house, &path, None).await.status, 204, "whose it is not ends nothing");
+    assert_eq!(
+        bob.delete(&house, &path, None).await.status,
+        204,
+        "revoking another user's session is a no-op"
+    );
     assert_eq!(phone.get(&house, "/v1/accounts/me").await.status, 200);
     assert_eq!(ann.delete(&house, &path, None).await.status, 204);
     phone.get(&house, "/v1/accounts/me").await.problem(401, "session-ended");
-    assert_eq!(ann.delete(&house, &path, None).await.status, 204, "it has ended already");
+    assert_eq!(ann.delete(&house, &path, None).await.status, 204, "revoking is idempotent");
     assert_eq!(ann.get(&house, "/v1/sessions").await.json()["items"].as_array().unwrap().len(), 1);
     for wrong in ["ses_1", "current1", "ses_+0000000000000000000000000000000"] {
         ann.delete(&house, &format!("/v1/sessions/{wrong}"), None).await.problem(404, "not-found");
@@ -200,7 +204,7 @@ async fn refresh_token_rotates_and_reuse_ends_the_session() {
     assert_ne!(second.refresh, first.refresh);
     assert_eq!(second.get(&house, "/v1/accounts/me").await.status, 200);
     let repeated = Person::of(&refresh(&house, &first.refresh).await.json());
-    assert_eq!(repeated.refresh, second.refresh, "the answer was lost");
+    assert_eq!(repeated.refresh, second.refresh, "a retry after a lost response gets the same token");
 
     let third = Person::of(&refresh(&house, &second.refresh).await.json());
     refresh(&house, &first.refresh).await.problem(401, "refresh-invalid");
@@ -231,7 +235,11 @@ async fn email_uniqueness_ignores_case() {
     newcomer(&house, "bob@example.com").await;
     let body = value!({"email": "Bob@example.com", "name": "Eve", "current_password": PASSWORD});
     ann.patch(&house, "/v1/accounts/me", "*", &body).await.problem(409, "email-taken");
-    assert_eq!(ann.get(&house, "/v1/accounts/me").await.json()["name"], "Ann Archer", "all or nothing");
+    assert_eq!(
+        ann.get(&house, "/v1/accounts/me").await.json()["name"],
+        "Ann Archer",
+        "a rejected update changes nothing"
+    );
     house.close().await;
 }
 
@@ -285,7 +293,7 @@ async fn updates_need_a_version_and_credential_changes_the_password() {
     let right = value!({"password": fresh, "current_password": PASSWORD});
     assert_eq!(ann.patch(&house, me, "\"2\"", &right).await.status, 200);
     elsewhere.get(&house, me).await.problem(401, "session-ended");
-    assert_eq!(ann.get(&house, me).await.status, 200, "the session that changed it goes on");
+    assert_eq!(ann.get(&house, me).await.status, 200, "the session that changed the password stays valid");
     try_sign_in(&house, "ann@example.com", PASSWORD).await.problem(401, "credentials-wrong");
     assert_eq!(try_sign_in(&house, "ann@example.com", fresh).await.status, 201);
     house.close().await;
@@ -447,13 +455,17 @@ async fn password_guessing_is_rate_limited() {
     assert!(refused.header("retry-after").parse::<u64>().unwrap() > 0);
     let elsewhere = ask("POST", "/v1/sessions").header("x-forwarded-for", "203.0.113.9");
     let right = value!({"email": "ann@example.com", "password": PASSWORD}).to_string();
-    assert_eq!(house.send(json(elsewhere, &right)).await.status, 201, "strangers shut nobody out");
+    assert_eq!(
+        house.send(json(elsewhere, &right)).await.status,
+        201,
+        "failures from one IP address do not lock out another"
+    );
     let guess = value!({"current_password": "wrong horse"});
     for _wrong in 0..3 {
         ann.delete(&house, "/v1/accounts/me", Some(guess.clone())).await.problem(403, "password-wrong");
     }
     ann.delete(&house, "/v1/accounts/me", Some(guess)).await.problem(429, "rate-limited");
-    assert_eq!(ann.get(&house, "/v1/accounts/me").await.status, 200, "who is in is not shut out");
+    assert_eq!(ann.get(&house, "/v1/accounts/me").await.status, 200, "existing sessions keep working");
     house.close().await;
 }
 
@@ -480,8 +492,8 @@ async fn deleting_an_account_removes_its_personal_data() {
     let is_anonymous = |order: &Order| order.buyer.email.is_empty() && order.buyer.account.is_none();
     until(|| is_anonymous(&order_now())).await;
     until(|| listed().is_empty()).await;
-    assert_eq!(order_now().tickets.len(), 1, "what was sold stays");
-    assert_ne!(newcomer(&house, "ann@example.com").await.id, ann.id, "the address is free again");
+    assert_eq!(order_now().tickets.len(), 1, "sold tickets remain");
+    assert_ne!(newcomer(&house, "ann@example.com").await.id, ann.id, "the e-mail address can be reused");
     house.close().await;
 }
 

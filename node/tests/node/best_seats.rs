@@ -62,12 +62,22 @@ async fn best_seats_surround_the_focal_point_and_survive_a_seat_map_round_trip()
             &[2, 2, 2, 2],
             "G5 F5 H5 G3",
         ),
-        ("a theatre from the front", auditorium("stage", none(), none()), &[2, 2], "A5 A3"),
-        ("a point that is set", auditorium("screen", none(), json!({"focal_point": [2, 7.4]})), &[2], "C7"),
-        ("one beyond the edge", auditorium("stage", none(), json!({"focal_point": [0, 900]})), &[2], "J5"),
-        ("a pillar", auditorium("screen", hidden("F-G", "5"), none()), &[4], "H4"),
-        ("a poor view at last", auditorium("stage", hidden("A-I", "1-10"), none()), &[8, 4, 2], "J1 A4 J9"),
-        ("a cinema's own ranks", ranked, &[1], "Z1"),
+        ("a theater fills from the front", auditorium("stage", none(), none()), &[2, 2], "A5 A3"),
+        ("explicit focal point", auditorium("screen", none(), json!({"focal_point": [2, 7.4]})), &[2], "C7"),
+        (
+            "focal point outside the hall",
+            auditorium("stage", none(), json!({"focal_point": [0, 900]})),
+            &[2],
+            "J5",
+        ),
+        ("restricted view behind a pillar", auditorium("screen", hidden("F-G", "5"), none()), &[4], "H4"),
+        (
+            "restricted-view seats come last",
+            auditorium("stage", hidden("A-I", "1-10"), none()),
+            &[8, 4, 2],
+            "J1 A4 J9",
+        ),
+        ("explicit ranks in a cinema", ranked, &[1], "Z1"),
     ];
     for (what, drawing, parties, expected) in halls {
         let (hall, performance) = on_sale(&show, "US", drawing).await;

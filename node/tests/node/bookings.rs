@@ -89,7 +89,7 @@ async fn cancelling_after_a_reschedule_is_refunded_in_full() {
     let bought_later = show.book(&show.hold(&[2]).await, "card_ok").await.json();
     assert_eq!(
         bought_later["refund_if_cancelled_now"]["amount"], 4_500,
-        "a hold of before counts as bought before"
+        "an order placed after the reschedule gets the normal refund"
     );
 
     let cancelled = show.post(&format!("{}/cancellation", booking(&order)), &token, &json!({})).await.json();
@@ -113,7 +113,7 @@ async fn declined_payment_keeps_the_hold_and_slow_payment_is_awaited() {
     let booked = show.book(&hold, "card_slow").await.json();
     assert_eq!((&booked["status"], &booked["payment"]["status"]), (&json!("booked"), &json!("captured")));
     let again = show.book(&hold, "card_ok").await.problem(409, "hold-ordered");
-    assert_eq!(again["order"], booked["id"], "whoever pays again is led to the booking");
+    assert_eq!(again["order"], booked["id"], "a second payment attempt points to the existing booking");
     let other = show.hold(&[1]).await;
     let stepping = show.book(&other, "card_two_step").await.json();
     assert_eq!(

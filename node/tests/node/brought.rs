@@ -41,7 +41,10 @@ async fn spreadsheet_date_and_column_conventions_are_accepted() {
     let american = format!("{head}{}", row("2/6/2198 7:30 PM", "best=$45"));
     let (starts, notes) = dates(&show, "b.csv", &american, &none);
     assert_eq!(starts, ["2198-02-06T19:30"]);
-    assert!(notes[0].ends_with("is read as Tuesday, 6 February 2198, 19:30, and others alike"), "{notes:?}");
+    assert!(
+        notes[0].ends_with("is read as Tuesday, 6 February 2198, 19:30; the same applies to similar rows"),
+        "{notes:?}"
+    );
     let british = format!("{american}{}", row("13/6/2198 19:30", "best=45"));
     assert_eq!(dates(&show, "c.csv", &british, &none).0, ["2198-06-02T19:30", "2198-06-13T19:30"]);
     let both = format!("{british}{}", row("6/13/2199 19:30", "best=45"));
@@ -55,9 +58,12 @@ async fn spreadsheet_date_and_column_conventions_are_accepted() {
                    The lights,2198-03-01,7:00 PM,Harbour,20,Ada\n";
     let (starts, notes) = dates(&show, "e.csv", plug_in, &given);
     assert_eq!((starts, notes.len()), (vec!["2198-03-01T19:00".to_owned()], 4), "{notes:?}");
-    for words in
-        ["\"organiser\" is not known", "\"The lights\" is sold as", "\"Harbour\" is taken for", "every place"]
-    {
+    for words in [
+        "\"organiser\" is unknown",
+        "\"The lights\" is imported as the event",
+        "\"Harbour\" is imported as the hall",
+        "every price category",
+    ] {
         assert!(notes.iter().any(|note| note.contains(words)), "{words}: {notes:?}");
     }
     // With two unknown titles, it is ambiguous which one the supplied event stands for.
@@ -138,8 +144,7 @@ async fn json_ld_events_are_imported_with_their_prices() {
     );
     assert_eq!(dates(&show, "page.html", &page, &given).0, ["2198-03-19T21:00"]);
     assert!(
-        told(read(&show.house, "page.html", "<p>Hello</p>", &given))[0]
-            .contains("no events for search engines")
+        told(read(&show.house, "page.html", "<p>Hello</p>", &given))[0].contains("no structured event data")
     );
 
     // If the offers lack a currency or usable prices, the import asks for them and accepts supplied terms.
@@ -148,13 +153,13 @@ async fn json_ld_events_are_imported_with_their_prices() {
                                   {"name": "Members", "price": 10, "priceCurrency": "USD"}]});
     let terms = given_terms("USD", "best=45; floor=20").unwrap();
     let with_terms = Given { terms: Some(terms), ..given.clone() };
-    for (offers, asked) in [(words, "be given a currency"), (named, "be given prices")] {
+    for (offers, asked) in [(words, "unless you specify a currency"), (named, "unless you specify prices")] {
         let text = event("2198-03-20T20:00", offers).to_string();
         let refused = told(read(&show.house, "b.jsonld", &text, &given));
         assert!(refused.iter().all(|told| told.contains(asked)), "{refused:?}");
         let (starts, notes) = dates(&show, "b.jsonld", &text, &with_terms);
         assert_eq!(starts, ["2198-03-20T20:00"]);
-        assert!(notes[0].contains("the prices that were given count"), "{notes:?}");
+        assert!(notes[0].contains("the specified prices are used instead"), "{notes:?}");
     }
     // An offer named after a price category sets that category's price.
     let called = json!({"offers": [{"name": "Best", "price": 12, "priceCurrency": "USD"},

@@ -380,7 +380,7 @@ async fn seat_map_round_trips() {
     assert_eq!(
         single["sections"][0]["rows"].as_array().unwrap().len(),
         2,
-        "there is nothing shorter to show"
+        "a map saved as single rows has no block form"
     );
     let earlier = host.get(&format!("{path}?version=1")).await.json();
     assert_eq!(earlier["sections"][0]["rows"].as_array().unwrap().len(), 3);

@@ -86,7 +86,7 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
 
     let code = fair.code(&fair.buy(1, 0).await).await;
     let claims = fair.verify(2, &code).unwrap();
-    assert_eq!(fair.app(1).selling.keys().code(&claims), code, "a letter has the same code");
+    assert_eq!(fair.app(1).selling.keys().code(&claims), code, "an e-mailed ticket has the same code");
     let all = fair.app(1).selling.keys().codes(&claims);
     assert!(all.len() == 2 && all.contains(&code));
     assert!(all.iter().all(|code| fair.verify(COUNTER, code) == Ok(claims)));
@@ -97,7 +97,7 @@ async fn office_has_no_cluster_secrets_and_signs_only_for_its_venues() {
             .free(claims.performance)
             .is_some_and(|told| told.capacity - told.free == 1)
     };
-    fair.trio.until("what is free is known", is_told).await;
+    fair.trio.until("availability has propagated", is_told).await;
 
     let other = fair.trio.sell(1).await;
     let foreign = fair.signed_there(&other, now_ms);
@@ -177,7 +177,8 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
     for (from, group, is_refused) in [(COUNTER, 1, true), (COUNTER, COUNTER, false), (2, 1, false)] {
         let opening = Bytes::from([&[1, 2], &group.to_le_bytes()[..]].concat());
         let transport = &*fair.app(from).net.as_ref().unwrap().transport;
-        let answer = guarded("an end", call(transport, NodeId(1), Kind::Consensus, opening, DAY)).await;
+        let answer =
+            guarded("the end of the stream", call(transport, NodeId(1), Kind::Consensus, opening, DAY)).await;
         assert_eq!(answer.is_ok(), is_refused, "n{from} of g{group}: {answer:?}");
     }
 
@@ -193,11 +194,13 @@ async fn peers_accept_only_office_requests_about_its_own_venues() {
     let name = |app: &App, venue| {
         app.replica.catalog_copy().read().venue(venue).map(|venue| venue.facts.name.clone())
     };
-    fair.trio.until("what came later is known", |app| name(app, venue).as_deref() == Some("Renamed")).await;
+    fair.trio
+        .until("the later change has propagated", |app| name(app, venue).as_deref() == Some("Renamed"))
+        .await;
     assert_eq!([1, 2].map(|node| name(fair.app(node), early)), [None, None]);
     let placed = office.directory(None, directory::Command::PlaceVenue { group: office.id() }).await;
     assert_eq!(placed.unwrap(), Ok(directory::Outcome::Placed(number)));
-    fair.trio.until("what was withheld is known", |app| name(app, early).is_some()).await;
+    fair.trio.until("the withheld venue has propagated", |app| name(app, early).is_some()).await;
     fair.trio.close().await;
 }
 
@@ -207,7 +210,7 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     fair.trio.town.join_confined(4, 3).await;
     let performance = fair.on_sale.performance;
     fair.trio
-        .until("the hall is known", |app| {
+        .until("the performance has propagated", |app| {
             app.replica.catalog_copy().read().performance(performance).is_some()
         })
         .await;
@@ -215,7 +218,7 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     let is_told = |app: &App| {
         app.replica.context().spread.free(performance).is_some_and(|told| told.capacity - told.free == 1)
     };
-    fair.trio.until("what is free is known", is_told).await;
+    fair.trio.until("availability has propagated", is_told).await;
     for (seat, to) in [(1, 2), (2, COUNTER)] {
         fair.trio.move_venue(&fair.on_sale, to).await;
         codes.push(fair.code(&fair.buy(COUNTER, seat).await).await);
@@ -228,7 +231,7 @@ async fn venues_move_to_and_from_an_office_and_changes_reach_non_replicas() {
     let is_known = |app: &App| {
         app.replica.catalog_copy().read().venue(venue).is_some_and(|venue| venue.facts.name == "Renamed")
     };
-    fair.trio.until("its news are known", is_known).await;
+    fair.trio.until("the rename has propagated", is_known).await;
     fair.trio.close().await;
 }
 
@@ -267,7 +270,7 @@ async fn session_works_on_office_pages_and_the_order_reaches_the_account() {
 
     let is_done =
         |app: &App| app.replica.snapshot().unwrap().ledger().unwrap().tasks(0, 1).unwrap().is_empty();
-    fair.trio.town.until("its outbox is taken", COUNTER, is_done).await;
+    fair.trio.town.until("the office's outbox is empty", COUNTER, is_done).await;
     let account = fair.app(1).tokens.account_in(fair.trio.town.operator()).unwrap();
     let orders = fair.app(1).replica.context().orders_of(DIRECTORY, account, None, 9).await.unwrap();
     assert_eq!(orders[0].0.buyer.email, "ops@example.com");
@@ -296,7 +299,10 @@ async fn office_rejoins_after_certificate_expiry_but_an_outdated_copy_cannot() {
     let sold = fair.buy(COUNTER, 0).await;
 
     fair.trio.town.start(1).await;
-    fair.trio.town.until("it is back", 1, |app| app.net.as_ref().unwrap().is_alive(OFFICE)).await;
+    fair.trio
+        .town
+        .until("the office has reconnected", 1, |app| app.net.as_ref().unwrap().is_alive(OFFICE))
+        .await;
     assert_eq!(fair.verify(1, &fair.code(&sold).await).unwrap().ticket.order().to_string(), sold.id);
 
     fair.trio.town.stop(COUNTER).await;
@@ -334,7 +340,7 @@ async fn stolen_office_is_revoked_and_its_sold_tickets_stay_valid() {
     assert_eq!(fair.command(1, &["promote", "n3", "--accept-loss"]).await, ExitCode::SUCCESS);
     let venue = fair.on_sale.venue.partition();
     fair.trio
-        .until("it is taken over", |app| {
+        .until("another group owns the venue", |app| {
             app.replica.context().views.now().group_of_venue(venue) != GroupId(COUNTER)
         })
         .await;

@@ -207,10 +207,14 @@ async fn a_node_that_is_down_is_not_in_the_answer() {
     names.geo.follow(World::without(&[2]));
     assert_eq!(addresses(&names.ask(&europe).await), "192.0.2.3");
     names.geo.follow(World::without(&[2, 3]));
-    assert_eq!(addresses(&names.ask(&europe).await), "192.0.2.1", "the next region");
+    assert_eq!(addresses(&names.ask(&europe).await), "192.0.2.1", "falls back to the next region");
     names.geo.follow(World::without(&[1, 2, 3, 4]));
     let answer = names.ask(&europe).await;
-    assert_eq!(answer.metadata.response_code, ResponseCode::ServFail, "another name server may know better");
+    assert_eq!(
+        answer.metadata.response_code,
+        ResponseCode::ServFail,
+        "the resolver should try another name server"
+    );
     // A node's own name always resolves, even if it is considered down, because it may be a name server.
     let answer = names.ask(&question("london-1.tickets.example.com.", RecordType::A)).await;
     assert_eq!(addresses(&answer), "192.0.2.2");
@@ -279,7 +283,7 @@ async fn zone_serves_only_its_own_records() {
             assert_eq!(
                 answer.queries,
                 question(name, kind).queries,
-                "the question comes back as it was written"
+                "the question section is echoed unchanged"
             );
         }
     }
@@ -437,7 +441,7 @@ async fn queries_over_the_rate_limit_are_dropped() {
     send(&mut stream, &asked.to_vec().unwrap()).await;
     assert_eq!(stream.read(&mut [0]).await.unwrap(), 0);
     let mut rest = [0; 512];
-    assert!(socket.try_recv(&mut rest).is_err(), "nothing came for the other two");
+    assert!(socket.try_recv(&mut rest).is_err(), "the last two queries get no reply");
     names.close().await;
 }
 

@@ -79,7 +79,7 @@ async fn booking_is_exported_as_a_calendar_entry() {
     assert_eq!(text.matches("BEGIN:VEVENT").count(), 1);
     assert!(text.contains(&format!("UID:{id}\r\n")) && text.contains("STATUS:CONFIRMED\r\n"), "{text}");
     assert!(text.contains("row A\\, seat 1"), "{text}");
-    assert!(!text.contains("MQ1."), "no code leaves with a calendar: {text}");
+    assert!(!text.contains("MQ1."), "the calendar must not contain ticket codes: {text}");
     let printed = show.get(&format!("/bookings/{id}/tickets.pdf?size=receipt"), &[("cookie", &cookie)]).await;
     assert_eq!((printed.status.as_u16(), pages(&printed)), (200, 2));
     assert_eq!(show.get(&path, &[]).await.status, 404);
@@ -110,7 +110,7 @@ async fn halls_round_trip_as_seating_plans() {
     let dry = show.send("PUT", &format!("{path}?dry_run=true"), &headers, &plan).await;
     assert_eq!((dry.status.as_u16(), &dry.json()["seats"]), (200, &json!(10)));
     assert_eq!(dry.json()["left_out"][0]["pointer"], "/zones/0/areas/0");
-    assert_eq!(show.get(&path, &[]).await.json(), plan, "nothing was written");
+    assert_eq!(show.get(&path, &[]).await.json(), plan, "a dry run changes nothing");
 
     let written = show.send("PUT", &path, &headers, &plan).await;
     assert_eq!((written.status.as_u16(), &written.json()["seat_map_version"]), (200, &json!(2)));
@@ -152,7 +152,7 @@ async fn plan_is_not_resent_until_it_changes() {
     let same = show.get(&path, &has).await;
     assert_eq!((same.status.as_u16(), same.header("etag")), (304, packed.header("etag")));
     let seat_map = show.get(&path.replace("plan.json", "seat-map"), &has).await;
-    assert_eq!(seat_map.status, 200, "that is another document");
+    assert_eq!(seat_map.status, 200, "the seat map has its own ETag");
     show.get(&format!("{path}?version=2"), &has).await.problem(404, "unknown-seat-map");
 
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
@@ -239,7 +239,7 @@ pub(crate) async fn import(house: &House, checked: &Checked) -> Report {
     let plan = Plan::new(checked, &replica, ORGANIZER, replica.now_ms(), &Selling::default(), false).unwrap();
     let preview = plan.preview();
     let done = plan.carry_out(&Writer::new(replica, ORGANIZER, false), &|_progress| ()).await.unwrap();
-    assert_eq!(done, preview, "a dry run says what is done");
+    assert_eq!(done, preview, "the dry run must match the import");
     done
 }
 
@@ -292,8 +292,8 @@ async fn csv_import_is_idempotent() {
         "dates.csv:3:1: starts_at: there is no 2030-03-10T02:30:00 in America/Los_Angeles: the clocks go forward",
         "dates.csv:4:1: event: there is no event \"hamlet\"",
         "dates.csv:5:1: starts_at: must be a time such as",
-        "dates.csv:5:1: prices: \"vip\" is no price category of the hall",
-        "dates.csv:6:1: prices: \"cheap\" is no amount of USD: write one such as 12.50",
+        "dates.csv:5:1: prices: \"vip\" is not a price category of the hall",
+        "dates.csv:6:1: prices: \"cheap\" is not a valid USD amount: write a number such as 12.50",
         "dates.csv:6:1: refund_percent: must be between 0 and 100",
         "dates.csv:7:1: has 2 fields",
         "dates.csv:8:1: event: there is no event \"<b>🎭\"",
@@ -315,10 +315,10 @@ async fn csv_import_is_idempotent() {
     );
     let told_of = self::told(read(&show.house, "dates.csv", &twice, &Given::default()));
     assert_eq!(told_of.len(), 2, "{told_of:?}");
-    for (told, at) in told_of
-        .iter()
-        .zip(["dates.csv:2:1: starts_at: the hall has", "dates.csv:4:1: starts_at: the hall has"])
-    {
+    for (told, at) in told_of.iter().zip([
+        "dates.csv:2:1: starts_at: the hall is in use by",
+        "dates.csv:4:1: starts_at: the hall is in use by",
+    ]) {
         assert!(told.starts_with(at), "{told}");
     }
     let unknown = format!("{header}\n{event},{hall},2199-12-05T19:30,XXQ,best=45.00,\n");
@@ -326,7 +326,7 @@ async fn csv_import_is_idempotent() {
     assert_eq!(told, ["dates.csv:2:1: currency: XXQ is no currency of ISO 4217"]);
     let header = self::told(read(&show.house, "dates.csv", "colour,size\n", &Given::default()));
     assert!(
-        header.len() == 1 && header[0].contains("must name the columns event, hall, starts_at;"),
+        header.len() == 1 && header[0].contains("must include the columns event, hall, starts_at;"),
         "{header:?}"
     );
     show.close().await;
@@ -358,17 +358,21 @@ async fn calendars_and_json_ld_become_performances() {
     assert_eq!(import(&show.house, &checked).await.created.performances, 2);
     let fewer = read(&show.house, "weekly.ics", &weekly("EXDATE:21990312T193000\r\n"), &given).unwrap();
     let notes = format!("{:?}", fewer.notes());
-    assert!(notes.contains("does not take place on 21990312T193000 and is still on sale as"), "{notes}");
+    assert!(notes.contains("does not take place on 21990312T193000 but is still on sale as"), "{notes}");
     // The import reuses the event's earlier terms in this hall and converts the start to 19:30 venue time.
     let all = show.get(&format!("/v1/events/{}/performances", show.event), &[]).await.json();
     let last = all["items"].as_array().unwrap().last().unwrap();
     assert_eq!(last["local_starts_at"], "2199-12-05T19:30:00");
     assert_eq!(last["currency"], "USD");
     for (inner, line, words) in [
-        ("DTSTART;TZID=Nowhere/Else:21991205T223000", 5, "DTSTART: TZID \"Nowhere/Else\" is no zone"),
+        (
+            "DTSTART;TZID=Nowhere/Else:21991205T223000",
+            5,
+            "DTSTART: TZID \"Nowhere/Else\" is not an IANA time zone",
+        ),
         ("DTSTART:20300310T023000", 5, "DTSTART: there is no 2030-03-10T02:30:00"),
         ("DTSTART:21991205T193000\r\nRRULE:FREQ=DAILY", 6, "RRULE: repeats"),
-        ("SUMMARY:x", 3, "DTSTART: the entry has no beginning"),
+        ("SUMMARY:x", 3, "DTSTART: the entry has no start time"),
     ] {
         let told = told(read(&show.house, "d.ics", &entry(inner), &given));
         assert!(told[0].starts_with(&format!("d.ics:{line}:1: {words}")), "{told:?}");
@@ -420,7 +424,7 @@ async fn calendars_and_json_ld_become_performances() {
         ),
         (&|event| event["location"] = json!({"name": "Globe"}), "/location: you have no venue \"Globe\""),
         (&|event| event["name"] = json!("x".repeat(301)), "/name: must have at most 300 characters"),
-        (&|event| event["@type"] = json!("Recipe"), "there is no event of schema.org"),
+        (&|event| event["@type"] = json!("Recipe"), "no schema.org event found"),
     ];
     for (change, words) in wrong {
         let told = told(read(&show.house, "h.json", &event(change), &Given::default()));
@@ -503,11 +507,15 @@ async fn account_export_includes_every_booking() {
         let told = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
         let ids: std::collections::BTreeSet<_> =
             told["bookings"].as_array().unwrap().iter().map(|order| order["id"].to_string()).collect();
-        assert_eq!(ids.len(), told["bookings"].as_array().unwrap().len(), "each is told once");
+        assert_eq!(ids.len(), told["bookings"].as_array().unwrap().len(), "no booking is listed twice");
         if ids.len() == ORDERS {
             break;
         }
-        assert!(std::time::Instant::now() < deadline, "{} of {ORDERS} are told", ids.len());
+        assert!(
+            std::time::Instant::now() < deadline,
+            "only {} of {ORDERS} bookings were exported",
+            ids.len()
+        );
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     }
     show.close().await;
@@ -563,13 +571,13 @@ async fn risky_imports_are_rejected_or_flagged() {
         Case {
             name: "least.json",
             text: event_of(json!({"offers": {"lowPrice": "20", "priceCurrency": "USD"}})),
-            told: "from a range it is not known",
+            told: "a price range cannot be mapped",
             is_read: false,
         },
         Case {
             name: "a.csv",
             text: table("2199-05-01T19:30,COP,best=15.000"),
-            told: "between thousands",
+            told: "without a thousands separator",
             is_read: false,
         },
         Case {
@@ -581,13 +589,13 @@ async fn risky_imports_are_rejected_or_flagged() {
         Case {
             name: "c.csv",
             text: table("2019-05-01T19:30,USD,best=15"),
-            told: "a performance is over",
+            told: "skipped 1 performance in the past",
             is_read: true,
         },
         Case {
             name: "d.ics",
             text: calendar(&["UID:1\nSUMMARY:Harbour Lights", "UID:2\nSUMMARY:Staff meeting"]),
-            told: "\"Staff meeting\" is another event",
+            told: "\"Staff meeting\" is a different event",
             is_read: true,
         },
         Case {
@@ -605,7 +613,7 @@ async fn risky_imports_are_rejected_or_flagged() {
         Case {
             name: "g.jsonld",
             text: event_of(json!({"offers": offers})),
-            told: "sold in one",
+            told: "has a single currency",
             is_read: false,
         },
         Case {
@@ -638,7 +646,7 @@ async fn risky_imports_are_rejected_or_flagged() {
     let sold = all["items"].as_array().unwrap().last().unwrap();
     assert_eq!((&sold["ticket_limit"], &sold["on_sale_from"]), (&json!(4), &json!("2199-04-07T17:00:00Z")));
     assert_eq!(sold["refund_policy"]["until_hours_before"], 72);
-    assert_eq!(sold["concessions"], json!(["adult", "child"]), "who chooses nothing pays as a grown-up");
+    assert_eq!(sold["concessions"], json!(["adult", "child"]), "adult stays the default concession");
 
     // A calendar entry with the same UID and a new time updates the same performance.
     let moved = |hour: &str| {

@@ -40,11 +40,11 @@ async fn every_endpoint_of_the_specification_is_served() {
     for (asked, ours) in ENDPOINTS {
         for (method, path) in *ours {
             let operation = &document["paths"][*path][*method];
-            assert!(operation["summary"].is_string(), "{asked} is {method} {path}, which is not served");
+            assert!(operation["summary"].is_string(), "{asked} maps to {method} {path}, which is not served");
         }
         if let Some((_method, name)) = asked.split_once(" /") {
             let name = name.split(['&', '/']).next().unwrap();
-            assert!(table.contains(name), "the table has no {asked}");
+            assert!(table.contains(name), "the documentation does not list {asked}");
         }
     }
     house.close().await;

@@ -45,11 +45,11 @@ async fn correcting_the_buyer_email_revokes_the_old_recipients_access() {
     let seen = field(&review, "seen");
     let [name, email, reason] = typed;
     let late = ben.submit(&review, &at, &[name, email, reason, ("seen", "1")]).await;
-    assert_eq!(late.status, 409, "what is done is what was shown");
+    assert_eq!(late.status, 409, "a stale review is rejected");
     let done = ben.submit(&late, &at, &[name, email, reason, ("seen", &seen)]).await;
     let page = ben.follow(&done).await;
     assert!(text(&page).contains("ada.l@example.com") && !text(&page).contains("<mistyped>"));
-    assert!(text(&page).contains("Ben Baker"), "who did it: {}", text(&page));
+    assert!(text(&page).contains("Ben Baker"), "the page names the agent: {}", text(&page));
 
     let tickets = letter(&catcher, "ada.l@example.com", "Your tickets: Harbour Lights").await;
     let mut ada = Browser::new(&show.house);

@@ -12,7 +12,7 @@ use crate::show::{ORGANIZER, PASSWORD, STRANGER, Show};
 use crate::trio::Trio;
 
 fn text_of(value: &Value) -> &str {
-    value.as_str().unwrap_or_else(|| panic!("{value} is no text"))
+    value.as_str().unwrap_or_else(|| panic!("{value} is not a string"))
 }
 
 /// Polls `path` until the response satisfies `is_so`. The venue's outbox updates the account's group
@@ -97,7 +97,11 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
     let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let support = show.bearer(STRANGER, &[Role::Support]);
     let (organizer, support) = ([("authorization", &*organizer)], [("authorization", &*support)]);
-    assert_eq!(gift.serial(&gift.read(&organizer).await), 0, "what was not given away can be printed again");
+    assert_eq!(
+        gift.serial(&gift.read(&organizer).await),
+        0,
+        "a ticket that was never transferred can be reprinted"
+    );
 
     // While the transfer is pending, nobody can see the code.
     let offered = gift.offer(&gift.ada(), "Grace").await;
@@ -112,7 +116,11 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
         gift.is_without_code(by).await;
     }
     for by in [&organizer, &support] {
-        assert_eq!(gift.read(by).await["offer"]["token"], Value::Null, "only who offers it sees the link");
+        assert_eq!(
+            gift.read(by).await["offer"]["token"],
+            Value::Null,
+            "only the sender sees the transfer link"
+        );
     }
     let invited = gift.read(&[("x-ticket-token", text_of(&offer))]).await;
     assert_eq!((&invited["offer"]["name"], &invited["offer"]["email"]), (&json!("Grace"), &Value::Null));
@@ -218,7 +226,7 @@ async fn guest_recipient_gets_a_ticket_token() {
     assert_ne!(accepted["token"], offer);
     let gus = [("x-ticket-token", token.as_str())];
     assert_eq!(gift.serial(&gift.read(&gus).await), 2);
-    assert_eq!(gift.read(&gus).await["token"], Value::Null, "it is told once");
+    assert_eq!(gift.read(&gus).await["token"], Value::Null, "the token is returned only once");
 
     // The token is valid for this ticket only. The transfer token and the order token cannot replace it.
     let other = format!("/v1/tickets/{}", text_of(&gift.order["tickets"][1]["id"]));
@@ -326,15 +334,11 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     let acceptance = format!("/tickets/{id}/acceptance");
     let wrong = grace.submit(&asked, &acceptance, &[("name", "Grace"), ("email", "x")]).await;
     check_page(&wrong, 422, "Ada has sent you a ticket");
-    assert!(text(&wrong).contains("value=\"Grace\""), "what was written stays");
+    assert!(text(&wrong).contains("value=\"Grace\""), "the form keeps its input");
     let person = [("name", "Grace"), ("email", "grace@example.com")];
     let accepted = grace.submit(&wrong, &acceptance, &person).await;
     let again = grace.submit(&wrong, &acceptance, &person).await;
-    assert_eq!(
-        accepted.header("location"),
-        again.header("location"),
-        "a form that is sent twice accepts once"
-    );
+    assert_eq!(accepted.header("location"), again.header("location"), "a form submitted twice accepts once");
     let ticket = grace.follow(&accepted).await;
     check_page(&ticket, 200, "Your ticket");
     assert!(

@@ -46,13 +46,17 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     let sent = ada.submit(&wrong, "/conversations/new", &asked).await;
     let again = ada.submit(&wrong, "/conversations/new", &asked).await;
     assert_eq!(sent.status, 303, "{}", text(&sent));
-    assert_eq!(sent.header("location"), again.header("location"), "it is asked once");
+    assert_eq!(
+        sent.header("location"),
+        again.header("location"),
+        "a repeated submission creates one conversation"
+    );
     let page = ada.follow(&sent).await;
     assert!(text(&page).contains("data-status=\"open\"") && text(&page).contains("Where do I sit?"));
     assert!(text(&page).contains(number), "{}", text(&page));
 
     let asked = letter(&catcher, "ada@example.com", "We have received your question").await;
-    assert!(!asked.contains("Where do I sit"), "nobody has others mailed what they like: {asked}");
+    assert!(!asked.contains("Where do I sit"), "the form must not relay arbitrary text by e-mail: {asked}");
 
     let mut helper = support(&show, &[Role::Support]);
     let queue = helper.get("/support").await;
@@ -70,7 +74,7 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     let (_before, answer) = text(&desk).split_once(">Dear Ada,\n\n").unwrap();
     assert!(answer.contains("Check your spam folder"), "{answer}");
     assert!(text(&desk).contains("data-testid=\"desk-order\"") && text(&desk).contains("Harbour Lights"));
-    assert!(!text(&desk).contains("data-testid=\"others-order\""), "it is her own");
+    assert!(!text(&desk).contains("data-testid=\"others-order\""), "the order belongs to the requester");
     let note = [("do", "note"), ("seen", "1"), ("message", "She is nice")];
     let noted = helper.submit(&desk, &at, &note).await;
     let desk = helper.follow(&noted).await;
@@ -98,7 +102,7 @@ async fn guest_gets_the_answer_by_email_and_replies_from_any_browser() {
     let closed = other.get(&format!("/conversations/{id}")).await;
     assert!(text(&closed).contains("data-status=\"closed\""));
     let letters = catcher.messages().iter().filter(|letter| letter.subject.contains("question")).count();
-    assert_eq!(letters, 2, "notes and what she says herself are not sent");
+    assert_eq!(letters, 2, "notes and the requester's own messages are not e-mailed");
 
     // A guest has no account whose deletion would remove the conversation, so an operator removes it.
     assert_eq!(helper.submit(&late, &at, &[("do", "remove")]).await.status, 403);

@@ -124,20 +124,20 @@ impl Home {
 #[tokio::test]
 async fn unpaid_holds_cannot_keep_a_hall_off_sale() {
     let home = Home::open().await;
-    assert_eq!(home.grab(0..1).await, 60, "one address keeps a tenth of the hall");
-    assert_eq!(home.grab(1..12).await, 540, "these made up addresses, and have it all");
+    assert_eq!(home.grab(0..1).await, 60, "one IP address holds a tenth of the hall");
+    assert_eq!(home.grab(1..12).await, 540, "many IP addresses together hold the rest");
     let sold_out = home.hold(100, 2).await;
     assert!(matches!(sold_out, Err(NotDone::Refused(Refusal::NoneSideBySide { .. }))), "{sold_out:?}");
 
     home.later(10).await;
-    assert_eq!(home.grab(0..10).await, 0, "they cannot take it anew");
+    assert_eq!(home.grab(0..10).await, 0, "they cannot hold the seats again after expiry");
     for buyer in 100..150 {
         home.hold(buyer, 4).await.unwrap();
     }
     home.later(10).await;
-    assert_eq!(home.grab(0..10).await, 0, "nor after another hold's length");
+    assert_eq!(home.grab(0..10).await, 0, "they are still blocked one hold period later");
     home.later(11).await;
-    assert_eq!(home.grab(0..1).await, 60, "who waits may ask again");
+    assert_eq!(home.grab(0..1).await, 60, "the limit resets eventually");
 }
 
 #[tokio::test]
@@ -170,11 +170,11 @@ async fn one_network_holds_at_most_half_a_small_hall_on_every_route() {
     assert_eq!(page.status, 429);
     assert!(String::from_utf8_lossy(&page.body).contains("Too many seats are reserved from your network"));
 
-    assert_eq!(show.post(&holds, &[other], &wish(6)).await.status, 201, "others buy");
+    assert_eq!(show.post(&holds, &[other], &wish(6)).await.status, 201, "other networks are unaffected");
     let staff = show.bearer(BUYER, &[marquee_node::accounts::Role::BoxOffice]);
     let counter = [stranger, ("authorization", staff.as_str())];
-    assert_eq!(show.post(&holds, &counter, &wish(6)).await.status, 201, "so does a counter");
-    assert_eq!(show.post(&holds, &[], &wish(6)).await.status, 201, "this machine is exempt here");
+    assert_eq!(show.post(&holds, &counter, &wish(6)).await.status, 201, "box office staff are exempt");
+    assert_eq!(show.post(&holds, &[], &wish(6)).await.status, 201, "loopback is exempt in this test");
 
     // Paid seats no longer count toward the limit.
     assert_eq!(show.book(&first, "card_ok").await.json()["status"], "booked");

@@ -161,7 +161,10 @@ async fn declined_buyer_is_emailed_unless_they_paid_for_the_same_seats() {
         let state = State::Waiting { next_ms: 0, because: String::new() };
         Message { draft, written_ms, failures: 0, state }
     };
-    letters.compose(&message(&declined, now_ms)).await.expect_err("they may be about to pay otherwise");
+    letters
+        .compose(&message(&declined, now_ms))
+        .await
+        .expect_err("the e-mail waits in case the buyer pays another way");
     let earlier = message(&declined, now_ms - 60_000);
     let told = letters.compose(&earlier).await.unwrap().unwrap();
     assert_eq!(told.subject, "Payment failed: Harbour Lights");

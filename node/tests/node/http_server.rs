@@ -70,7 +70,7 @@ async fn monitoring_endpoints_report_health_and_metrics() {
     let free = text.lines().find_map(|line| line.strip_prefix("marquee_disk_free_bytes ")).unwrap();
     assert!(status == 200 && free.parse::<u64>().unwrap() > 0);
     house.app.stopping.cancel();
-    assert_eq!(read("/readyz").await, (503, "the node stops\n".to_owned()));
+    assert_eq!(read("/readyz").await, (503, "the node is shutting down\n".to_owned()));
     house.close().await;
 }
 
@@ -160,7 +160,7 @@ async fn a_panic_and_a_hang_become_problems() {
     })
     .await;
     let broken = house.get("/panics").await.problem(500, "internal");
-    assert!(!broken.to_string().contains("purpose"), "what broke is nobody's business");
+    assert!(!broken.to_string().contains("purpose"), "the panic message must not reach the client");
     house.get("/hangs").await.problem(503, "timed-out");
     assert_eq!(house.get("/health").await.status, 204);
     house.close().await;

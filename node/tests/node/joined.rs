@@ -25,7 +25,7 @@ use crate::town::{Town, folder, guarded};
 /// Creates a venue in `group` through `node`.
 async fn venue(town: &Town, node: u64, group: u64, name: &str) -> VenueId {
     let placed = town.app(node).replica.directory(None, Command::PlaceVenue { group: GroupId(group) }).await;
-    let Placed::Placed(number) = placed.unwrap().unwrap() else { panic!("it was not placed") };
+    let Placed::Placed(number) = placed.unwrap().unwrap() else { panic!("the venue was not placed") };
     town.app(node).replica.context().await_placement(number).await.unwrap();
     let facts = venue_facts(name);
     let made = town.create(node, Action::CreateVenue { number: Some(number), key: None, facts }).await;
@@ -63,13 +63,13 @@ async fn node_without_a_replica_gets_the_catalog_even_after_downtime() {
             let index = app.replica.catalog_copy().read();
             index.hall(hall).is_some() && index.venue(kept).is_some() && index.venue(gone).is_none()
         };
-        town.until("the news are known", node, knows).await;
+        town.until("the changes have propagated", node, knows).await;
         let has_map = |app: &App| app.replica.seat_map(hall, 1).unwrap().as_ref() == Some(&hall_map());
-        town.until("the seat map is there", node, has_map).await;
+        town.until("the seat map has propagated", node, has_map).await;
     }
     let later = venue(&town, 2, 2, "Later").await;
     let knows = |app: &App| app.replica.catalog_copy().read().venue(later).is_some();
-    town.until("what came after that is known", 3, knows).await;
+    town.until("the later venue has propagated", 3, knows).await;
     town.stop_all().await;
 }
 
@@ -116,7 +116,7 @@ async fn node_joins_drains_and_rejoins() {
                 .replica(GroupId(group))
                 .is_some_and(|at| at.group().members().voters.len() == 3)
         };
-        town.until("three nodes vote", group, is_whole).await;
+        town.until("the group has three voters", group, is_whole).await;
     }
     let drained = town.ask(3, "POST", "/v1/cluster/nodes/node-2/drain", &Value::Null).await;
     assert_eq!(drained.status, 200, "{drained:?}");
@@ -124,7 +124,7 @@ async fn node_joins_drains_and_rejoins() {
         let status = app.replica.context().replica(GroupId(2)).map(|replica| replica.status());
         status.is_some_and(|status| status.home.is_some_and(|home| home.0 != 2))
     };
-    town.until("the drained node is home of nothing", 2, elsewhere).await;
+    town.until("another node leads the drained node's group", 2, elsewhere).await;
     // The drained node's group still accepts writes, including through the drained node.
     let name = venue(&town, 2, 2, "Meanwhile").await;
     let knows = |app: &App| app.replica.catalog_copy().read().venue(name).is_some();
@@ -154,7 +154,7 @@ async fn node_joins_drains_and_rejoins() {
 async fn join_token_admits_only_one_node() {
     let mut town = Town::of(1, 1).await;
     let knows_newcomers = |app: &App| app.replica.group().level() >= levels::NEWCOMER_KEYS;
-    town.until("the directory goes by later rules", 1, knows_newcomers).await;
+    town.until("the directory's feature level has risen", 1, knows_newcomers).await;
     let token = town.token().await;
     // Three directories share one node's key: its first attempt, whose response is lost, its retry, and a
     // late retry after it has started. The fourth is a different node with the same name.
@@ -173,11 +173,11 @@ async fn join_token_admits_only_one_node() {
     assert_eq!(town.admit(&lost.1, &token).await.unwrap(), NodeId(2));
     refused(town.admit(&stranger.1, &token).await, &stranger.0);
     assert_eq!(town.admit(&newcomer.1, &token).await.unwrap(), NodeId(2));
-    assert!(!newcomer.0.path().join("joining").exists(), "the key is of no use any more");
+    assert!(!newcomer.0.path().join("joining").exists(), "the join key is deleted after use");
     town.take_in(2, newcomer).await;
     let has_started =
         |app: &App| !app.replica.context().views.now().nodes()[&NodeId(2)].facts.http.ends_with(":80");
-    town.until("the node has said where it is", 1, has_started).await;
+    town.until("the node has published its HTTP address", 1, has_started).await;
     refused(town.admit(&late.1, &token).await, &late.0);
     town.stop_all().await;
 }
@@ -237,7 +237,7 @@ async fn remote_seat_streams_see_every_change_across_a_leader_failure() {
     let is_whole = |app: &App| {
         app.replica.context().replica(GroupId(2)).is_some_and(|at| at.group().members().voters.len() == 3)
     };
-    town.until("three nodes vote", 2, is_whole).await;
+    town.until("the group has three voters", 2, is_whole).await;
     let voters = town.app(2).replica.context().replica(GroupId(2)).unwrap().group().members().voters;
     let stranger = (1..=4).find(|node| !voters.iter().any(|voter| voter.0 == *node)).unwrap();
     let replica = voters.iter().map(|voter| voter.0).find(|node| *node != 2).unwrap();
@@ -259,7 +259,7 @@ async fn remote_seat_streams_see_every_change_across_a_leader_failure() {
         let state = app.replica.context().replica(GroupId(2)).map(|at| at.snapshot().unwrap());
         state.is_some_and(|state| state.ledger().unwrap().performance(performance).unwrap().is_some())
     };
-    town.until("the replica has it", replica, sells).await;
+    town.until("the replica has the performance", replica, sells).await;
 
     let path = format!("/v1/performances/{performance}/seats/stream");
     let mut watches = Vec::new();
@@ -270,18 +270,18 @@ async fn remote_seat_streams_see_every_change_across_a_leader_failure() {
     for watch in &mut watches {
         guarded("the first seat", watch.until(0, "h")).await;
     }
-    assert_eq!(town.app(stranger).mirror.subscriptions(), 1, "once for all who watch there");
-    assert_eq!(town.app(replica).mirror.subscriptions(), 0, "a replica knows by itself");
+    assert_eq!(town.app(stranger).mirror.subscriptions(), 1, "watchers on one node share a subscription");
+    assert_eq!(town.app(replica).mirror.subscriptions(), 0, "a replica needs no subscription");
 
     town.stop(2).await;
     hold(&town, replica, performance, 3).await;
     for watch in &mut watches {
-        guarded("a seat at the next home, on the same stream", watch.until(3, "h")).await;
+        guarded("a hold at the new leader, on the same stream", watch.until(3, "h")).await;
     }
     // A client that reconnects resumes from its last event.
     let mut resumed = Watch::open(town.address(stranger), &path, Some(watches[0].seen)).await;
     hold(&town, stranger, performance, 7).await;
-    let (_id, name, _data) = guarded("what came after", resumed.next()).await.unwrap();
-    assert_eq!(name, "seats", "no snapshot");
+    let (_id, name, _data) = guarded("the next event", resumed.next()).await.unwrap();
+    assert_eq!(name, "seats", "a resumed stream needs no snapshot");
     town.stop_all().await;
 }

@@ -88,7 +88,7 @@ async fn choosing_a_language_returns_to_the_page_and_persists() {
     assert_eq!(unknown.status, 422);
     assert!(unknown.headers.get(header::SET_COOKIE).is_none(), "{unknown:?}");
     let foreign = browser.send("POST", "/language", "lang=de&back=/").await;
-    assert_eq!(foreign.status, 403, "a form that is not ours");
+    assert_eq!(foreign.status, 403, "a form without a CSRF token is rejected");
     house.close().await;
 }
 
@@ -113,7 +113,7 @@ async fn german_purchase_flow_has_no_english_text() {
     let address = held.header("location").to_owned();
     let checkout = browser.follow(&held).await;
     check_german(&checkout, 200);
-    assert!(text(&checkout).contains("\u{a0}$</button>"), "money by locale: {}", text(&checkout));
+    assert!(text(&checkout).contains("\u{a0}$</button>"), "amounts follow the locale: {}", text(&checkout));
     let nobody = [("method", "card_ok"), ("email", "x"), ("name", "Paul")];
     let nobody = browser.submit(&checkout, &address, &nobody).await;
     check_german(&nobody, 422);
@@ -136,7 +136,7 @@ async fn german_purchase_flow_has_no_english_text() {
         browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", &tickets.join(" "))]).await;
     let after = browser.follow(&cancelled).await;
     check_german(&after, 200);
-    assert!(text(&after).contains("Vom Käufer storniert"), "a reason that is known is translated");
+    assert!(text(&after).contains("Vom Käufer storniert"), "built-in reasons are translated");
     show.close().await;
 }
 
@@ -145,7 +145,7 @@ async fn api_errors_are_always_in_english() {
     let house = House::open().await;
     let request = ask("GET", "/v1/nowhere").header("accept-language", "de").body(Full::default()).unwrap();
     let document = house.send(request).await.problem(404, "not-found");
-    assert_eq!(document["title"], "There is nothing at this address");
+    assert_eq!(document["title"], "Not found");
     house.close().await;
 }
 

@@ -26,5 +26,5 @@ fn crates_depend_only_on_earlier_layers() {
     let members = fs::read_to_string(root.join("Cargo.toml")).unwrap();
     let members =
         members.lines().find(|line| line.starts_with("members = ")).unwrap().matches('"').count() / 2;
-    assert_eq!(above.len(), members, "the table has every crate: {above:?}");
+    assert_eq!(above.len(), members, "the table must list every crate: {above:?}");
 }

@@ -1,6 +1,6 @@
 //! Integration tests of the node, over real sockets and with a real store in a temporary directory.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod accessibility;
 mod accounts;

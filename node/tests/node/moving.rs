@@ -108,7 +108,7 @@ impl Crowd {
             match try_send(address, request).await {
                 Ok(answer) if answer.status.as_u16() < 500 => return (answer, began.elapsed()),
                 Ok(_) | Err(_) => {
-                    assert!(began.elapsed() < GUARD, "no node answers");
+                    assert!(began.elapsed() < GUARD, "no node responds");
                     tokio::time::sleep(Duration::from_millis(50)).await;
                     node += 1;
                 }
@@ -156,7 +156,7 @@ async fn check_books(trio: &Trio, on_sale: &OnSale, sold: &Sold, owner: u64) {
         assert!(seats.insert(seat, order["id"].clone()).is_none(), "a seat is sold twice: {order}");
         assert_eq!(order["status"], "booked", "{order}");
     }
-    let audits = guarded("the old home forgets what has left", emptied(trio, owner)).await;
+    let audits = guarded("the source group deletes the moved venue", emptied(trio, owner)).await;
     for (group, report) in &audits {
         let expected = if *group == owner { on_sale.seats.len() as u64 } else { 0 };
         assert_eq!((report.tickets_valid, report.holds), (expected, 0), "group {group}");
@@ -179,12 +179,12 @@ async fn a_venue_moves_twice_while_it_sells_out() {
     }
     let sold = gathered(buyers).await;
     // Visible with `--nocapture`.
-    #[allow(clippy::print_stderr, reason = "a figure for people")]
+    #[allow(clippy::print_stderr, reason = "prints a measurement for the developer")]
     {
         eprintln!("frozen for {pauses:?} ms; the slowest request took {:?}", sold.slowest);
     }
-    assert!(meanwhile > 0, "the venue moved while it sold");
-    assert!(pauses.iter().all(Option::is_some), "the coordinator tells how long it was: {pauses:?}");
+    assert!(meanwhile > 0, "sales must continue during the move");
+    assert!(pauses.iter().all(Option::is_some), "the coordinator reports each pause: {pauses:?}");
     check_books(&trio, &on_sale, &sold, 3).await;
 
     // The organizer can still edit the venue through any node, and the change reaches every node.
@@ -195,12 +195,12 @@ async fn a_venue_moves_twice_while_it_sells_out() {
         let index = app.replica.catalog_copy().read();
         index.venue(on_sale.venue).is_some_and(|venue| venue.facts.name == "Moved Theater")
     };
-    trio.until("the venue has another name", is_renamed).await;
+    trio.until("the rename has propagated", is_renamed).await;
     // Restarting the source group's leader does not undo the move or the rename.
     trio.town.stop(1).await;
     trio.town.start(1).await;
     trio.town.until_home(1, 1).await;
-    trio.until("the venue is there still", is_renamed).await;
+    trio.until("the renamed venue still exists", is_renamed).await;
     let path = format!("/v1/performances/{}/seats", on_sale.performance);
     assert_eq!(trio.ask(1, "GET", &path, &Value::Null).await.status, 200);
     trio.close().await;
@@ -274,7 +274,7 @@ async fn operator_plans_and_starts_a_venue_move() {
         assert_eq!((&step["from"], &step["to"]), (&json!("g1"), &json!("g2")));
     }
     let view = trio.town.app(1).replica.context().views.now();
-    assert_eq!(view.group_of_venue(on_sale.venue.partition()), GroupId(1), "a plan does nothing");
+    assert_eq!(view.group_of_venue(on_sale.venue.partition()), GroupId(1), "a plan changes nothing");
     trio.ask(1, "POST", &path("Nowhere"), &to("n2")).await.problem(404, "unknown-venue");
     trio.ask(1, "POST", &path("77"), &to("n2")).await.problem(404, "unknown-venue");
     trio.ask(1, "POST", &path(&number), &to("n9")).await.problem(404, "unknown-node");

@@ -100,13 +100,17 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     let action = Action::CreateEvents { events: vec![(None, movie)] };
     let command = Command { by, action };
     let too_early = old.catalog(None, command.clone()).await;
-    assert!(matches!(too_early, Err(Failure::TooNew { .. })), "earlier versions could not read it");
+    assert!(matches!(too_early, Err(Failure::TooNew { .. })), "earlier versions could not read this command");
     let kept_of = |best| {
         let mut map = SeatMap { best: Some(best), ..show::hall_map() };
         marquee_services::catalog::fit_to_level(&old, 1, &mut map);
         Action::PutSeatMap { hall: HallId(1), version: None, seat_map: Box::new(map) }.level()
     };
-    assert_eq!(kept_of(BestSeats::BeforeScreen(1, 1)), Level::FIRST, "cinemas are drawn meanwhile");
+    assert_eq!(
+        kept_of(BestSeats::BeforeScreen(1, 1)),
+        Level::FIRST,
+        "cinema maps can still be saved at the first level"
+    );
     assert_eq!(kept_of(BestSeats::Around(1, 1)), levels::FOCAL_POINTS);
     old.raise(old.first_limits()).await.unwrap();
     assert_eq!(kept_of(BestSeats::BeforeScreen(1, 1)), levels::FOCAL_POINTS);
@@ -123,7 +127,7 @@ async fn move_waits_until_the_target_group_reaches_the_feature_level() {
     let halted = || context.moves.of(venue).and_then(|progress| progress.halted);
     until("the move to halt", || halted().is_some()).await;
     assert!(halted().is_some_and(|why| why.contains("level 0")), "{:?}", halted());
-    assert!(old.sells(venue).unwrap() && !new.sells(venue).unwrap(), "it sells where it was");
+    assert!(old.sells(venue).unwrap() && !new.sells(venue).unwrap(), "the source group keeps selling");
 
     new.raise(old.first_limits()).await.unwrap();
     until("the venue to move", || context.views.now().group_of_venue(venue) == NEW_GROUP).await;

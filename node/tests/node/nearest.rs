@@ -118,7 +118,11 @@ async fn nearest_node_is_found_by_point_zip_and_ip_address() {
     ] {
         let answer = from(&house, address).await;
         assert_eq!(told(&answer), (expected.to_owned(), by.to_owned()), "{address}");
-        assert_eq!(answer.header("cache-control"), "no-store", "it depends on who asks");
+        assert_eq!(
+            answer.header("cache-control"),
+            "no-store",
+            "the response depends on the client's IP address"
+        );
     }
     let by_point = house.get("/v1/nearest?point=52.5,13.4").await;
     assert_eq!(by_point.header("cache-control"), "public, max-age=5");
@@ -190,7 +194,11 @@ async fn cors_allows_only_the_clusters_own_nodes() {
     let connect = "connect-src 'self' https://london-1.example.com https://mumbai-1.example.com";
     assert!(policy.starts_with("default-src 'self'; ") && policy.ends_with(connect), "{policy}");
     house.app.geo.follow(World::new(Some(2)));
-    assert_eq!(house.get("/help").await.header("content-security-policy"), policy, "down for a moment only");
+    assert_eq!(
+        house.get("/help").await.header("content-security-policy"),
+        policy,
+        "an outage does not change the policy"
+    );
     house.close().await;
 
     let alone = House::open().await;

@@ -173,9 +173,9 @@ async fn ticket_holders_are_reminded_once_the_day_before() {
 
     stage.set("2026-06-11T18:00:00-07:00");
     stage.book(friday, 2, "late").await;
-    assert_eq!(stage.reminded().await, Vec::<String>::new(), "it is not a day before yet");
+    assert_eq!(stage.reminded().await, Vec::<String>::new(), "more than a day remains");
     stage.set("2026-06-11T19:31:00-07:00");
-    assert_eq!(stage.reminded().await, ["ann"], "who has just bought remembers");
+    assert_eq!(stage.reminded().await, ["ann"], "recent buyers get no reminder");
     assert_eq!(stage.reminded().await, ["ann"]);
 
     // After a two-day postponement, reminders follow the new start but are not sent at night.
@@ -186,11 +186,11 @@ async fn ticket_holders_are_reminded_once_the_day_before() {
     stage.set("2026-06-12T22:00:00-07:00");
     assert_eq!(stage.reminded().await, ["ann"]);
     stage.set("2026-06-13T23:00:00-07:00");
-    assert_eq!(stage.reminded().await, ["ann"], "nobody is written to at night");
+    assert_eq!(stage.reminded().await, ["ann"], "no reminders at night");
     stage.set("2026-06-14T09:00:00-07:00");
     assert_eq!(stage.reminded().await, ["ann", "ann", "late"]);
     stage.set("2026-06-14T20:00:00-07:00");
-    assert_eq!(stage.reminded().await, ["ann", "ann", "late"], "it has begun");
+    assert_eq!(stage.reminded().await, ["ann", "ann", "late"], "the performance has started");
 }
 
 #[tokio::test]
@@ -305,14 +305,14 @@ async fn followers_get_at_most_one_digest_a_day() {
         tell_news(&stage.replica).await.unwrap();
         stage.written()
     };
-    assert_eq!(told().await, Vec::<String>::new(), "not every node knows of it yet");
+    assert_eq!(told().await, Vec::<String>::new(), "the performance may not have reached every node yet");
     stage.set("2026-06-01T23:00:00-07:00");
-    assert_eq!(told().await, Vec::<String>::new(), "it is night there");
+    assert_eq!(told().await, Vec::<String>::new(), "it is night at the venue");
     stage.set("2026-06-02T10:00:00-07:00");
     assert_eq!(told().await, ["near"]);
     stage.performance("2026-07-02T19:30:00-07:00").await;
     stage.set("2026-06-02T12:00:00-07:00");
-    assert_eq!(told().await, ["near"], "that is for tomorrow");
+    assert_eq!(told().await, ["near"], "the next digest is due tomorrow");
     stage.set("2026-06-03T12:00:00-07:00");
     assert_eq!(told().await, ["near", "near"]);
     stage.set("2026-06-04T12:00:00-07:00");
@@ -525,7 +525,7 @@ async fn organizer_announces_to_ticket_holders_who_can_unsubscribe() {
     tokio::time::timeout(Duration::from_secs(30), comes).await.unwrap();
     assert_eq!(sent().await, Some(2));
     assert_eq!(letters_with(&catcher, "ada@example.com", "Bring a coat."), 0);
-    assert_eq!(letters_with(&catcher, "ada@example.com", "sharp"), 1, "nobody is told twice");
+    assert_eq!(letters_with(&catcher, "ada@example.com", "sharp"), 1, "each announcement is sent once");
     // The recipient subscribes again.
     browser.send("POST", &link, "choices=yes&announcements=on").await;
     assert!(text(&browser.get(&link).await).contains("name=\"announcements\" value=\"on\" checked"));

@@ -116,7 +116,7 @@ async fn guest_identity_is_stable_and_forms_need_its_csrf_token() {
     assert_eq!((status, who, guest.len()), (200, "guest", 1));
     let (_, again, set) = pages.ask("GET", "/show", &guest, "").await;
     assert!(set.is_empty());
-    assert_ne!(halves(&again).1, token, "masked anew");
+    assert_ne!(halves(&again).1, token, "the token is masked differently each time");
     for token in [token, halves(&again).1] {
         assert_eq!(pages.ask("POST", "/take", &guest, token).await.0, 200);
     }
@@ -125,7 +125,11 @@ async fn guest_identity_is_stable_and_forms_need_its_csrf_token() {
         assert_eq!(pages.ask("POST", "/take", sent, token).await.0, 403);
     }
     let ann = pages.sign_in("ann@example.com").await;
-    assert_eq!(pages.ask("POST", "/take", &ann, token).await.0, 403, "a guest's form, after signing in");
+    assert_eq!(
+        pages.ask("POST", "/take", &ann, token).await.0,
+        403,
+        "a guest's token is invalid after signing in"
+    );
     pages.node.close().await.unwrap();
 }
 
@@ -137,12 +141,12 @@ async fn session_is_refreshed_when_its_access_token_expires() {
     let (_, text, next) = pages.ask("GET", "/show", &ann, "").await;
     let (who, token) = halves(&text);
     assert!(who.starts_with("acc_"));
-    assert_eq!(next.len(), 2, "both tokens: {next:?}");
+    assert_eq!(next.len(), 2, "both tokens are replaced: {next:?}");
     assert_ne!(next[1], ann[1]);
     let (_, text, same) = pages.ask("GET", "/show", &ann, "").await;
-    assert_eq!((halves(&text).0, &same[1]), (who, &next[1]), "another tab, at the same time");
+    assert_eq!((halves(&text).0, &same[1]), (who, &next[1]), "a concurrent tab gets the same refresh token");
     let (status, _, last) = pages.ask("POST", "/take", &next, token).await;
-    assert_eq!(status, 200, "forms outlive the exchange");
+    assert_eq!(status, 200, "CSRF tokens survive a refresh");
 
     let (status, text, gone) = pages.ask("POST", "/leave", &last, "").await;
     assert_eq!(
@@ -152,6 +156,6 @@ async fn session_is_refreshed_when_its_access_token_expires() {
     );
     let (_, text, set) = pages.ask("GET", "/show", &last, "").await;
     assert_eq!(halves(&text).0, "guest");
-    assert!(set.contains(&"marquee_refresh=".to_owned()), "cookies of no use are removed: {set:?}");
+    assert!(set.contains(&"marquee_refresh=".to_owned()), "invalid cookies are cleared: {set:?}");
     pages.node.close().await.unwrap();
 }

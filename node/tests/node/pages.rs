@@ -173,10 +173,10 @@ async fn cached_page_is_not_resent_to_the_same_visitor() {
     assert_eq!((same.status.as_u16(), same.body.len()), (304, 0));
     // A policy in the 304 response would replace that of the cached page.
     assert_eq!(same.header("content-security-policy"), "");
-    assert_eq!(again(&BTreeMap::new()).await.status, 200, "another guest's form token would not fit");
+    assert_eq!(again(&BTreeMap::new()).await.status, 200, "another guest needs a different CSRF token");
 
     let page = text(&first);
-    assert!(page.contains(&format!("/events/{}\">", show.event)), "its canonical address: {page}");
+    assert!(page.contains(&format!("/events/{}\">", show.event)), "the page has a canonical URL: {page}");
     for named in ["rel=\"canonical\"", "name=\"description\"", "property=\"og:image\""] {
         assert_eq!(page.matches(named).count(), 1, "{named}: {page}");
     }
@@ -243,10 +243,7 @@ async fn user_input_is_html_escaped() {
         assert_eq!(page.status, 200);
         assert!(!text(&page).contains("<script>alert"), "{path}: {}", text(&page));
     }
-    assert!(
-        text(&browser.get("/").await).contains("&#60;script&#62;alert(1)"),
-        "it is shown as it was written"
-    );
+    assert!(text(&browser.get("/").await).contains("&#60;script&#62;alert(1)"), "the input is shown as text");
     house.close().await;
 }
 
@@ -281,7 +278,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let hold = format!("/performances/{}/hold", show.performance);
     let held = browser.submit(&seats, &hold, &[("quantity", "2"), ("where", "")]).await;
     let again = browser.submit(&seats, &hold, &[("quantity", "2"), ("where", "")]).await;
-    assert_eq!(held.header("location"), again.header("location"), "a form that is sent twice holds once");
+    assert_eq!(held.header("location"), again.header("location"), "a form submitted twice creates one hold");
     let checkout = browser.follow(&held).await;
     check_page(&checkout, 200, "Checkout");
     let address = held.header("location").to_owned();
@@ -292,7 +289,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let nobody =
         browser.submit(&checkout, &address, &[("method", "card_ok"), ("email", "x"), ("name", "Paul")]).await;
     check_page(&nobody, 422, "Checkout");
-    assert!(text(&nobody).contains("value=\"Paul\""), "what was written stays");
+    assert!(text(&nobody).contains("value=\"Paul\""), "the form keeps its input");
     let unknown = [("method", "card gold"), ("email", "paul@example.org"), ("name", "Paul")];
     let unknown = browser.submit(&checkout, &address, &unknown).await;
     assert!(text(&unknown).contains("data-code=\"payment-method-unknown\""));
@@ -318,7 +315,7 @@ async fn a_guest_buys_and_cancels_without_a_script() {
     let ticket = field_after(&choose, "name=\"ticket\" value=\"");
     let review = browser.get(&format!("{booking_at}/cancel?review=yes&ticket={ticket}")).await;
     check_page(&review, 200, "Cancel tickets");
-    assert!(text(&review).contains("data-testid=\"refund-total\""), "what comes back is told first");
+    assert!(text(&review).contains("data-testid=\"refund-total\""), "the refund is shown before confirming");
     let cancelled = browser.submit(&review, &format!("{booking_at}/cancel"), &[("tickets", &ticket)]).await;
     let after = browser.follow(&cancelled).await;
     assert_eq!(text(&after).matches("data-status=\"cancelled\"").count(), 1, "{}", text(&after));
@@ -374,7 +371,7 @@ async fn account_is_created_edited_and_deleted_through_pages() {
     browser.submit(&account, "/account/sessions", &[("session", "")]).await;
     assert_eq!(stays(&browser.get("/account").await), 1);
     for other in &mut others {
-        assert_eq!(other.get("/account").await.status, 303, "signed out there");
+        assert_eq!(other.get("/account").await.status, 303, "the other browser is signed out");
     }
 
     let account = browser.get("/account").await;
@@ -391,7 +388,7 @@ async fn account_is_created_edited_and_deleted_through_pages() {
     let right =
         [("email", "ada@example.org"), ("password", "a quiet evening"), ("then", "https://evil.example")];
     let right = browser.submit(&form, "/sign-in", &right).await;
-    assert_eq!(right.header("location"), "/", "only addresses of ours are gone to");
+    assert_eq!(right.header("location"), "/", "only local redirect targets are allowed");
 
     let account = browser.get("/account").await;
     let kept = browser.submit(&account, "/account/deletion", &[("current_password", "wrong evening")]).await;
@@ -428,7 +425,7 @@ async fn the_cluster_is_shown_to_operators_only() {
     );
     assert!(page.contains("data-node=\"n1\"") && page.contains("data-group=\"g1\""), "{page}");
     assert!(page.contains("<li>Fox Theater, Oakland</li>"), "{page}");
-    assert!(!page.contains("data-testid=\"stale\""), "a lone node is never behind: {page}");
+    assert!(!page.contains("data-testid=\"stale\""), "a standalone node's view is never stale: {page}");
     show.close().await;
 }
 
@@ -460,7 +457,7 @@ async fn api_writes_with_cookies_need_the_csrf_token() {
     assert_eq!(held.status, 201, "{held:?}");
     let checkout = browser.get(&format!("/checkout/{}", held.json()["id"].as_str().unwrap())).await;
     check_page(&checkout, 200, "Checkout");
-    assert!(text(&checkout).contains("ada@example.org"), "the account buys");
+    assert!(text(&checkout).contains("ada@example.org"), "checkout uses the signed-in account");
     show.close().await;
 }
 

@@ -53,7 +53,7 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
     let mut mended = compare("days=1").await;
     mended.sort_by_key(|(what, _)| what == "disputed");
     assert_eq!(mended, both(true));
-    assert_eq!(compare("").await, [], "the books have it");
+    assert_eq!(compare("").await, [], "the ledger now matches the gateway");
 
     let read = async |order: &Value| {
         let path = format!("/v1/bookings/{}", order["id"].as_str().unwrap());
@@ -65,7 +65,7 @@ async fn reconciliation_repairs_what_lost_webhooks_missed() {
         (&json!(700), &json!("settled"))
     );
     assert!(refunded["tickets"][0]["code"].is_string(), "{refunded}");
-    assert_eq!(read(&disputed).await["tickets"][0]["code"], Value::Null, "nobody comes in by it");
+    assert_eq!(read(&disputed).await["tickets"][0]["code"], Value::Null, "a disputed ticket has no code");
     act(&show, &disputed, "dispute", &json!({"status": "won"})).await;
     assert_eq!(compare("").await.len(), 1);
     assert!(read(&disputed).await["tickets"][0]["code"].is_string());

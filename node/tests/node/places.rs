@@ -27,7 +27,7 @@ async fn country_and_time_zone_are_derived_from_the_street_address() {
     };
     assert_eq!(stored().await, ["DE", "Europe/Berlin"]);
     let page = browser.get(&here).await;
-    assert!(!text(&page).contains("<details class=\"disclosure\" open"), "what follows is not filled in");
+    assert!(!text(&page).contains("<details class=\"disclosure\" open"), "derived values are not prefilled");
     let version = field(&page, "version");
     led_on(
         &browser.submit(&page, &here, &[venue("Tokio"), vec![("version", version.as_str())]].concat()).await,

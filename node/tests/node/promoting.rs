@@ -175,7 +175,7 @@ impl Fair {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        guarded("nothing is left to look at", gone).await;
+        guarded("the findings are cleared", gone).await;
     }
 
     pub(crate) async fn findings(&self, node: u64) -> Vec<String> {
@@ -191,11 +191,11 @@ impl Fair {
             let lags = counter.group().lags();
             lags.len() == 2 && lags.values().all(|lag| *lag == 0)
         };
-        self.trio.town.until("the copies are even", COUNTER, is_copied).await;
+        self.trio.town.until("the replicas have caught up", COUNTER, is_copied).await;
         let index = self.applied(COUNTER);
         for node in [1, 2] {
             let has_all = |app: &App| applied(app) >= index;
-            self.trio.town.until("the copy has it", node, has_all).await;
+            self.trio.town.until("the replica has applied the log", node, has_all).await;
         }
     }
 
@@ -249,7 +249,7 @@ impl Fair {
         self.trio.town.start(1).await;
         self.trio.town.start(2).await;
         let is_known = |app: &App| app.replica.context().home_client.home_of(GroupId(1)).is_some();
-        self.trio.town.until("the directory is at home", 1, is_known).await;
+        self.trio.town.until("the directory has a leader", 1, is_known).await;
         late
     }
 
@@ -264,9 +264,9 @@ impl Fair {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        let refused = guarded("the box office is missed", refused).await;
+        let refused = guarded("the box office is detected as down", refused).await;
         let words = refused.problem(409, "loss-not-accepted")["detail"].to_string();
-        assert!(words.contains("is not in the copy"), "{words}");
+        assert!(words.contains("The replica lacks all changes"), "{words}");
         let plan = self.promote(&json!({ "to": "node-2" }), "?plan=true").await.json();
         let step = &plan["steps"][0];
         assert_eq!((&plan["decided"], &step["kind"]), (&json!(false), &json!("venue-taken-over")), "{plan}");
@@ -298,7 +298,7 @@ impl Fair {
             let is_known = places.all(|place| place["there"] != "unknown");
             (count("open"), count("void")) == (3, 1) && count("same") <= 1 && is_known
         };
-        let told = self.conflicts_when(1, "what was sold comes to light", is_told).await;
+        let told = self.conflicts_when(1, "the offline sales are listed", is_told).await;
         let takeover = &told["takeover"];
         assert_eq!((&takeover["state"], &takeover["open"]), (&json!("listed"), &json!(3)), "{told}");
         self.until_found(2, "conflicts").await;
@@ -316,7 +316,7 @@ impl Fair {
         self.operator(1, "POST", &settle, &json!({})).await.problem(409, "in-conflict");
         assert_eq!(self.judge(&late.contested, "keep").await.status, 204);
         let is_refused = |told: &Value| !entry(told, &late.contested)["objection"].is_null();
-        let told = self.conflicts_when(2, "the seat is another's", is_refused).await;
+        let told = self.conflicts_when(2, "keeping the contested seat is rejected", is_refused).await;
         assert_eq!(entry(&told, &late.contested)["verdict"], Value::Null, "{told}");
         assert_eq!(self.judge(&late.contested, "refund").await.status, 204);
         self.judge(known, "refund").await.problem(404, "unknown-conflict");
@@ -326,9 +326,9 @@ impl Fair {
         assert_eq!(
             self.operator(1, "POST", &settle, &json!({})).await.status,
             204,
-            "the other name was seen"
+            "settling acknowledges the conflicting rename"
         );
-        self.conflicts_when(1, "all is settled", |told| told["takeover"].is_null()).await;
+        self.conflicts_when(1, "the takeover is settled", |told| told["takeover"].is_null()).await;
         self.operator(1, "POST", &settle, &json!({})).await.problem(404, "unknown-conflict");
     }
 }
@@ -352,7 +352,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
 
     let late = fair.cut_off().await;
     fair.take_over().await;
-    assert_eq!(fair.read(1, &before).await["status"], "booked", "what was sold before is here");
+    assert_eq!(fair.read(1, &before).await["status"], "booked", "replicated sales survive the takeover");
     // The new owner completes a pending payment by looking it up at the gateway by order id.
     Fair::approve(&paying).await;
     fair.until(1, &paying, "booked").await;
@@ -369,7 +369,11 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     assert_eq!(entry(&told, &late.kept)["places"][0]["there"], "free", "{told}");
     let renamed = &told["changes"][0];
     assert_eq!((&renamed["kind"], &renamed["name"]), (&json!("venue"), &json!("Renamed Theater")), "{told}");
-    assert_eq!(fair.read(COUNTER, &late.cancelled).await["status"], "cancelled", "its page is there");
+    assert_eq!(
+        fair.read(COUNTER, &late.cancelled).await["status"],
+        "cancelled",
+        "the cancelled order is still readable"
+    );
     // The box office no longer sells locally. It forwards requests to the new owner.
     fair.hold(COUNTER, 1).await.problem(409, "seats-taken");
     fair.trio.audits().await;
@@ -378,7 +382,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     for node in 1..=3 {
         let index = fair.trio.town.app(node).replica.catalog_copy().read();
         let venue = index.venue(fair.on_sale.venue).unwrap();
-        assert_eq!(venue.facts.name, "Move Theater", "the owner's name counts");
+        assert_eq!(venue.facts.name, "Move Theater", "the new owner's venue name wins");
     }
     let paid_back = fair.read(1, &late.contested).await;
     let refund = &paid_back["refunds"][0];
@@ -392,7 +396,7 @@ async fn is_kept_or_paid_back(mut fair: Fair) {
     fair.hold(1, 2).await.problem(409, "seats-taken");
     let audits = fair.trio.audits().await;
     let tickets: Vec<_> = audits.iter().map(|(_group, report)| report.tickets_valid).collect();
-    assert_eq!(tickets, [0, 4, 0], "and nothing is left at the box office");
+    assert_eq!(tickets, [0, 4, 0], "only the new owner has tickets");
     fair.until_not_found(1, &["conflicts", "loss-unknown", "takeover"]).await;
     fair.trio.close().await;
 }
@@ -426,7 +430,7 @@ async fn crashing_and_competing_coordinators_take_over_a_venue_once() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    guarded("the box office is missed", taken).await;
+    guarded("the box office is detected as down", taken).await;
     // The takeover may or may not finish while the coordinators compete.
     tokio::time::sleep(Duration::from_secs(2)).await;
     over.store(true, Ordering::Relaxed);
@@ -443,7 +447,7 @@ async fn crashing_and_competing_coordinators_take_over_a_venue_once() {
     fair.buy(1, 4).await;
     // The replica was complete, so there are no conflicts and the box office drops the venue automatically.
     fair.trio.town.start(COUNTER).await;
-    fair.conflicts_when(1, "all is settled", |told| told["takeover"].is_null()).await;
+    fair.conflicts_when(1, "the takeover is settled", |told| told["takeover"].is_null()).await;
     let audits = fair.trio.audits().await;
     let tickets: Vec<_> = audits.iter().map(|(_group, report)| report.tickets_valid).collect();
     assert_eq!(tickets, [0, 5, 0]);
@@ -462,10 +466,10 @@ async fn permanently_lost_box_office_is_taken_over_and_removed() {
     let number = fair.on_sale.venue.partition();
     fair.until_found(1, "solo-away").await;
     let refused = fair.command(1, &["promote", "node-3"]).await;
-    assert_eq!(refused, ExitCode::FAILURE, "it must be said that something may be lost");
+    assert_eq!(refused, ExitCode::FAILURE, "promotion requires --accept-loss");
     assert_eq!(fair.command(1, &["promote", "node-3", "--plan"]).await, ExitCode::SUCCESS);
     let view = fair.trio.town.app(1).replica.context().views.now();
-    assert_eq!(view.placements()[&number].seizure, None, "a plan does nothing");
+    assert_eq!(view.placements()[&number].seizure, None, "a plan changes nothing");
     assert_eq!(fair.command(1, &["promote", "node-3", "--accept-loss"]).await, ExitCode::SUCCESS);
     let is_taken =
         |app: &App| app.replica.context().views.now().placements()[&number].group != GroupId(COUNTER);
@@ -477,13 +481,17 @@ async fn permanently_lost_box_office_is_taken_over_and_removed() {
     let venue = number.to_string();
     let settle = ["conflicts", venue.as_str(), "--settle"];
     assert_eq!(fair.command(1, &settle).await, ExitCode::FAILURE);
-    assert_eq!(fair.command(2, &["conflicts"]).await, ExitCode::FAILURE, "there is something to look at");
+    assert_eq!(
+        fair.command(2, &["conflicts"]).await,
+        ExitCode::FAILURE,
+        "an unsettled takeover fails the check"
+    );
     let removed = fair.operator(1, "POST", "/v1/cluster/nodes/n3/removal", &Value::Null).await;
     assert_eq!(removed.status, 200, "{removed:?}");
     let is_removed = |app: &App| app.replica.context().views.now().members().count() == 2;
-    fair.trio.town.until("it is gone for good", 1, is_removed).await;
+    fair.trio.town.until("the box office is removed", 1, is_removed).await;
     fair.command(1, &settle).await;
-    fair.conflicts_when(2, "it is given up", |told| told["takeover"].is_null()).await;
+    fair.conflicts_when(2, "the takeover is settled", |told| told["takeover"].is_null()).await;
     assert_eq!(fair.command(2, &["conflicts"]).await, ExitCode::SUCCESS);
     fair.trio.close().await;
 }

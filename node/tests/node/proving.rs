@@ -62,7 +62,7 @@ async fn verification_link_works_once_and_only_for_its_account() {
     let late = AccountLink::new(id, Right::ProveAddress, &"ann@example.com".parse().unwrap(), long_ago);
     let late = format!("{PROVE}?token={}", late.token(&show.house.app.request_secret));
     assert_eq!(prove(&mut browser, &late).await.status, 410);
-    assert_eq!(account(&show, &ann).await["email_proved"], false, "looking at links proves nothing");
+    assert_eq!(account(&show, &ann).await["email_proved"], false, "rejected links verify nothing");
 
     let proved = prove(&mut browser, &path).await;
     let page = browser.follow(&proved).await;
@@ -102,7 +102,7 @@ async fn guest_bookings_join_the_account_that_verifies_the_email() {
         ids.collect::<Vec<_>>()
     };
     let path = format!("/v1/bookings/{}", first["id"].as_str().unwrap());
-    assert!(listed().await.is_empty(), "anybody can sign up with an address");
+    assert!(listed().await.is_empty(), "an unverified account gets no bookings");
     show.get(&path, &asks).await.problem(404, "unknown-order");
 
     let proof = link(&letter(&catcher, "Ada@example.com", "Confirm your address").await);
@@ -119,10 +119,10 @@ async fn guest_bookings_join_the_account_that_verifies_the_email() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), both).await.expect("it joins as well");
+    tokio::time::timeout(Duration::from_secs(30), both).await.expect("the second booking joins the account");
 
     let token = [("x-order-token", first["token"].as_str().unwrap())];
-    assert_eq!(show.get(&path, &token).await.status, 200, "the guest's link is still good");
+    assert_eq!(show.get(&path, &token).await.status, 200, "the guest's token still works");
     let cancelled = show.post(&format!("{path}/cancellation"), &asks, &json!({})).await;
     assert_eq!(cancelled.json()["status"], "cancelled", "{cancelled:?}");
     show.close().await;
@@ -181,7 +181,7 @@ async fn account_page_changes_the_email_and_resends_verification() {
     let asked = ann.submit(&page, "/account/address", &right).await;
     assert!(text(&ann.follow(&asked).await).contains("It will change to ann@example.org"));
     letter(&catcher, "ann@example.org", "Confirm your address").await;
-    assert_eq!(count(&catcher, "Confirm your address"), 2, "within minutes it is the same letter");
+    assert_eq!(count(&catcher, "Confirm your address"), 2, "a resend within minutes is deduplicated");
     show.close().await;
 }
 

@@ -50,7 +50,7 @@ impl Recording {
         let formats = fs::read_dir(recorded).unwrap().map(|format| format.unwrap().path());
         let found: Vec<_> =
             formats.filter(|format| format.is_dir()).map(|of| Self::unpack(&of, name)).collect();
-        assert!(!found.is_empty(), "nothing is recorded");
+        assert!(!found.is_empty(), "no recordings found");
         found
     }
 
@@ -197,7 +197,7 @@ fn recorded_logs_replay_to_the_same_hashes() {
                 assert_eq!(&head.unwrap_or_default(), told, "{of}, {group}");
             }
         }
-        assert_eq!(whole, all, "{}: no node has these groups' logs from the beginning", recording.name);
+        assert_eq!(whole, all, "{}: some groups have no complete log on any node", recording.name);
     }
 }
 
@@ -254,8 +254,8 @@ impl Survivor {
 
     async fn close(self) {
         self.app().stopping.cancel();
-        guarded("answering what was in flight", self.serving).await.unwrap();
-        let node = Arc::into_inner(self.node).expect("nobody else has the node");
+        guarded("finishing in-flight requests", self.serving).await.unwrap();
+        let node = Arc::into_inner(self.node).expect("no other reference to the node remains");
         guarded("closing a node", node.close()).await.unwrap();
     }
 }
@@ -274,7 +274,7 @@ fn committed(recording: &Recording) -> BTreeMap<GroupId, u64> {
             lasts.entry(group).or_default().push(last);
         }
     }
-    assert!(is_ahead, "{}: no log has anything that the state lacks", recording.name);
+    assert!(is_ahead, "{}: no log is ahead of its state, so recovery would go untested", recording.name);
     let half = recording.nodes().count() / 2;
     let committed = |(group, mut lasts): (GroupId, Vec<u64>)| {
         lasts.sort_unstable_by(|a, b| b.cmp(a));

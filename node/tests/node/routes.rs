@@ -18,15 +18,16 @@ use crate::pages::{Browser, text};
 /// Renders `docs/routes.md`.
 fn manual() -> String {
     let mut page = "# Routes\n\n\
-        Every address that a node serves, written from `node/http/src/routes.rs`. `/docs` on a node describes those of the API \
-        with their bodies.\n\n\
-        - **Who may**: *holder* is who proves a right to the thing, by its token, as the account that has it, or as its seller; \
-        *staff* is a member of the box office, by its key or account, or the venue's organizer. An \
-        operator may do what all others may. Whose an event, a venue or an order is, is looked at besides.\n\
-        - **Who answers**: the home of what is named decides; any node brings the request there.\n\
-        - ¹ Tries are limited more than other requests (`limits.sign_in`). ² Bodies may have the size of `limits.upload`; others \
-        that of `limits.body`. ³ The body is a [picture](pictures.md).\n\n\
-        | | address | who may | who answers |\n|---|---|---|---|\n"
+        This page lists every route that a node serves. It is generated from `node/http/src/routes.rs`. For the request \
+        and response bodies of the API, open `/docs` on any node.\n\n\
+        - **Access**: a *holder* has the resource's token, is signed in to the account that owns it, or is its seller. \
+        *Staff* are box office members, authenticated by key or account, and the venue's organizer. Operators have the \
+        permissions of all other roles. Ownership of the event, venue or order is checked separately.\n\
+        - **Handled by**: *leader for X* is the Raft leader of the group that owns X. You can send the request to any \
+        node, which forwards it.\n\
+        - ¹ A stricter rate limit applies (`limits.sign_in`). ² The body size limit is `limits.upload` instead of \
+        `limits.body`. ³ The body is an [image](pictures.md).\n\n\
+        | Method | Path | Access | Handled by |\n|---|---|---|---|\n"
         .to_owned();
     for Route { method, path, decider, who, rate, body, .. } in routes::ALL {
         let mark = match (rate, body) {
@@ -38,25 +39,25 @@ fn manual() -> String {
         let who = match who {
             Who::Anyone => "anyone",
             Who::Holder => "holder",
-            Who::SignedIn => "who is signed in",
+            Who::SignedIn => "signed-in user",
             Who::Organizer => "organizer",
             Who::Staff => "staff",
             Who::Support => "support",
             Who::Operator => "operator",
         };
         let decider = match decider {
-            Decider::Copy => "any node, from its copy",
+            Decider::Copy => "any node, from its catalog copy",
             Decider::Anywhere => "any node",
-            Decider::Id => "home of `{id}`",
-            Decider::Session => "home of the session's account",
-            Decider::Events => "home of all events",
-            Decider::Email => "home of the e-mail address",
-            Decider::RefreshToken | Decider::AccountLink => "home of the token's account",
-            Decider::Door => "home of the scanner's office, or of the ticket",
+            Decider::Id => "leader for `{id}`",
+            Decider::Session => "leader for the session's account",
+            Decider::Events => "leader for all events",
+            Decider::Email => "leader for the e-mail address",
+            Decider::RefreshToken | Decider::AccountLink => "leader for the token's account",
+            Decider::Door => "leader for the scanner's office or the ticket",
             Decider::FullNode => "any full node",
-            Decider::HoldId => "home of `hold_id`",
-            Decider::HallId => "home of `hall_id`",
-            Decider::PerformanceId => "home of `performance_id`",
+            Decider::HoldId => "leader for `hold_id`",
+            Decider::HallId => "leader for `hall_id`",
+            Decider::PerformanceId => "leader for `performance_id`",
         };
         writeln!(page, "| {method} | `{path}`{mark} | {who} | {decider} |").unwrap();
     }

@@ -34,7 +34,9 @@ pub(crate) async fn until(show: &Show, is_so: impl AsyncFn() -> bool) {
             commits.changed().await.unwrap();
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), waiting).await.expect("the index follows the catalog");
+    tokio::time::timeout(Duration::from_secs(30), waiting)
+        .await
+        .expect("the index catches up with the catalog");
 }
 
 async fn ask(house: &House, action: Action) -> Outcome {
@@ -107,7 +109,10 @@ async fn search_follows_catalog_changes() {
     let renamed = facts("Noon Quartet", EventKind::Concert, &[], &["jazz"]);
     ask(&show.house, Action::UpdateEvent { event: jazz, version: None, facts: renamed }).await;
     until(&show, async || titles(&found(&show, "q=quartet").await) == ["Noon Quartet"]).await;
-    assert!(titles(&found(&show, "q=bjork").await).is_empty(), "who performs nowhere is not found");
+    assert!(
+        titles(&found(&show, "q=bjork").await).is_empty(),
+        "a performer without events is no longer found"
+    );
     show.close().await;
 }
 
@@ -217,8 +222,8 @@ async fn invalid_queries_get_helpful_errors() {
     let page = show.get(&format!("/search?q={}", "x".repeat(400)), &[("accept", "text/html")]).await;
     let html = String::from_utf8(page.body.to_vec()).unwrap();
     assert_eq!(page.status, 200);
-    assert!(html.contains("The query has 400 letters; write at most 256."), "{html}");
-    assert!(html.contains("<h1>Search</h1>"), "what was too long is not shown as a heading");
+    assert!(html.contains("The query has 400 characters; use at most 256."), "{html}");
+    assert!(html.contains("<h1>Search</h1>"), "an overlong query is not used as the heading");
     show.get("/v1/suggest?q=x&near=here", &[]).await.problem(400, "invalid-query");
     show.get("/v1/feed?zip=94600", &[]).await.problem(422, "unknown-zip");
     show.get("/v1/search?q=jazz&accessibility=lift", &[]).await.problem(400, "invalid-query");

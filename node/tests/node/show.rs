@@ -221,7 +221,7 @@ impl Watch {
         let status = response.status();
         if status != 200 {
             let told = response.into_body().collect().await.unwrap().to_bytes();
-            panic!("{path} at {address} is answered {status}: {}", String::from_utf8_lossy(&told));
+            panic!("{path} at {address} returned {status}: {}", String::from_utf8_lossy(&told));
         }
         Self {
             body: Body::new(response.into_body()),
@@ -257,7 +257,7 @@ impl Watch {
     /// Waits until a seat has the given one-character status.
     pub(crate) async fn until(&mut self, seat: u64, letter: &str) {
         loop {
-            let (_id, name, data) = self.next().await.expect("the stream goes on");
+            let (_id, name, data) = self.next().await.expect("the stream stays open");
             let is_so = match name.as_str() {
                 "snapshot" => {
                     data["seats"].as_str().unwrap().chars().nth(seat as usize) == letter.chars().next()

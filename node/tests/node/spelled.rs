@@ -66,7 +66,7 @@ async fn tables() {
     let twice = format!("{}\n{EVENING}", EVENING.replace("T19", "T09"));
     let rows = [
         ("starts_at,currency,prices\n2198-02-06T19:30,USD,best=45.50; floor=45.50", EVENING, ""),
-        ("Date,Time,Price\r\n\"Feb 6, 2198\",7:30\u{202f}PM,$45.50\r\n", EVENING, "every place"),
+        ("Date,Time,Price\r\n\"Feb 6, 2198\",7:30\u{202f}PM,$45.50\r\n", EVENING, "every price category"),
         ("Date\tShowtime\tCost\n2/6/2198\t7:30pm\t45.5", EVENING, "Tuesday, 6 February 2198"),
         ("sep=;\nDatum;Beginn;Preis (€)\nDi, 06.02.2198;19.30 Uhr;45,50", &euros, ""),
         ("Fecha|Hora|Moneda|Precio\n6 de febrero de 2198|19:30 h|eur|45,50 €", &euros, ""),
@@ -75,7 +75,7 @@ async fn tables() {
         (
             "Season,,\n,,\ndate,time,price\n,,\ndate,time,price\n6-Feb-2198,19:30,45.50\nTotal,,45.50",
             EVENING,
-            "sums",
+            "totals row",
         ),
         ("Starts At,Doors (minutes),Price,\n2198-02-06 19:30,30.0,45.50,", &doors, ""),
         ("start,prices\n2198-02-06 19:30,\"Best: 45.50\nFLOOR: 45.50\"", EVENING, ""),
@@ -88,15 +88,15 @@ async fn tables() {
         ("start,price\n2/6/2198 7:30,45.50", "refused", "7:30 may be 07:30 or 19:30"),
         ("date,time,price\n2198-02-06,19:30-21:30,45.50", "refused", "reads as two times"),
         ("start,on_sale_from,price\n2/6/2198 7:30,1/5/2198 00:00,45.50", "refused", "7:30 may be"),
-        ("date,time,Termin,price\n2198-02-06,19:30,2198-01-05,45.50", EVENING, "is a second one"),
+        ("date,time,Termin,price\n2198-02-06,19:30,2198-01-05,45.50", EVENING, "is a second column"),
         (
             "start,price,status\n6.2.2198 09:30,45.50,Open\n6.2.2198 19:30,45.50,Draft",
             &twice,
             "\"Draft\" is imported",
         ),
-        ("Datum;Uhrzeit;Termin;Preis\n06.02.2198;19:30;05.01.2198;45,50", EVENING, "is a second one"),
+        ("Datum;Uhrzeit;Termin;Preis\n06.02.2198;19:30;05.01.2198;45,50", EVENING, "is a second column"),
         ("start,Preis/€\n2198-02-06 19:30,45.50", &euros, ""),
-        ("start,Price (¥)\n2198-02-06 19:30,4500", "refused", "another currency"),
+        ("start,Price (¥)\n2198-02-06 19:30,4500", "refused", "but the currency is"),
         ("event,start,price\nPOSTPONED: Harbour Lights,2198-02-06 19:30,45.50", "", "is postponed"),
         ("date,time,price\n2198-02-06 00:00:00,,45.50", "refused", "needs a time of day"),
         ("date,time,price\n2198-02-06,7:30 PM,45.50\n2198-02-07,07:30,45.50", "refused", "07:30 may be"),
@@ -104,8 +104,8 @@ async fn tables() {
         ("date,time,price\n46521,19:30,45.50", "refused", "spreadsheet's number"),
         ("start,price\n2198-02-06 19:30,45,50", "refused", "put quotes around"),
         ("start,price\r\n\r\n\r\n2198-02-06 19:30,1.500", "refused", ":4:1: prices: \"1.500\" may be 1500"),
-        ("start,price\n2198-02-06 19:30,45 €", "refused", "another currency"),
-        ("start,prices\n2198-02-06 19:30,box=1\n2198-02-06 19:45,best=1", "refused", "no price category"),
+        ("start,price\n2198-02-06 19:30,45 €", "refused", "is not in the currency"),
+        ("start,prices\n2198-02-06 19:30,box=1\n2198-02-06 19:45,best=1", "refused", "not a price category"),
     ];
     check("dates.txt", &rows).await;
 }
@@ -164,7 +164,7 @@ async fn import_warns_that_a_postponed_performance_is_still_on_sale() {
     ] {
         import(&show.house, &read(&show.house, name, &text, &given).unwrap()).await;
         let (_sold, told) = outcome(&show, name, &text.replace("Scheduled", "Postponed"), &given);
-        assert!(told.contains("is postponed here and still on sale as prf_"), "{name}: {told}");
+        assert!(told.contains("is postponed in the file but is still on sale as prf_"), "{name}: {told}");
     }
     show.close().await;
 }

@@ -97,7 +97,7 @@ async fn scheduled_message_is_sent_once_per_performance_and_follows_reschedules(
     let reason = "Storm".to_owned();
     stage.changes(Action::CancelPerformance { performance: off, version: None, reason }).await;
     for now in ["2026-06-09T10:00:00-07:00", "2026-06-09T11:00:00-07:00", "2026-06-10T12:00:00-07:00"] {
-        assert_eq!(stage.told_by(now).await, ["ann"], "once, and not for what was called off");
+        assert_eq!(stage.told_by(now).await, ["ann"], "sent once, and not for a cancelled performance");
     }
 
     // The message also applies to a performance added later, which is rescheduled before the message is due.
@@ -107,7 +107,11 @@ async fn scheduled_message_is_sent_once_per_performance_and_follows_reschedules(
     assert_eq!(stage.told_by("2026-06-17T10:30:00-07:00").await, ["ann"]);
     assert_eq!(stage.told_by("2026-06-19T10:30:00-07:00").await, ["ann", "bob"]);
     stage.moves(later, "2026-06-26T19:30:00-07:00").await;
-    assert_eq!(stage.told_by("2026-06-23T10:30:00-07:00").await, ["ann", "bob"], "they know it already");
+    assert_eq!(
+        stage.told_by("2026-06-23T10:30:00-07:00").await,
+        ["ann", "bob"],
+        "a reschedule does not resend it"
+    );
 
     // A message created after its send time is skipped. Follow-ups go out after the performance, filtered by
     // price category.
@@ -137,12 +141,12 @@ async fn reminders_follow_the_events_lead_time() {
     assert_eq!(stage.reminded().await, Vec::<String>::new());
     chooses(Some(0)).await;
     stage.set("2026-06-09T19:31:00-07:00");
-    assert_eq!(stage.reminded().await, Vec::<String>::new(), "nobody is to be reminded");
+    assert_eq!(stage.reminded().await, Vec::<String>::new(), "zero hours disables reminders");
     chooses(Some(72)).await;
     assert_eq!(stage.reminded().await, ["ann"]);
     chooses(None).await;
     stage.set("2026-06-11T19:31:00-07:00");
-    assert_eq!(stage.reminded().await, ["ann"], "she was reminded of that day");
+    assert_eq!(stage.reminded().await, ["ann"], "the reminder was already sent");
 }
 
 #[tokio::test]
@@ -178,12 +182,16 @@ async fn waitlist_notifies_five_people_per_returned_seat() {
         by: None,
     };
     stage.sells(cancel(orders[0])).await;
-    assert_eq!(called("2026-06-02T12:01:00Z").await, "", "it may be gone in a moment");
+    assert_eq!(called("2026-06-02T12:01:00Z").await, "", "the seat may be taken again right away");
     for now in ["2026-06-02T12:02:00Z", "2026-06-02T12:20:00Z"] {
         assert_eq!(called(now).await, "abcde");
     }
-    assert_eq!(called("2026-06-02T12:40:00Z").await, "abcdefg", "it is free still");
-    assert_eq!(called("2026-06-02T13:40:00Z").await, "abcdefg", "everybody knows");
+    assert_eq!(
+        called("2026-06-02T12:40:00Z").await,
+        "abcdefg",
+        "the seat is still free, so the next people are notified"
+    );
+    assert_eq!(called("2026-06-02T13:40:00Z").await, "abcdefg", "everyone has been notified");
     // The seat is sold and another is returned, which starts a new round of notifications.
     stage.book(friday, 0, "owner").await;
     assert_eq!(called("2026-06-03T12:00:00Z").await, "abcdefg");
@@ -191,7 +199,11 @@ async fn waitlist_notifies_five_people_per_returned_seat() {
     called("2026-06-03T12:01:00Z").await;
     assert_eq!(called("2026-06-03T12:02:00Z").await, "aabbccddeefg");
     called("2026-06-12T19:31:00-07:00").await;
-    assert_eq!(stage.replica.snapshot().unwrap().messages().wished(None, 9).unwrap(), [], "it is over");
+    assert_eq!(
+        stage.replica.snapshot().unwrap().messages().wished(None, 9).unwrap(),
+        [],
+        "the waitlist is cleared after the start"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -293,7 +305,7 @@ async fn on_sale_reminder_is_sent_when_the_sale_starts() {
         replica.snapshot().unwrap().messages().calls(show.performance).unwrap().place > 0
     };
     let (mut browser, page) = (Browser::new(&show.house), format!("/performances/{}", show.performance));
-    assert!(!text(&browser.get(&event).await).contains("Remind me"), "there are tickets");
+    assert!(!text(&browser.get(&event).await).contains("Remind me"), "tickets are already on sale");
 
     sells_from(replica.now_ms() + 3_600_000).await;
     assert!(text(&browser.get(&event).await).contains(&format!("href=\"{page}#returns-heading\"")));
@@ -348,7 +360,7 @@ async fn waitlist_sends_email_until_the_user_leaves_or_unsubscribes() {
     lets_go(seats).await;
     let subject = "Tickets are available: Harbour Lights";
     for to in ["ann@example.com", "bob@example.com"] {
-        assert!(letter(&catcher, to, subject).await.contains(&page), "it leads to the seats");
+        assert!(letter(&catcher, to, subject).await.contains(&page), "the e-mail links to the seat map");
     }
     let told = show.get("/v1/notifications", &[("authorization", &ann)]).await.json();
     assert_eq!(told["items"][0]["kind"], "returned");

@@ -33,7 +33,7 @@ const GUARD: Duration = Duration::from_secs(60);
 pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     match tokio::time::timeout(GUARD, wait).await {
         Ok(done) => done,
-        Err(_elapsed) => panic!("{what} takes for ever"),
+        Err(_elapsed) => panic!("timed out waiting for: {what}"),
     }
 }
 
@@ -113,7 +113,7 @@ impl Town {
 
     /// Joins a node as a confined box office. The join token alone confines it, not its settings.
     pub(crate) async fn join_confined(&mut self, node: u64, replicas: u8) {
-        self.until("the directory knows box offices", 1, |app| {
+        self.until("the directory's feature level supports box offices", 1, |app| {
             app.replica.group().level() >= levels::OFFICES
         })
         .await;
@@ -177,9 +177,9 @@ impl Town {
     /// Waits until a node stops serving, closes it, and returns why it stopped.
     pub(crate) async fn stopped(&mut self, node: u64) -> Result<(), ServeError> {
         let Member { app, node, serving, .. } = self.members.remove(&node).unwrap();
-        let served = guarded("answering what was in flight", serving).await.unwrap();
+        let served = guarded("finishing in-flight requests", serving).await.unwrap();
         drop(app);
-        let node = Arc::into_inner(node).expect("nobody else has the node");
+        let node = Arc::into_inner(node).expect("no other reference to the node remains");
         guarded("closing a node", node.close()).await.unwrap();
         served
     }
@@ -262,7 +262,7 @@ impl Town {
         let is_home = |app: &App| {
             app.replica.context().replica(GroupId(group)).is_some_and(|replica| replica.is_home())
         };
-        self.until(&format!("group {group} at home on {node}"), node, is_home).await;
+        self.until(&format!("the leader of group {group} is node {node}"), node, is_home).await;
     }
 }
 

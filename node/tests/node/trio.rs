@@ -57,7 +57,7 @@ impl Trio {
                     (members.voters.len(), members.learners.len()) == (voters, learners)
                 })
             };
-            trio.until("three nodes have it", is_whole).await;
+            trio.until("the group has three replicas", is_whole).await;
         }
         trio
     }
@@ -73,7 +73,7 @@ impl Trio {
             let replica = app.replica.context().replica(GroupId(3));
             replica.is_some_and(|replica| replica.group().members().learners.len() == 2)
         };
-        trio.until("three nodes have it", is_copied).await;
+        trio.until("the group has three replicas", is_copied).await;
         trio
     }
 
@@ -84,7 +84,7 @@ impl Trio {
 
     /// Like `sell`, in the given group.
     pub(crate) async fn sell_in(&self, group: u64, rows: usize) -> OnSale {
-        let number = guarded("a place for a venue", self.place(GroupId(group))).await;
+        let number = guarded("a venue placement", self.place(GroupId(group))).await;
         let (number, facts) = (Some(number), show::venue_facts("Move Theater"));
         let Created::Venue(venue) = self.create(Action::CreateVenue { number, key: None, facts }).await
         else {
@@ -195,7 +195,7 @@ impl Trio {
     pub(crate) async fn audits(&self) -> Vec<(u64, Report)> {
         let mut reports = Vec::new();
         for group in 1..=3 {
-            let replica = guarded("a home that answers", self.home_of(GroupId(group))).await;
+            let replica = guarded("a responsive leader", self.home_of(GroupId(group))).await;
             let snapshot = replica.snapshot().unwrap();
             let namespace = GroupId(group).namespace();
             let report = audit(snapshot.parts_journal().0, &namespace, &mut |_progress| {}).unwrap();

@@ -68,7 +68,7 @@ impl Program {
     /// Returns the id, headers and body of the next delivery.
     pub(crate) async fn next(&mut self) -> (String, HeaderMap, Bytes) {
         let next = tokio::time::timeout(LONGEST, self.heard.recv()).await;
-        let (headers, body) = next.expect("the program is told something").unwrap();
+        let (headers, body) = next.expect("the endpoint receives a delivery").unwrap();
         (headers["webhook-id"].to_str().unwrap().to_owned(), headers, body)
     }
 }
@@ -132,7 +132,7 @@ async fn log(show: &Show, by: &str, endpoint: &Value, is_so: impl Fn(&Value) -> 
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(LONGEST, looks).await.expect("the log says so")
+    tokio::time::timeout(LONGEST, looks).await.expect("the delivery log reaches the expected state")
 }
 
 #[tokio::test]
@@ -150,7 +150,7 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     assert_eq!((&told["type"], &told["data"]["amount"]), (&json!("booking.paid"), &amount), "{told}");
     assert_eq!(told["data"]["booking_id"], booked["id"]);
     assert_eq!(told["data"]["event_id"], show.event.to_string());
-    assert!(!told.to_string().contains("ada"), "nothing personal: {told}");
+    assert!(!told.to_string().contains("ada"), "the payload must not contain personal data: {told}");
     let secret = endpoint["secret"].as_str().unwrap().strip_prefix("whsec_").unwrap();
     let signed = [id.as_bytes(), headers["webhook-timestamp"].as_bytes(), &body].join(&b"."[..]);
     let signature = BASE64.encode(&hmac(&BASE64.decode(secret.as_bytes()).unwrap(), &signed));
@@ -178,7 +178,7 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     let of_other = format!("{ENDPOINTS}/{}", of_stranger["id"].as_str().unwrap());
     show.get(&of_other, &asks).await.problem(404, "not-found");
     let read = show.get(&format!("{ENDPOINTS}/{}", endpoint["id"].as_str().unwrap()), &asks).await.json();
-    assert_eq!(read["secret"], Value::Null, "it is shown once");
+    assert_eq!(read["secret"], Value::Null, "the secret is shown only once");
 
     // Replay all events, as after data loss at the endpoint.
     let since = json!({"since": "1970-01-01T00:00:00Z"});
@@ -188,7 +188,7 @@ async fn endpoint_gets_signed_events_for_its_organizers_sales() {
     for _happening in 0..4 {
         again.push(own.next().await.0);
     }
-    assert!(again.contains(&id), "under the same id");
+    assert!(again.contains(&id), "replays keep their ids");
     show.close().await;
 }
 
@@ -308,7 +308,7 @@ async fn organizers_manage_endpoints_through_pages() {
     let path = format!("/organizer/webhooks/whe_{}", rest.split('"').next().unwrap());
 
     let page = browser.get(&path).await;
-    assert!(!text(&page).contains("whsec_"), "it is shown once");
+    assert!(!text(&page).contains("whsec_"), "the secret is shown only once");
     led_on(&browser.submit(&page, &path, &[("test", "yes")]).await);
     program.next().await;
     let page = until(&mut browser, &path, "503").await;
@@ -337,7 +337,7 @@ async fn until(browser: &mut Browser<'_>, path: &str, said: &str) -> crate::hous
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(LONGEST, looks).await.expect("the page says so")
+    tokio::time::timeout(LONGEST, looks).await.expect("the page shows the expected text")
 }
 
 #[tokio::test]

@@ -39,7 +39,9 @@ pub(crate) async fn letter(catcher: &Catcher, to: &str, subject: &str) -> String
         }
     };
     let come = tokio::time::timeout(Duration::from_secs(30), comes).await;
-    come.unwrap_or_else(|_elapsed| panic!("{subject:?} does not come: {:?}", catcher.messages()))
+    come.unwrap_or_else(|_elapsed| {
+        panic!("no e-mail with subject {subject:?} arrived: {:?}", catcher.messages())
+    })
 }
 
 /// Returns the path of the first URL in an e-mail.
@@ -86,7 +88,7 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     assert_eq!(off.status, 200, "{off:?}");
     let told = letter(&catcher, "ada@example.com", "Performance cancelled: Harbour Lights").await;
     assert!(told.contains("Storm"), "{told}");
-    assert_eq!(catcher.messages().len(), 4, "nobody is told twice");
+    assert_eq!(catcher.messages().len(), 4, "each e-mail is sent once");
 
     // The organizer checks the delivery status and resends one e-mail.
     let mut support = Browser::new(&show.house);
@@ -150,7 +152,7 @@ async fn password_reset_link_works_once() {
     show.post("/v1/sessions", &[], &session(PASSWORD)).await.problem(401, "credentials-wrong");
     assert_eq!(show.post("/v1/sessions", &[], &session("a staple of horses")).await.status, 201);
     let links = catcher.messages().into_iter().filter(|letter| letter.subject == "Choose a new password");
-    assert_eq!(links.count(), 1, "however often it was asked for");
+    assert_eq!(links.count(), 1, "repeated requests send one e-mail");
     show.close().await;
 }
 

@@ -30,7 +30,12 @@ pub(super) fn write(language: Language, key: &str, arguments: &Arguments<'_>) ->
     let mut errors = Vec::new();
     let text = bundle.format_pattern(pattern, Some(arguments), &mut errors);
     if !errors.is_empty() {
-        tracing::warn!(key, language = language.tag(), ?errors, "a text lacks an argument");
+        tracing::warn!(
+            key,
+            language = language.tag(),
+            ?errors,
+            "failed to format a message; an argument may be missing"
+        );
     }
     Some(text.into_owned())
 }
@@ -58,11 +63,19 @@ fn load(language: Language) -> Bundle {
     for (name, text) in files(language) {
         // On a syntax error, keep the messages that could be parsed.
         let resource = FluentResource::try_new(text).unwrap_or_else(|(resource, errors)| {
-            tracing::error!(name, ?errors, "a file of texts has mistakes");
+            tracing::error!(
+                name,
+                ?errors,
+                "a translation file has syntax errors; skipping the invalid messages"
+            );
             resource
         });
         if let Err(errors) = bundle.add_resource(resource) {
-            tracing::error!(name, ?errors, "texts stand in two files");
+            tracing::error!(
+                name,
+                ?errors,
+                "a translation file redefines messages; keeping the first definitions"
+            );
         }
     }
     bundle

@@ -141,7 +141,7 @@ fn shown(at: &ZonedDateTime) -> DateTime<Gregorian> {
     let time =
         Time::try_new(at.hour().unsigned_abs(), at.minute().unsigned_abs(), at.second().unsigned_abs(), 0);
     // This cannot fail, because both libraries use the same calendar and time ranges.
-    DateTime { date: date.expect("a date is a date"), time: time.expect("a time is a time") }
+    DateTime { date: date.expect("a valid date converts"), time: time.expect("a valid time converts") }
 }
 
 fn offset(at: &ZonedDateTime) -> Option<UtcOffset> {

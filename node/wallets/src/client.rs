@@ -74,5 +74,5 @@ impl Answer {
 fn unreached(error: &(dyn Error + 'static)) -> WalletError {
     let causes: Vec<_> =
         std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string).collect();
-    WalletError::Unreached(format!("no answer: {}", causes.join(": ")))
+    WalletError::Unreached(format!("no response: {}", causes.join(": ")))
 }

@@ -193,7 +193,7 @@ impl Google {
         let Some(token) = body["access_token"].as_str() else {
             let why = &body["error_description"];
             return Err(WalletError::Unreached(format!(
-                "the service account gets no token: {status}, {why}"
+                "failed to get an access token for the service account: {status}, {why}"
             )));
         };
         *self.access.lock() = Some((token.to_owned(), second + body["expires_in"].as_i64().unwrap_or(0) / 2));

@@ -65,16 +65,16 @@ pub enum SetupError {
 #[derive(Debug, thiserror::Error)]
 pub enum WalletError {
     /// Signing failed because the system provided no random bytes.
-    #[error("the pass cannot be signed")]
+    #[error("failed to sign the pass")]
     Signing,
     /// The archive cannot be written.
-    #[error("the pass cannot be packed: {0}")]
+    #[error("failed to zip the pass: {0}")]
     Packing(#[from] std::io::Error),
     /// The provider is unreachable, or authentication failed.
     #[error("{0}")]
     Unreached(String),
     /// The provider returned an error: its status and the start of its body.
-    #[error("the provider answered {0}: {1}")]
+    #[error("the provider responded with {0}: {1}")]
     Refused(StatusCode, String),
 }
 

@@ -28,25 +28,25 @@ pub struct Downloader {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DownloadError {
     /// The URL or a redirect target is not an HTTP URL.
-    #[error("the address must begin with https://")]
+    #[error("the URL must begin with https://")]
     NoUrl,
     /// The URL or a redirect target is not allowed and was not requested.
-    #[error("the address {0}")]
+    #[error("the URL {0}")]
     Unfit(UnfitUrl),
     /// The download timed out. A retry may succeed.
-    #[error("the address gives no whole answer within {0:?}")]
+    #[error("the download did not finish within {0:?}")]
     Late(Duration),
     /// The response was neither a success nor a redirect.
-    #[error("the address answers {0}")]
+    #[error("the server responded with {0}")]
     Status(StatusCode),
     /// Too many redirects, most likely a loop.
-    #[error("the address redirects more than {REDIRECTS_MAX} times")]
+    #[error("the URL redirects more than {REDIRECTS_MAX} times")]
     Redirects,
     /// The file exceeds this limit in bytes.
-    #[error("the file has more than {0} bytes")]
+    #[error("the file is larger than {0} bytes")]
     TooLarge(usize),
     /// The host name is unknown or resolves to a private address, or the connection failed.
-    #[error("the address cannot be reached: {0}")]
+    #[error("the URL cannot be reached: {0}")]
     Failed(String),
 }
 

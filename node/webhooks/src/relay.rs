@@ -26,7 +26,8 @@ pub enum InvalidRelay {
     Url(UnfitUrl),
     /// The signing secret is invalid.
     #[error(
-        "secret must be whsec_ and base64 of at least 24 bytes; make one with: echo whsec_$(openssl rand -base64 32)"
+        "secret must be whsec_ followed by at least 24 bytes in base64; generate one with: echo \
+         whsec_$(openssl rand -base64 32)"
     )]
     Secret,
 }

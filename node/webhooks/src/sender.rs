@@ -220,6 +220,6 @@ mod tests {
         let refused = sender.send(&receiver, &notice(), NOW).await;
         assert!(matches!(refused, Err(Unanswered::Unfit(UnfitUrl::Private))), "{refused:?}");
         let nobody = listener.accept().map(drop).map_err(|error| error.kind());
-        assert_eq!(nobody, Err(std::io::ErrorKind::WouldBlock), "nobody connects");
+        assert_eq!(nobody, Err(std::io::ErrorKind::WouldBlock), "no connection should be made");
     }
 }

@@ -10,13 +10,13 @@ pub enum FeedStoreError {
     #[error(transparent)]
     Open(#[from] StoreError),
     /// A database operation failed.
-    #[error("the feed's file failed: {0}")]
+    #[error("database error in feed.redb: {0}")]
     Database(Box<redb::Error>),
     /// A record is corrupt.
-    #[error("the feed's file is damaged")]
+    #[error("feed.redb is damaged")]
     Damaged,
     /// The store was closed.
-    #[error("the feed's store is closed")]
+    #[error("the feed store is closed")]
     Closed,
 }
 

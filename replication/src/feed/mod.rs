@@ -262,7 +262,7 @@ impl Feed {
     pub fn object(&self, key: &FeedKey) -> Option<FeedObject> {
         let object = self.store.reader().and_then(|reader| reader.object(key));
         object.unwrap_or_else(|error| {
-            tracing::error!(%error, "the feed's copy cannot be read");
+            tracing::error!(%error, "failed to read an object from the local feed copy");
             None
         })
     }
@@ -325,7 +325,7 @@ impl Feed {
             let is_within = object.is_within_limits();
             if !is_within {
                 Counts::add(&self.counts.refused);
-                tracing::error!(key = ?object.key, bytes = object.bytes(), "an object is too long for the feed");
+                tracing::error!(key = ?object.key, bytes = object.bytes(), "object is too large for the feed and was not published");
             }
             is_within
         });
@@ -345,7 +345,7 @@ fn serve_pulls(switch: &Switch, store: &FeedStore, counts: &Arc<Counts>, stop: &
                 () = stop.cancelled() => {}
                 is_sense = served => if !is_sense {
                     Counts::add(&counts.refused);
-                    tracing::debug!(%from, "a question about the feed was refused");
+                    tracing::debug!(%from, "rejected a malformed feed pull request");
                 }
             }
         });

@@ -61,12 +61,12 @@ impl Pull {
 
     async fn ask(&self, question: &Question) -> Result<Duplex, Failure> {
         let stream = self.transport.open(self.peer, Kind::FeedPull, DEADLINE).await;
-        let mut stream = stream.map_err(|_error| "it cannot be reached")?;
+        let mut stream = stream.map_err(|_error| "the peer is unreachable")?;
         if self.transport.is_confined(self.peer) {
-            return Err("it is confined");
+            return Err("the peer is confined");
         }
         let sent = timeout(DEADLINE, stream.sender.send(encode(question))).await;
-        sent.map_err(|_late| "it takes no question")?.map_err(|_error| "the stream broke")?;
+        sent.map_err(|_late| "timed out sending the request")?.map_err(|_error| "the stream broke")?;
         stream.sender.finish().map_err(|_error| "the stream broke")?;
         Ok(stream)
     }
@@ -85,8 +85,8 @@ impl Pull {
                 Answer::Piece { objects, complete_to } => (objects, complete_to, false),
                 Answer::End { complete_to, .. } => (Vec::new(), complete_to, true),
                 Answer::TakeSnapshot => return Ok(false),
-                Answer::NotAhead => return Err("it is no further"),
-                Answer::Busy => return Err("it is busy"),
+                Answer::NotAhead => return Err("the peer is not ahead"),
+                Answer::Busy => return Err("the peer is busy"),
             };
             self.send(Pulled::Piece { objects, claim: Some(Claim { group, from, to }) }).await?;
             from = from.max(to);
@@ -107,13 +107,13 @@ impl Pull {
                     self.send(Pulled::Piece { objects, claim: None }).await?;
                 }
                 Answer::End { complete_to, watermark } => break (complete_to, watermark),
-                Answer::NotAhead => return Err("it is no further"),
-                Answer::TakeSnapshot | Answer::Busy => return Err("it is busy"),
+                Answer::NotAhead => return Err("the peer is not ahead"),
+                Answer::TakeSnapshot | Answer::Busy => return Err("the peer is busy"),
             }
         };
         let index_max = if complete_to.epoch > self.after.epoch { u64::MAX } else { complete_to.index };
         let others = self.store.read(move |reader| reader.others(group, index_max, &seen)).await;
-        let others = others.map_err(|_error| "the copy cannot be read")?;
+        let others = others.map_err(|_error| "cannot read the local copy")?;
         // An object missing from the snapshot may have moved to another group. It must not disappear before
         // that group is pulled.
         let mut forget = Vec::new();
@@ -133,16 +133,18 @@ impl Pull {
             match answer(&mut stream).await? {
                 Answer::Piece { objects, .. } => found.extend(objects),
                 Answer::End { .. } => return Ok(found),
-                Answer::TakeSnapshot | Answer::NotAhead | Answer::Busy => return Err("it is busy"),
+                Answer::TakeSnapshot | Answer::NotAhead | Answer::Busy => return Err("the peer is busy"),
             }
         }
     }
 }
 
 async fn answer(stream: &mut Duplex) -> Result<Answer, Failure> {
-    let frame = timeout(DEADLINE, stream.receiver.receive()).await.map_err(|_late| "it is too slow")?;
-    let frame = frame.map_err(|_error| "the stream broke")?.ok_or("it stopped before the end")?;
-    decode(&frame).ok_or("its answer makes no sense")
+    let frame = timeout(DEADLINE, stream.receiver.receive())
+        .await
+        .map_err(|_late| "timed out waiting for the response")?;
+    let frame = frame.map_err(|_error| "the stream broke")?.ok_or("the response ended early")?;
+    decode(&frame).ok_or("the response is malformed")
 }
 
 /// Serves a pull. Returns `false` if the request was malformed.
@@ -158,7 +160,7 @@ pub(super) async fn serve(mut stream: Duplex, store: FeedStore, answers: Arc<Sem
         return true;
     };
     if let Err(reason) = serve_question(&mut stream, &store, question).await {
-        tracing::debug!(reason, "a pull was not answered to its end");
+        tracing::debug!(reason, "failed to finish serving a feed pull");
     }
     true
 }
@@ -189,7 +191,7 @@ async fn serve_question(stream: &mut Duplex, store: &FeedStore, question: Questi
                     let found = keys.iter().map(|key| reader.object(key).map(Option::into_iter));
                     Ok(found.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect::<Vec<_>>())
                 });
-                let found = found.await.map_err(|_error| "the copy cannot be read")?;
+                let found = found.await.map_err(|_error| "cannot read the local copy")?;
                 for objects in super::wire::pieces(found, FeedObject::bytes, PIECE_BYTES) {
                     send(stream, &Answer::Piece { objects, complete_to: FeedVersion::default() }).await?;
                 }
@@ -212,10 +214,10 @@ async fn serve_group(
     loop {
         let place = from;
         let piece = store.read(move |reader| reader.piece(group, &place, PIECE_BYTES)).await;
-        let piece = piece.map_err(|_error| "the copy cannot be read")?;
+        let piece = piece.map_err(|_error| "cannot read the local copy")?;
         let record = *record.get_or_insert(piece.head);
         if piece.head.watermark != record.watermark || piece.head.head < record.head {
-            return Err("tombstones went while it was sent");
+            return Err("tombstones were pruned during the transfer");
         }
         if first > 0 && record.watermark >= first {
             return finish(stream, &Answer::TakeSnapshot).await;
@@ -239,7 +241,7 @@ async fn serve_group(
 async fn send(stream: &mut Duplex, answer: &Answer) -> Result<(), Failure> {
     let frame: Bytes = encode(answer);
     let sent = timeout(DEADLINE, stream.sender.send(frame)).await;
-    sent.map_err(|_late| "it reads too slowly")?.map_err(|_error| "the stream broke")
+    sent.map_err(|_late| "timed out sending the response")?.map_err(|_error| "the stream broke")
 }
 
 async fn finish(stream: &mut Duplex, answer: &Answer) -> Result<(), Failure> {

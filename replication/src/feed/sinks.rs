@@ -39,7 +39,7 @@ impl Worker {
         match news {
             News::All { reader, fleeting } => {
                 if let Err(error) = reader.all(PIECE_BYTES, |objects| self.sink.take(objects)) {
-                    tracing::error!(%error, "the feed's copy cannot be read");
+                    tracing::error!(%error, "failed to read the local feed copy; a sink did not receive all objects");
                 }
                 if !fleeting.is_empty() {
                     self.sink.take_fleeting(&fleeting);
@@ -80,7 +80,7 @@ impl Sinks {
                 }
             });
             if let Err(error) = started {
-                tracing::error!(%error, "a sink of the feed cannot be started");
+                tracing::error!(%error, "failed to start the thread of a feed sink; the sink will receive no objects");
                 return;
             }
         } else {
@@ -104,7 +104,9 @@ impl Sinks {
                     let all = News::All { reader: Box::new(reader), fleeting: fleeting() };
                     subscription.is_behind = subscription.queue.try_send(all).is_err();
                 }
-                Err(error) => tracing::error!(%error, "the feed's copy cannot be read"),
+                Err(error) => {
+                    tracing::error!(%error, "failed to read the local feed copy for a sink; will retry")
+                }
             }
         }
     }
@@ -149,12 +151,12 @@ impl Subscription {
         match self.queue.try_send(news) {
             Ok(()) => true,
             Err(mpsc::error::TrySendError::Full(_news)) => {
-                tracing::warn!("a sink of the feed is slow; it will get everything again");
+                tracing::warn!("a feed sink has fallen behind; all objects will be resent to it");
                 self.is_behind = true;
                 true
             }
             Err(mpsc::error::TrySendError::Closed(_news)) => {
-                tracing::error!("a sink of the feed is gone");
+                tracing::error!("a feed sink has stopped and was unsubscribed");
                 false
             }
         }

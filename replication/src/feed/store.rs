@@ -141,7 +141,7 @@ impl FeedStore {
         let keeper = match open() {
             Err(FeedStoreError::Open(error)) if is_of_the_system(&error) => return Err(error.into()),
             Err(error) => {
-                tracing::warn!(%error, "the feed's file cannot be used; it is thrown away and filled again");
+                tracing::warn!(%error, "feed.redb is unusable; deleting it and rebuilding it from the cluster");
                 fs::remove_file(&file).map_err(|source| StoreError::Io { file: file.clone(), source })?;
                 open()?
             }
@@ -311,7 +311,7 @@ impl Keeper {
         if let Err(error) = &result {
             // Do not revive a closed store.
             self.database()?;
-            tracing::error!(%error, "the feed's file failed; the feed goes on in memory until the next start");
+            tracing::error!(%error, "feed.redb failed; the feed continues in memory until the next start");
             self.begin_anew()?;
         }
         result

@@ -86,7 +86,10 @@ pub(super) struct Task {
 }
 
 impl Task {
-    #[expect(clippy::too_many_arguments, reason = "the parts of a feed, handed over once")]
+    #[expect(
+        clippy::too_many_arguments,
+        reason = "the feed's components are passed in once, at construction"
+    )]
     pub(super) fn new(
         transport: Arc<dyn Transport>,
         store: FeedStore,
@@ -188,7 +191,7 @@ impl Task {
         match self.store.run(job).await {
             Ok(outcome) => Some(outcome),
             Err(error) => {
-                tracing::error!(%error, "the feed cannot take something in");
+                tracing::error!(%error, "failed to update the local feed copy");
                 None
             }
         }
@@ -321,7 +324,7 @@ impl Task {
         let sent = self.transport.send_message(to, Kind::FeedBroadcast, payload, DEADLINE);
         tokio::spawn(async move {
             if let Err(error) = sent.await {
-                tracing::debug!(%to, %error, "a message of the feed was not sent");
+                tracing::debug!(%to, %error, "failed to send a feed message");
             }
             drop(permit);
         });
@@ -333,7 +336,7 @@ impl Task {
         match decode::<Message>(payload) {
             None => {
                 Counts::add(&self.counts.refused);
-                tracing::debug!(%from, "a message of the feed was refused");
+                tracing::debug!(%from, "rejected a malformed feed message");
             }
             Some(Message::Broadcast(_) | Message::Fleeting(_)) if self.transport.is_confined(from) => {}
             Some(Message::Broadcast(broadcast)) => self.take_broadcast(from, broadcast).await,
@@ -514,7 +517,7 @@ impl Task {
                 let count = if failure.is_some() { &self.counts.pulls_failed } else { &self.counts.pulls };
                 Counts::add(count);
                 if let Some(reason) = failure {
-                    tracing::debug!(%group, %peer, reason, "a pull of the feed failed");
+                    tracing::debug!(%group, %peer, reason, "failed to pull the feed from a peer");
                 }
             }
         }

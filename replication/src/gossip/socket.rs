@@ -65,7 +65,7 @@ impl Post {
         tokio::spawn(async move {
             if let Err(error) = sent.await {
                 counts.unsent.fetch_add(1, Ordering::Relaxed);
-                tracing::debug!(%to, %error, "a gossip message was not sent");
+                tracing::debug!(%to, %error, "failed to send a gossip message");
             }
             drop(permit);
         });
@@ -113,7 +113,7 @@ impl Socket for PostSocket {
                 Some(message) => return Ok((addresses::advertised(from), message)),
                 None => {
                     self.post.counts.refused.fetch_add(1, Ordering::Relaxed);
-                    tracing::debug!(%from, "a gossip message was refused");
+                    tracing::debug!(%from, "rejected a malformed gossip message");
                 }
             }
         }

@@ -62,9 +62,9 @@ impl Task {
                     }
                     chitchat.abort();
                 }
-                Err(error) => tracing::warn!(%error, "gossip cannot start"),
+                Err(error) => tracing::warn!(%error, "failed to start gossip"),
             }
-            tracing::error!("gossip broke; it is started again");
+            tracing::error!("gossip stopped unexpectedly; restarting it");
             restarts += 1;
             self.counts.restarts.fetch_add(1, Ordering::Relaxed);
             tokio::select! {

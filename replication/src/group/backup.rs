@@ -126,7 +126,7 @@ pub enum RestoreError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The state machine rejected the restored state.
-    #[error("group {group} does not open: {reason}")]
+    #[error("cannot open group {group}: {reason}")]
     Machine {
         /// The affected group.
         group: GroupId,
@@ -135,8 +135,8 @@ pub enum RestoreError {
     },
     /// The backup was made by a newer version.
     #[error(
-        "group {group} is of a later version, which has the table {table:?} or the rules of level {level}: restore it with the \
-         version that made the backup"
+        "group {group} was backed up by a newer version (unknown table {table:?} or feature level \
+         {level}): restore it with the version that made the backup"
     )]
     TooNew {
         /// The affected group.
@@ -147,7 +147,7 @@ pub enum RestoreError {
         level: Level,
     },
     /// The rows are malformed.
-    #[error("the rows of group {group} cannot be read: the backup is damaged")]
+    #[error("cannot read the rows of group {group}: the backup is damaged")]
     Damaged {
         /// The affected group.
         group: GroupId,

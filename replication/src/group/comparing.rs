@@ -94,7 +94,7 @@ pub(super) async fn run<M: Machine>(group: Weak<Inner<M>>) {
                 Err(error) => {
                     let error = error.to_string();
                     if trouble != error {
-                        tracing::warn!(%right, error, "this replica did not get the state of the majority; it asks again");
+                        tracing::warn!(%right, error, "failed to fetch the majority's state for this diverged replica; will retry");
                         trouble = error;
                     }
                     false
@@ -184,7 +184,7 @@ impl<M: Machine> Inner<M> {
                 // The other replicas now match this one. Raft has to restart from the end of this state.
                 accord.note_renewed();
                 if let Err(error) = self.resume().await {
-                    tracing::error!(%group, %error, "consensus did not begin again");
+                    tracing::error!(%group, %error, "failed to restart Raft");
                 }
                 Judgement::Open
             }
@@ -199,7 +199,7 @@ impl<M: Machine> Inner<M> {
                 if accord.stop_serving(Standing::Parted { since: index }) {
                     tracing::error!(
                         %group, index, %own, %majority,
-                        "this replica's state is not that of the majority: it does not serve any more"
+                        "this replica's state has diverged from the majority; it has stopped serving"
                     );
                 }
                 let right: Vec<_> = answers
@@ -219,7 +219,8 @@ impl<M: Machine> Inner<M> {
                 if accord.stop_serving(Standing::NoMajority { since: index }) {
                     tracing::error!(
                         %group, index, %own, %other,
-                        "the replicas' states differ and none has a majority: nobody serves until it is known who is right"
+                        "replica states have diverged and none has a majority; no replica serves until \
+                         the correct state is determined"
                     );
                 }
                 Judgement::Open

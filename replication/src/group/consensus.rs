@@ -178,7 +178,7 @@ fn decode_members(reader: &mut Reader<'_>) -> Result<Membership<NodeId, BasicNod
 
 fn put_count(bytes: &mut Vec<u8>, count: usize) {
     // Member counts and address lengths are small.
-    let count = u32::try_from(count).expect("a membership is small");
+    let count = u32::try_from(count).expect("membership counts fit in 32 bits");
     bytes.extend_from_slice(&count.to_le_bytes());
 }
 

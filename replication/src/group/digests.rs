@@ -20,7 +20,7 @@ impl Digests {
         Ok(digest
             .inspect_err(|error| {
                 let (group, error) = (self.group, error.chain());
-                tracing::error!(%group, index, error, "this replica's state cannot be compared");
+                tracing::error!(%group, index, error, "failed to read this replica's state digest; its state cannot be compared");
             })
             .ok())
     }

@@ -16,8 +16,9 @@ pub enum GroupError {
     },
     /// The log file and the state file do not match.
     #[error(
-        "group {group}: the state has come to entry {applied}, but the log {log}; log.redb and state.redb are not \
-         from the same moment; let this node join its cluster anew, or restore a backup if it stands alone"
+        "group {group}: the state is at entry {applied}, but the log {log}; log.redb and state.redb are \
+         from different points in time; join this node to its cluster again, or restore a backup if it is \
+         a standalone node"
     )]
     FilesDisagree {
         /// The affected group.
@@ -29,8 +30,8 @@ pub enum GroupError {
     },
     /// The files belong to another node.
     #[error(
-        "the files have group {group} of other nodes ({members}), and this node is {node}; a node keeps its own \
-         files, and joins under a new number when it lost them"
+        "the stored group {group} belongs to other nodes ({members}), but this node is {node}; a node \
+         must use its own data files, and must rejoin under a new node id if they are lost"
     )]
     NotMember {
         /// The affected group.
@@ -41,7 +42,7 @@ pub enum GroupError {
         members: String,
     },
     /// The configured timeouts are inconsistent.
-    #[error("group {group}: the timeouts do not fit together: {reason}")]
+    #[error("group {group}: inconsistent timeouts: {reason}")]
     Timeouts {
         /// The affected group.
         group: GroupId,
@@ -49,13 +50,13 @@ pub enum GroupError {
         reason: String,
     },
     /// The operation requires another node to be the leader. Nothing was changed.
-    #[error("nobody else is home of group {group}; nothing was changed")]
+    #[error("no other node is the leader of group {group}; nothing was changed")]
     NotFollowing {
         /// The affected group.
         group: GroupId,
     },
     /// Raft stopped while the group was opening.
-    #[error("group {group} stopped while it opened: {reason}")]
+    #[error("group {group} stopped while opening: {reason}")]
     Stopped {
         /// The affected group.
         group: GroupId,
@@ -69,16 +70,16 @@ pub enum GroupError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// The command queue is full. The command was not applied; retry later.
-    #[error("too many commands are waiting; nothing was done, try again in a moment")]
+    #[error("too many commands are queued; nothing was done, try again in a moment")]
     Overloaded,
     /// This node's clock is not verified. The command was not applied; retry later.
-    #[error("it is not sure what time it is; nothing was done")]
+    #[error("this node's clock is not verified; nothing was done")]
     Untimed,
     /// The group is closed or its store has failed. The command was not applied.
     #[error("the group has stopped; nothing was done")]
     Stopped,
     /// The command exceeds the size limit. It was not applied, and retrying will not help.
-    #[error("the command has {bytes} bytes and may have {bytes_max}; nothing was done")]
+    #[error("the command is {bytes} bytes long, but the limit is {bytes_max}; nothing was done")]
     TooLarge {
         /// The command's size, in bytes.
         bytes: usize,
@@ -87,10 +88,10 @@ pub enum ProposeError {
     },
     /// The command may be in the log and may still be applied, possibly after a restart. Retry with the same
     /// idempotency key.
-    #[error("it is unknown whether the command was carried out; ask again with the same key")]
+    #[error("the outcome of the command is unknown; retry with the same idempotency key")]
     OutcomeUnknown,
     /// Another node is the leader, or there is currently no leader. The command was not applied.
-    #[error("this node is not the group's home; nothing was done")]
+    #[error("this node is not the group's leader; nothing was done")]
     NotHome {
         /// The leader, if known.
         home: Option<NodeId>,

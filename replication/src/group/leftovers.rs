@@ -54,7 +54,7 @@ struct Row {
 
 /// The metadata row of a diverged state is corrupt.
 #[derive(Debug, thiserror::Error)]
-#[error("what is known of state {number}, put aside by group {group}, is damaged: {damage}")]
+#[error("the metadata of diverged state {number} of group {group} is damaged: {damage}")]
 struct LeftoverDamaged {
     group: GroupId,
     number: u64,

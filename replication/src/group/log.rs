@@ -187,9 +187,7 @@ impl GroupLog {
             let index = record.at.index;
             let entry = from_record(record).map_err(|damage| {
                 let group = self.group;
-                io::Error::other(format!(
-                    "entry {index} of the log of group {group} cannot be read: {damage}"
-                ))
+                io::Error::other(format!("cannot read log entry {index} of group {group}: {damage}"))
             })?;
             entries.push(entry);
         }

@@ -54,19 +54,22 @@ pub enum MembersError {
     #[error("a group needs at least one voter; nothing was done")]
     NoVoters,
     /// A node is listed as both a voter and a learner.
-    #[error("{node} cannot be a voter and a learner; nothing was done")]
+    #[error("{node} cannot be both a voter and a learner; nothing was done")]
     VoterAndLearner {
         /// The node that is listed twice.
         node: NodeId,
     },
     /// The change would remove the leader from the voters.
-    #[error("this node is home and would not vote any more; hand the home over first; nothing was done")]
+    #[error(
+        "this node is the leader and cannot be removed from the voters; transfer leadership first; nothing \
+     was done"
+    )]
     HomeWouldLeave,
     /// Another change is in progress.
-    #[error("the members are changing already; try again in a moment")]
+    #[error("a membership change is already in progress; try again in a moment")]
     Busy,
     /// This node is not the leader, or lost leadership.
-    #[error("this node is not the group's home; ask the home")]
+    #[error("this node is not the group's leader; send the request to the leader")]
     NotHome {
         /// The leader, if known.
         home: Option<NodeId>,
@@ -75,7 +78,7 @@ pub enum MembersError {
     #[error("the group has stopped")]
     Stopped,
     /// Raft rejected the change.
-    #[error("consensus refused the change: {reason}")]
+    #[error("Raft rejected the membership change: {reason}")]
     Refused {
         /// Raft's error message.
         reason: String,
@@ -92,7 +95,7 @@ pub enum HandOverError {
         to: NodeId,
     },
     /// The target is lagging or unresponsive.
-    #[error("{to} is {entries} entries behind or silent; try again when it has caught up")]
+    #[error("{to} is {entries} entries behind or not responding; try again when it has caught up")]
     Behind {
         /// The transfer target.
         to: NodeId,
@@ -100,13 +103,13 @@ pub enum HandOverError {
         entries: u64,
     },
     /// The target did not become the leader in time. Some node is the leader, or soon will be.
-    #[error("{to} did not take the home in time")]
+    #[error("{to} did not become the leader in time")]
     NotTaken {
         /// The transfer target.
         to: NodeId,
     },
     /// This node is not the leader, or lost leadership.
-    #[error("this node is not the group's home; ask the home")]
+    #[error("this node is not the group's leader; send the request to the leader")]
     NotHome {
         /// The leader, if known.
         home: Option<NodeId>,

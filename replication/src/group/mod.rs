@@ -394,7 +394,7 @@ impl<M: Machine> Group<M> {
             return Ok(());
         }
         if inner.lasting.home_sender.lock().is_none() {
-            return Err(GroupError::Stopped { group, reason: "it is closed".to_owned() });
+            return Err(GroupError::Stopped { group, reason: "the group is closed".to_owned() });
         }
         if inner.lasting.elsewhere.home().is_none() {
             return Err(GroupError::NotFollowing { group });

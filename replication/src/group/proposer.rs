@@ -201,7 +201,7 @@ impl<M: Machine> Answerer<M> {
         self.network.leave(self.options.id);
         self.readers_closing.notify_one();
         if let Err(error) = self.raft.shutdown().await {
-            tracing::warn!(group = %self.options.id, %error, "consensus did not stop in order");
+            tracing::warn!(group = %self.options.id, %error, "Raft did not shut down cleanly");
         }
         // Raft's shutdown does not wait for its state machine worker.
         self.gate.shut().await;

@@ -28,17 +28,17 @@ const LEFTOVERS_MAX: usize = 8;
 /// An error replacing a diverged state. The state is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RenewalError {
-    #[error("{LEFTOVERS_MAX} states were put aside already; settle and remove them first")]
+    #[error("{LEFTOVERS_MAX} diverged states have already been set aside; resolve and remove them first")]
     TooMany,
-    #[error("what was put aside cannot be read: {0}")]
+    #[error("cannot read the diverged states that were set aside: {0}")]
     Leftovers(String),
-    #[error("{0} does not send its state")]
+    #[error("{0} did not send its state")]
     Refused(NodeId),
-    #[error("the state of {0} did not arrive whole")]
+    #[error("the state transfer from {0} was incomplete")]
     Incomplete(NodeId),
-    #[error("the state of {from} ends at entry {arrived}, before this replica's own, {own}")]
+    #[error("the state of {from} ends at entry {arrived}, before this replica's last entry {own}")]
     Older { from: NodeId, arrived: u64, own: u64 },
-    #[error("consensus did not begin again: {0}")]
+    #[error("failed to restart Raft: {0}")]
     Stopped(#[from] GroupError),
 }
 

@@ -51,7 +51,7 @@ pub(super) async fn take_state<M: Machine>(
     let raft = vote(network, marks, options, &log, found).await?;
     let (sender, home) = watch::channel(None);
     let waiting = WaitingReplica { raft: raft.clone(), receiver: Arc::clone(receiver), home: sender };
-    tracing::warn!(%group, "the state of this group is older than its log, or gone; it is taken from the group's home");
+    tracing::warn!(%group, "the group's state is missing or older than its log; fetching it from the leader");
     network.enter(group, Arc::new(waiting), options.timeouts.heartbeat);
     let arrived = from_home(receiver, network, options, found, home).await;
     network.leave(group);
@@ -97,7 +97,7 @@ async fn from_home<M: Machine>(
             Ok(arrived) => return Some(arrived),
             Err(error) => error,
         };
-        tracing::debug!(group = %options.id, %error, "a home gave no state");
+        tracing::debug!(group = %options.id, %error, "failed to fetch the state from the leader");
         if Instant::now() >= deadline {
             return None;
         }

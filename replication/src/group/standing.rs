@@ -40,7 +40,7 @@ impl fmt::Display for Standing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Agrees { upto } => write!(f, "agrees up to entry {upto}"),
-            Self::Parted { since } => write!(f, "parted from the majority since entry {since}"),
+            Self::Parted { since } => write!(f, "diverged from the majority since entry {since}"),
             Self::NoMajority { since } => write!(f, "no majority since entry {since}"),
         }
     }

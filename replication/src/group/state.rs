@@ -126,7 +126,7 @@ impl Marks {
 
 /// The state machine did not return exactly one response per command.
 #[derive(Debug, thiserror::Error)]
-#[error("the machine gave {answers} answers to the {commands} commands of entry {index}")]
+#[error("the state machine returned {answers} responses for the {commands} commands of entry {index}")]
 struct AnswerCount {
     answers: usize,
     commands: usize,
@@ -144,8 +144,8 @@ struct EntryDamaged {
 /// The group is at a feature level that this version does not support.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "group {group} goes by the rules of level {level}, and this version of the node knows those up to {known}: install \
-     the version that the group's other replicas run; nothing is lost"
+    "group {group} is at feature level {level}, but this version of the node only supports levels up to \
+     {known}: install the version that the group's other replicas run; no data is lost"
 )]
 struct TooNew {
     group: GroupId,
@@ -394,7 +394,7 @@ impl<M: Machine> RaftStateMachine<Consensus> for GroupState<M> {
                 place.install(progress, parted).await
             }
             GroupSnapshot::Durable | GroupSnapshot::Export(_) => Err(io::Error::other(format!(
-                "the snapshot at {meta} is this replica's own, and cannot be installed"
+                "cannot install the snapshot at {meta}: it is this replica's own"
             ))),
         }
     }
@@ -424,7 +424,7 @@ impl RaftSnapshotBuilder<Consensus> for DurableTeller {
     ) -> Result<Snapshot<CommittedLeader, NodeId, BasicNode, GroupSnapshot>, io::Error> {
         let progress = self.0.borrow().clone();
         let Some(applied) = progress.applied else {
-            return Err(io::Error::other("nothing of this group's state is on the disk yet"));
+            return Err(io::Error::other("none of this group's state has been synced to disk yet"));
         };
         let last_membership = decode_membership(&progress).map_err(io::Error::other)?;
         let meta = SnapshotMeta { last_log_id: Some(log_id(applied)), last_membership };

@@ -65,7 +65,9 @@ impl RaftStateMachine<Consensus> for Stateless {
         meta: &SnapshotMeta<CommittedLeader, NodeId, BasicNode>,
         _snapshot: GroupSnapshot,
     ) -> Result<(), io::Error> {
-        Err(io::Error::other(format!("there is no state that the snapshot at {meta} could replace")))
+        Err(io::Error::other(format!(
+            "cannot install the snapshot at {meta}: this replica has no state to replace"
+        )))
     }
 
     async fn get_current_snapshot(

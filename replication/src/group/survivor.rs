@@ -66,7 +66,8 @@ impl Survivor {
         for (group, progress) in all {
             if rescue::is_needed(&progress, &self.files.find_log(group)?) {
                 return Err(self.files.damaged(&format!(
-                    "the state of group g{group} is older than its log, or gone; go on with another node, or restore a backup"
+                    "the state of group g{group} is missing or older than its log; recover from another \
+                     node, or restore a backup"
                 )));
             }
             let mut others = self.members(group, &progress)?.voters;

@@ -37,12 +37,20 @@ mod tests {
     async fn group_time_advances_while_the_clock_is_behind() {
         let time = GroupTime::default();
         assert_eq!(time.now_ms(100_000, 90_000), 100_000);
-        assert_eq!(time.now_ms(100_000, 104_000), 104_000, "a clock that is nearly right is waited for");
+        assert_eq!(
+            time.now_ms(100_000, 104_000),
+            104_000,
+            "time stalls while the clock is only slightly behind"
+        );
         assert_eq!(time.now_ms(100_000, 900_000), 900_000);
         tokio::time::advance(Duration::from_secs(80)).await;
         assert_eq!(time.now_ms(180_000, 900_000), 970_000);
-        assert_eq!(time.now_ms(180_000, 975_000), 975_000, "another home was faster");
+        assert_eq!(time.now_ms(180_000, 975_000), 975_000, "another leader stamped a later time");
         assert_eq!(time.now_ms(976_000, 975_000), 976_000);
-        assert_eq!(time.now_ms(100_000, 976_000), 976_000, "it begins anew");
+        assert_eq!(
+            time.now_ms(100_000, 976_000),
+            976_000,
+            "time starts advancing from the state's time again"
+        );
     }
 }

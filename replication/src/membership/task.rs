@@ -99,7 +99,7 @@ impl foca::Runtime<Identity> for Outside {
             self.counts.rejoined.fetch_add(1, Ordering::Relaxed);
             tracing::info!(
                 incarnation = identity.incarnation,
-                "this node had been declared down; it is back"
+                "this node rejoined the cluster after being declared down"
             );
         }
     }
@@ -267,7 +267,7 @@ impl Task {
             Some(([VERSION, SUMMARY], summary)) => self.answer(from, summary),
             Some(([VERSION, MEMBERS], members)) => self.learn(from, members),
             Some(([VERSION, PONG], [])) => self.neighbours.heard(Instant::now(), from),
-            Some(_) | None => self.refuse(from, "of an unknown version or sort"),
+            Some(_) | None => self.refuse(from, "unknown version or message type"),
         }
     }
 
@@ -275,13 +275,13 @@ impl Task {
         let header: Result<foca::Header<Identity>, _> = PostcardCodec.decode_header(packet);
         match header {
             Err(_damaged) => self.refuse(from, "damaged"),
-            Ok(header) if header.src.node != from => self.refuse(from, "in another node's name"),
+            Ok(header) if header.src.node != from => self.refuse(from, "claims to be from another node"),
             Ok(header) => {
                 self.outside.locate(&header.src);
                 self.neighbours.heard(Instant::now(), from);
                 let result = self.foca.handle_data(packet, &mut self.outside);
                 if result.is_err() {
-                    self.refuse(from, "not what the protocol says");
+                    self.refuse(from, "protocol violation");
                 }
             }
         }
@@ -313,13 +313,13 @@ impl Task {
                     self.outside.send(from, MEMBERS, &datagram);
                 }
             }
-            None => self.refuse(from, "not a summary"),
+            None => self.refuse(from, "malformed summary"),
         }
     }
 
     fn learn(&mut self, from: NodeId, members: &[u8]) {
         let Some(members) = compare::members(members) else {
-            return self.refuse(from, "not a list of members");
+            return self.refuse(from, "malformed member list");
         };
         // Do not rebroadcast: other nodes run their own comparisons.
         let result = self.foca.apply_many(members.into_iter(), false, &mut self.outside);
@@ -328,7 +328,7 @@ impl Task {
 
     fn refuse(&self, from: NodeId, what: &str) {
         self.outside.counts.refused.fetch_add(1, Ordering::Relaxed);
-        tracing::debug!(%from, what, "a membership datagram was refused");
+        tracing::debug!(%from, what, "rejected a membership datagram");
     }
 
     fn note(&self, result: Result<(), foca::Error>) {

@@ -16,7 +16,7 @@ fn address(node: u64) -> SocketAddr {
 async fn until(members: &mut watch::Receiver<Arc<Members>>, state: Liveness) {
     let is_so = |members: &Arc<Members>| members.get(&NodeId(2)).is_some_and(|known| known.state == state);
     let waited = tokio::time::timeout(Duration::from_secs(10), members.wait_for(is_so)).await;
-    waited.unwrap_or_else(|_elapsed| panic!("node 2 does not become {state:?}")).unwrap();
+    waited.unwrap_or_else(|_elapsed| panic!("node 2 did not become {state:?}")).unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -40,5 +40,5 @@ async fn member_suspected_by_a_third_party_is_notified_and_refutes() {
     third.send_datagram(NodeId(1), Kind::Membership, members_datagram(&suspect));
     until(&mut members, Liveness::Suspect).await;
     until(&mut members, Liveness::Alive).await;
-    assert_eq!(second.metrics().rejoined, 0, "it was never down");
+    assert_eq!(second.metrics().rejoined, 0, "node 2 should never have been declared down");
 }

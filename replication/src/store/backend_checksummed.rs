@@ -223,7 +223,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
                 Compared::Sound => {}
                 Compared::Mended => self.rewrite(place(group, number), page, logical),
                 Compared::SumRotted => {
-                    tracing::warn!(page = logical, "a bit of a page's checksum had rotted; mended");
+                    tracing::warn!(page = logical, "repaired a flipped bit in a page checksum");
                     self.set_sums(group, number, [sum_of(page, logical)])?;
                 }
                 Compared::Damaged => match self.computed(group, number, sum)? {
@@ -244,7 +244,7 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
         let page = pages.chunks_exact(PAGE).nth(number as usize);
         let page = page.filter(|page| fits(page, logical(group, number), sum));
         if page.is_some() {
-            tracing::warn!(page = logical(group, number), "a page was damaged, and is mended");
+            tracing::warn!(page = logical(group, number), "repaired a damaged page");
         }
         Ok(page.map(<[u8]>::to_vec))
     }
@@ -304,14 +304,10 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
             match self.cover_group(parity, group, covered.has(group)) {
                 Ok(0) => {}
                 Ok(pages) if covered.has(group) => {
-                    tracing::warn!(group, pages, "pages were damaged, and are mended");
+                    tracing::warn!(group, pages, "repaired damaged pages");
                 }
                 Ok(pages) => {
-                    tracing::info!(
-                        group,
-                        pages,
-                        "pages that a crash cut off, or that had rotted, are as before"
-                    );
+                    tracing::info!(group, pages, "repaired pages that were corrupt or torn by a crash");
                 }
                 Err(error) => return covered.give_up(&error),
             }
@@ -382,9 +378,10 @@ impl<B: StorageBackend> ChecksummedBackend<B> {
     fn rewrite(&self, begin: u64, bytes: &[u8], page: u64) {
         tracing::trace!(target: "probe", bit_flip_repaired = true);
         match self.inner.write(begin, bytes) {
-            Ok(()) => tracing::warn!(page, "a bit of a page had rotted; mended"),
+            Ok(()) => tracing::warn!(page, "repaired a flipped bit in a page"),
             Err(error) => {
-                tracing::warn!(page, %error, "a bit of a page has rotted; it cannot be mended on the disk")
+                tracing::warn!(page, %error, "failed to write back a page after correcting a flipped bit; it will be corrected again \
+                 on the next read")
             }
         }
     }
@@ -504,7 +501,10 @@ impl<B: StorageBackend> StorageBackend for ChecksummedBackend<B> {
             return self.inner.set_len(length);
         }
         if !length.is_multiple_of(PAGE_U64) {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, "a database consists of whole pages"));
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidInput,
+                "the database length must be a multiple of the page size",
+            ));
         }
         let pages = length / PAGE_U64;
         // Prevent page repairs while the file is being truncated.

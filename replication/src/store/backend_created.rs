@@ -55,7 +55,9 @@ impl<B: StorageBackend> CreatedBackend<B> {
         }
         let unmarked = beginning[..MAGIC_LENGTH] == [0; MAGIC_LENGTH];
         if unmarked && length <= LENGTH_CREATED_MAX && self.is_zero_behind_header(length)? {
-            tracing::warn!("the creation of a database was cut off; it held nothing and is made anew");
+            tracing::warn!(
+                "the creation of a database file was interrupted; it holds no data and will be recreated"
+            );
             self.inner.set_len(0)?;
         }
         Ok(())

@@ -148,7 +148,7 @@ impl Drive {
                     let _guard = failure.guard(volume);
                     let through = work.now_or_never();
                     // Nothing that the loop awaits on a thread ever yields; see the module documentation.
-                    debug_assert!(through.is_some(), "a loop on a thread of its own yielded");
+                    debug_assert!(through.is_some(), "a loop on a dedicated thread must not yield");
                 };
                 thread::Builder::new().name(name.to_owned()).spawn(work).map(Worker::Thread)
             }

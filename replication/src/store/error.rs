@@ -93,7 +93,7 @@ pub enum StoreFailure {
         reason: String,
     },
     /// A group's state machine failed.
-    #[error("the state of a group cannot go on: {reason}")]
+    #[error("a group's state machine failed: {reason}")]
     Machine {
         /// The state machine's error message, including its causes.
         reason: String,

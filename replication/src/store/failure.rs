@@ -19,7 +19,7 @@ impl FailureFlag {
 
     pub(super) fn raise(&self, failure: StoreFailure) {
         if self.reason().as_ref() != Some(&failure) {
-            tracing::error!(%failure, "the store broke; this node has to stop");
+            tracing::error!(%failure, "the store has failed; this node must stop");
         }
         self.0.send_if_modified(|first| {
             let fresh = first.is_none();

@@ -44,5 +44,5 @@ impl fmt::Debug for StorageKey {
 
 /// The two halves of a key are equal, which weakens XTS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the two halves of the storage key are equal; make a key of 64 random bytes")]
+#[error("the two halves of the storage key are equal; generate a key of 64 random bytes")]
 pub struct WeakKey;

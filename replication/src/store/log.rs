@@ -79,20 +79,21 @@ pub(crate) struct LogFound {
 }
 
 /// The advice appended to errors about a corrupt file.
-pub(super) const REMEDY: &str = "let this node join its cluster anew, or restore a backup if it stands alone";
+pub(super) const REMEDY: &str =
+    "join this node to its cluster again, or restore a backup if it is a standalone node";
 
 /// An error reading the log.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LogReadError {
     #[error("entry {index} of the log of group g{group} is damaged: {damage}; {REMEDY}")]
     EntryDamaged { group: u64, index: u64, damage: Damage },
-    #[error("the log of group g{group} lacks entry {index}; {REMEDY}")]
+    #[error("the log of group g{group} is missing entry {index}; {REMEDY}")]
     EntryMissing { group: u64, index: u64 },
     #[error("the {what} of group g{group} is damaged: {damage}; {REMEDY}")]
     RowDamaged { group: u64, what: &'static str, damage: Damage },
     #[error("the log of group g{group} has lost its {what}; {REMEDY}")]
     Lost { group: u64, what: &'static str },
-    #[error("the number of the files is damaged: {damage}; {REMEDY}")]
+    #[error("the id of the data files is damaged: {damage}; {REMEDY}")]
     NumberDamaged { damage: Damage },
     #[error("the log cannot be read: {0}")]
     Database(#[from] redb::Error),

@@ -503,7 +503,9 @@ fn checksummed_state(backend: FileBackend, options: &StoreOptions) -> Checksumme
         return checksummed.with_parity(Some(Parity::unkept()));
     }
     let parity = Parity::open(&file);
-    let parity = parity.inspect_err(|error| tracing::warn!(%error, "state.parity cannot be opened")).ok();
+    let parity = parity
+        .inspect_err(|error| tracing::warn!(%error, "failed to open state.parity; continuing without parity"))
+        .ok();
     checksummed.with_parity(parity)
 }
 

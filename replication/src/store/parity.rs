@@ -90,7 +90,8 @@ impl Covered {
     }
 
     pub(super) fn give_up(&mut self, error: &io::Error) {
-        tracing::warn!(%error, "state.redb or state.parity cannot be used to look for rot; the next start tries again");
+        tracing::warn!(%error, "failed to check state.redb for corruption or to update state.parity; both are disabled until \
+         the next start");
         (self.upto, self.is_given_up) = (0, true);
     }
 }

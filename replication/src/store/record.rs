@@ -32,7 +32,7 @@ pub(crate) enum Damage {
     Length,
     #[error("its format {0} is unknown")]
     Format(u8),
-    #[error("what it says does not belong there")]
+    #[error("its content is invalid")]
     Content,
 }
 

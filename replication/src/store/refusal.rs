@@ -6,7 +6,7 @@ use std::io;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FileRefusal {
     /// The file was encrypted with another key, or was renamed from another volume's file.
-    #[error("the storage key does not fit this file; give the key that it was created with")]
+    #[error("the storage key does not match this file; provide the key that it was created with")]
     WrongKey,
     /// A key was provided, but the file is not encrypted.
     #[error(
@@ -14,10 +14,13 @@ pub enum FileRefusal {
     )]
     NotEncrypted,
     /// No key was provided, but the file is encrypted.
-    #[error("the file is encrypted; give its storage key")]
+    #[error("the file is encrypted; provide its storage key")]
     KeyNeeded,
     /// The file was written by a newer version.
-    #[error("the file has version {0}, which this program does not know; run the version that wrote it")]
+    #[error(
+        "the file has format version {0}, which this version does not support; run the version that wrote \
+     it"
+    )]
     LaterVersion(u8),
 }
 

@@ -110,7 +110,7 @@ mod tests {
         let places: Vec<usize> = (0..bytes.len() - name.len())
             .filter(|place| bytes[*place..].starts_with(name.as_bytes()))
             .collect();
-        assert!(!places.is_empty(), "{name} is there");
+        assert!(!places.is_empty(), "{name} should be in the file");
         for place in places {
             bytes[place] ^= 0b101;
         }
@@ -128,7 +128,7 @@ mod tests {
     fn state_is_moved_aside_only_if_a_needed_page_is_corrupt() {
         let folder = tempfile::tempdir().unwrap();
         let options = StoreOptions::new(folder.path());
-        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "there is none");
+        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "there is no state file");
         write(&options);
 
         rot(&options, "Elisabeth");
@@ -136,10 +136,10 @@ mod tests {
         assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "nothing refers to the damaged page");
 
         rot(&options, "Friederike");
-        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "nobody has read the damaged page");
+        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "the damaged page has not been read yet");
         read(&options).unwrap_err();
         let log = open_volume(&options, Volume::Log).unwrap();
-        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "a node that runs keeps its file");
+        assert_eq!(put_rotten_state_aside(&options).unwrap(), None, "a running node keeps its file");
         drop(log);
         let aside = put_rotten_state_aside(&options).unwrap().unwrap();
         assert_eq!(aside.file, folder.path().join("state.redb.damaged"));

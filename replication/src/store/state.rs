@@ -224,7 +224,7 @@ mod tests {
     impl Drop for Failing {
         fn drop(&mut self) {
             let told = self.told.take().map(|told| told.send(self.store.stopped()));
-            assert!(told.is_some_and(|told| told.is_ok()), "the test waits");
+            assert!(told.is_some_and(|told| told.is_ok()), "the test should still be waiting");
         }
     }
 

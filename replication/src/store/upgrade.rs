@@ -24,9 +24,10 @@ pub(super) fn add_checksums(options: &StoreOptions, volume: Volume) -> Result<()
         return Ok(());
     }
     let mut database = open_above(open_file(options, volume)?, options, volume)?;
-    tracing::info!(%volume, "the file gets checksums of its pages; this may take a minute");
+    tracing::info!(%volume, "adding page checksums to the file; this may take a minute");
     if let Err(error) = database.check_integrity() {
-        tracing::error!(%volume, %error, "a part of the file is damaged; let this node join its cluster anew, or restore a backup if it stands alone");
+        tracing::error!(%volume, %error, "part of the file is damaged; join this node to its cluster again, or restore a backup if it is \
+         a standalone node");
         return Ok(());
     }
     drop(database);
@@ -34,7 +35,7 @@ pub(super) fn add_checksums(options: &StoreOptions, volume: Volume) -> Result<()
     let copy = file.with_extension("redb.new");
     let copied = copy_with_checksums(&file, &copy).and_then(|()| fs::rename(&copy, &file));
     if let Err(error) = copied {
-        tracing::warn!(%volume, %error, "the file got no checksums of its pages; the next start tries again");
+        tracing::warn!(%volume, %error, "failed to add page checksums to the file; will retry on the next start");
         // The copy may not exist.
         let _ = fs::remove_file(&copy);
         return Ok(());

@@ -31,8 +31,10 @@ impl Witness {
         let witness = Self(open_path(&file).map_err(failed)?);
         if commits > 0 && witness.seen().is_some_and(|seen| seen > commits) {
             let damage = format!(
-                "it has lost what was written last: the disk rots, or it is an older copy. In a cluster, let this node join anew. \
-                 If it stands alone, remove {} to go on without its last sales; `marquee payments reconcile` finds who paid for them",
+                "its most recent writes are missing, because of disk corruption or because it is an \
+                 older copy. In a cluster, join this node again. On a standalone node, remove {} to \
+                 continue without its last sales; `marquee payments reconcile` finds the buyers who paid \
+                 for them",
                 file.display()
             );
             return Err(StoreError::Damaged { file: options.file(Volume::Log), damage });

@@ -54,7 +54,7 @@ impl Xts {
 
 fn whole_blocks(sector: &mut [u8]) -> &mut [Block<Aes256>] {
     let (blocks, rest) = Block::<Aes256>::slice_as_chunks_mut(sector);
-    assert!(rest.is_empty(), "a sector is whole blocks");
+    assert!(rest.is_empty(), "a sector must consist of whole blocks");
     blocks
 }
 

@@ -69,7 +69,7 @@ mod tests {
         assert_eq!(rolls(3), rolls(3));
         assert_ne!(rolls(3), rolls(4));
         for side in 0..6 {
-            assert!(rolls(3).contains(&side), "{side} never comes");
+            assert!(rolls(3).contains(&side), "{side} was never rolled");
         }
     }
 

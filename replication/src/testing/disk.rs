@@ -316,7 +316,7 @@ mod tests {
         disk.write(PAGE as u64, &[0; PAGE]).unwrap();
         disk.sync_data().unwrap();
         disk.write(2 * PAGE as u64, &[0; PAGE + 1]).unwrap();
-        assert_eq!(disk.latest(), BTreeSet::from([1]), "not on the disk yet");
+        assert_eq!(disk.latest(), BTreeSet::from([1]), "the second write is not synced yet");
         disk.sync_data().unwrap();
         disk.write(0, &[0; 8]).unwrap();
         disk.sync_data().unwrap();

@@ -30,7 +30,7 @@ pub async fn call(
         let answer = stream.receiver.receive().await?;
         answer.ok_or_else(|| TransportError::Broken {
             peer: to,
-            reason: "it ended without an answer".to_owned(),
+            reason: "the stream ended without a response".to_owned(),
         })
     };
     tokio::time::timeout_at(ends_at, exchange).await.unwrap_or(Err(TransportError::Late { peer: to }))
@@ -51,7 +51,7 @@ where
     let question = stream.receiver.receive().await?;
     let question = question.ok_or_else(|| TransportError::Broken {
         peer: from,
-        reason: "it ended without a question".to_owned(),
+        reason: "the stream ended without a request".to_owned(),
     })?;
     let answer = answer(question).await;
     stream.sender.send(answer).await?;

@@ -28,7 +28,7 @@ pub enum TransportError {
         peer: NodeId,
     },
     /// The frame exceeds the size limit. Nothing was sent.
-    #[error("a frame of {bytes} bytes is longer than {bytes_max}")]
+    #[error("a frame of {bytes} bytes exceeds the limit of {bytes_max}")]
     TooLarge {
         /// The frame's size, in bytes.
         bytes: usize,

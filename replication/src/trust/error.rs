@@ -8,11 +8,12 @@ use crate::identity::NodeId;
 pub enum TrustError {
     /// The cluster name is not valid in a certificate.
     #[error(
-        "{0:?} cannot be a cluster's name: use 1 to 40 small letters, digits and hyphens, beginning with a letter"
+        "{0:?} is not a valid cluster name: use 1 to 40 lowercase letters, digits and hyphens, starting \
+         with a letter"
     )]
     ClusterName(String),
     /// The PEM text lacks a required part.
-    #[error("the text holds no {0}; it may be cut off, or another file")]
+    #[error("the PEM text contains no {0}; it may be truncated or from the wrong file")]
     Missing(&'static str),
     /// A certificate or key is malformed.
     #[error("the {what} cannot be read: {reason}")]
@@ -23,10 +24,12 @@ pub enum TrustError {
         reason: String,
     },
     /// The certificate does not name a node of the cluster.
-    #[error("the certificate names no node of a cluster")]
+    #[error("the certificate does not name a cluster node")]
     Nameless,
     /// The identity belongs to another node or cluster.
-    #[error("this is the identity of {found} of another node or cluster; {expected} keeps its own")]
+    #[error(
+        "the identity of {found} belongs to another node or cluster; {expected} keeps its current identity"
+    )]
     Foreign {
         /// The node whose identity is installed.
         expected: NodeId,
@@ -34,7 +37,7 @@ pub enum TrustError {
         found: NodeId,
     },
     /// A certificate could not be issued.
-    #[error("the certificate could not be made")]
+    #[error("failed to issue the certificate")]
     Issue(#[source] rcgen::Error),
     /// The key or the certificate cannot be used for TLS.
     #[error("the certificate cannot be used")]

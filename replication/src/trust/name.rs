@@ -94,7 +94,7 @@ fn parse<'a>(
 ) -> Result<X509Certificate<'a>, TrustError> {
     match X509Certificate::from_der(certificate) {
         Ok(([], certificate)) => Ok(certificate),
-        Ok(_) => Err(TrustError::Damaged { what, reason: "something follows it".to_owned() }),
+        Ok(_) => Err(TrustError::Damaged { what, reason: "it has trailing data".to_owned() }),
         Err(error) => Err(TrustError::Damaged { what, reason: error.to_string() }),
     }
 }
@@ -118,17 +118,17 @@ mod tests {
             "*.box-office.marquee",
             "n99999999999999999999.box-office.marquee",
         ] {
-            assert!(ClusterName::parse_node(name).is_none(), "{name} is nobody");
+            assert!(ClusterName::parse_node(name).is_none(), "{name} should be rejected");
         }
     }
 
     #[test]
     fn cluster_names_are_lowercase_dns_labels() {
         for name in ["a", "box-office", "m2"] {
-            assert!(ClusterName::parse(name).is_ok(), "{name} is fit");
+            assert!(ClusterName::parse(name).is_ok(), "{name} should be valid");
         }
         for name in ["", "Box", "2m", "-m", "m-", "a.b", "bücher", "a b", &"m".repeat(41)] {
-            assert!(ClusterName::parse(name).is_err(), "{name:?} is not fit");
+            assert!(ClusterName::parse(name).is_err(), "{name:?} should be invalid");
         }
     }
 }

@@ -60,11 +60,7 @@ fn renew(
         Err(error) => {
             let error: &dyn std::error::Error = &error;
             let ends_at = store.expires_at();
-            tracing::error!(
-                error,
-                ?ends_at,
-                "the node's certificate could not be renewed; it is tried again"
-            );
+            tracing::error!(error, ?ends_at, "failed to renew the node's certificate; will retry");
         }
     }
 }

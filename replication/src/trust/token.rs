@@ -141,10 +141,10 @@ impl fmt::Debug for JoinSecret {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     /// The text does not start with the token prefix.
-    #[error("a join token begins with {PREFIX}; `marquee cluster token` makes one")]
+    #[error("a join token begins with {PREFIX}; create one with `marquee cluster token`")]
     Prefix,
     /// The text is too short or too long.
-    #[error("a join token has {expected} letters and digits, this one {found}; copy it whole")]
+    #[error("a join token has {expected} letters and digits, but this one has {found}; copy the whole token")]
     Length {
         /// The actual number of characters.
         found: usize,
@@ -152,7 +152,7 @@ pub enum TokenError {
         expected: usize,
     },
     /// The text contains an invalid character.
-    #[error("{letter:?} stands in no join token; it was mistyped")]
+    #[error("{letter:?} is not a valid character in a join token; it was mistyped")]
     Letter {
         /// The first invalid character.
         letter: char,
@@ -161,7 +161,7 @@ pub enum TokenError {
     #[error("the join token was mistyped: its checksum is wrong; copy it again")]
     Checksum,
     /// The operating system provided no randomness for the secret.
-    #[error("the operating system gives no randomness")]
+    #[error("the operating system's random number generator failed")]
     Randomness(#[source] getrandom::Error),
 }
 

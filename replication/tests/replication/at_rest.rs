@@ -59,7 +59,10 @@ async fn encrypted_files_hide_their_contents_and_reopen_with_their_key() {
 
     let plain = tempfile::tempdir().unwrap();
     run(store_options(plain.path())).await;
-    assert!(contains(&fs::read(plain.path().join("log.redb")).unwrap(), SECRET), "the look finds plain text");
+    assert!(
+        contains(&fs::read(plain.path().join("log.redb")).unwrap(), SECRET),
+        "the search should find the text in an unencrypted file"
+    );
 }
 
 #[tokio::test]
@@ -72,7 +75,10 @@ async fn wrong_missing_and_unneeded_keys_give_distinct_errors() {
     assert_eq!(refusal(Store::open(plain)), FileRefusal::KeyNeeded);
     let wrong = StoreOptions { key: Some(key(2)), ..encrypted.clone() };
     assert_eq!(refusal(Store::open(wrong)), FileRefusal::WrongKey);
-    assert!(fs::read(folder.path().join("log.redb")).unwrap() == before, "a refusal changes nothing");
+    assert!(
+        fs::read(folder.path().join("log.redb")).unwrap() == before,
+        "a rejected key must not change the file"
+    );
     assert_eq!(run(encrypted).await, 1);
 
     let folder = tempfile::tempdir().unwrap();

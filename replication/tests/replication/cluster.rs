@@ -28,7 +28,7 @@ pub(crate) const GUARD: Duration = Duration::from_secs(60);
 pub(crate) async fn guarded<T>(what: &str, wait: impl Future<Output = T>) -> T {
     match tokio::time::timeout(GUARD, wait).await {
         Ok(done) => done,
-        Err(_elapsed) => panic!("{what} takes for ever"),
+        Err(_elapsed) => panic!("timed out: {what}"),
     }
 }
 
@@ -205,7 +205,7 @@ impl Cluster {
                 tokio::task::yield_now().await;
             }
         };
-        guarded("a hand-over", hand_over).await;
+        guarded("a leadership transfer", hand_over).await;
     }
 
     /// Waits until a node is the leader and returns its id.
@@ -247,7 +247,7 @@ impl Cluster {
         }
         let lines = self.node(home).lines();
         for node in self.running() {
-            assert_eq!(node.lines(), lines, "{} has what {home} has", node.id);
+            assert_eq!(node.lines(), lines, "{} should have the same state as {home}", node.id);
         }
         lines
     }
@@ -283,7 +283,7 @@ impl Node {
 
     pub(crate) async fn home_when(&self, is_it: impl Fn(&HomeView) -> bool) -> HomeView {
         let mut home = self.group.home();
-        let view = guarded("waiting for a home", home.wait_for(is_it)).await.unwrap();
+        let view = guarded("waiting for a leader", home.wait_for(is_it)).await.unwrap();
         *view
     }
 
@@ -311,6 +311,8 @@ impl Node {
     /// Waits until this node has applied `index`.
     pub(crate) async fn applied(&self, index: u64) {
         let mut applied = self.group.applied();
-        guarded("a replica", applied.wait_for(|applied| *applied >= index)).await.unwrap();
+        guarded("waiting for a replica to catch up", applied.wait_for(|applied| *applied >= index))
+            .await
+            .unwrap();
     }
 }

@@ -107,9 +107,11 @@ async fn no_replica_serves_until_a_divergence_tie_is_broken() {
         cluster.node(*id).standing_when(has_no_majority).await;
     }
     for id in &others {
-        let refused = guarded("a command that nobody may answer", cluster.node(*id).propose("again")).await;
+        let refused =
+            guarded("a command while no replica may serve", cluster.node(*id).propose("again")).await;
         assert!(matches!(refused, Err(ProposeError::NotHome { .. })), "{refused:?}");
-        let refused = guarded("a read that nobody may answer", cluster.node(*id).group.read_barrier()).await;
+        let refused =
+            guarded("a read while no replica may serve", cluster.node(*id).group.read_barrier()).await;
         assert!(matches!(refused, Err(ProposeError::NotHome { .. })), "{refused:?}");
         assert!(!cluster.node(*id).group.home().borrow().is_home);
     }
@@ -158,7 +160,7 @@ async fn sole_voter_requests_no_digests_but_learners_do() {
     let mut cluster = Cluster::of(1).await;
     cluster.open(2).await;
     let learns = cluster.node(1).group.set_members([NodeId(1)].into(), [NodeId(2)].into());
-    guarded("a learner", learns).await.unwrap();
+    guarded("adding a learner", learns).await.unwrap();
     cluster.write("one").await;
     let last = cluster.node(1).group.metrics().last_index;
     cluster.node(2).standing_when(|standing| standing == Standing::Agrees { upto: last }).await;
@@ -231,7 +233,7 @@ async fn without_a_majority_no_state_is_sent_until_an_operator_chooses() {
     // This replica needs entries that were purged, so it cannot break the tie.
     cluster.open(away).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert_eq!(cluster.node(away).lines().len(), 1, "it has no state that may be wrong");
+    assert_eq!(cluster.node(away).lines().len(), 1, "it must not receive a possibly diverged state");
     for id in [wrong, right] {
         assert!(has_no_majority(cluster.node(id).group.metrics().standing));
     }
@@ -245,6 +247,6 @@ async fn without_a_majority_no_state_is_sent_until_an_operator_chooses() {
     let leftovers = |id| cluster.node(id).group.leftovers().unwrap().len();
     assert_eq!([wrong, right, away].map(leftovers), [1, 0, 0]);
     cluster.node(right).standing_when(|standing| matches!(standing, Standing::Agrees { .. })).await;
-    assert!(!cluster.node(right).group.reconcile(NodeId(wrong)), "nothing has to be said any more");
+    assert!(!cluster.node(right).group.reconcile(NodeId(wrong)), "there is no conflict left to resolve");
     cluster.stop_all().await;
 }

@@ -129,20 +129,20 @@ async fn check(files: Files, key: Option<&StorageKey>, keeping: Keeping, known: 
     drop(state);
 
     for (command, line) in known.iter().flat_map(|known| &known.answered) {
-        assert_eq!(&lines[*line as usize].command, command, "what was answered is there, where it was");
+        assert_eq!(&lines[*line as usize].command, command, "an acknowledged command keeps its position");
     }
     assert!(seen.values().all(|times| *times == 1), "no command is applied twice");
     assert_eq!(seen.len(), lines.len());
     let asked = known.iter().flat_map(|known| &known.asked);
     let asked: std::collections::BTreeSet<_> = asked.collect();
-    assert!(seen.keys().all(|command| asked.contains(command)), "nothing is there that was not asked");
+    assert!(seen.keys().all(|command| asked.contains(command)), "only submitted commands are applied");
     assert!(lines.is_sorted_by_key(|line| (line.index, line.now_ms)));
 
     group.close().await;
     store.close().await.unwrap();
     let files = disks.content();
     if keeping == Keeping::All && key.is_none() {
-        assert_eq!(lines, replay(&files.log), "the state is what the log says");
+        assert_eq!(lines, replay(&files.log), "the state matches the log");
     }
     files
 }
@@ -201,7 +201,7 @@ async fn cut_everywhere(files: &Files, key: Option<&StorageKey>, keeping: Keepin
         let files = check(files, key, keeping, &known).await;
         check(files, key, keeping, &known).await;
     }
-    assert!(survived > 0, "some commands were answered before some cuts");
+    assert!(survived > 0, "some commands should be acknowledged before a power failure");
 }
 
 impl Clone for Known {

@@ -51,7 +51,7 @@ async fn changes_reach_all_nodes_in_order() {
         sleep(Duration::from_millis(5)).await;
     }
     publish(&nodes[&1], 100, "hall 3", None);
-    until("everybody has it", 10, || {
+    until("all nodes have the change", 10, || {
         have_same(&nodes) && nodes[&5].feed.heads().get(&GROUP) == Some(&version(0, 100))
     })
     .await;
@@ -68,8 +68,8 @@ async fn partitioned_node_reports_staleness_and_pulls_missed_changes() {
     found(&nodes[&1]);
     publish(&nodes[&1], 2, "a", Some("old"));
     publish(&nodes[&1], 2, "b", Some("old"));
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&5].sink.bodies().len() == 2).await;
-    until("the home is heard", 10, || nodes[&5].feed.staleness(GROUP).is_some()).await;
+    until("all nodes have the objects", 10, || have_same(&nodes) && nodes[&5].sink.bodies().len() == 2).await;
+    until("node 5 is up to date with the leader", 10, || nodes[&5].feed.staleness(GROUP).is_some()).await;
 
     cut_off(&network, 5, 5);
     for index in 3..50 {
@@ -80,11 +80,14 @@ async fn partitioned_node_reports_staleness_and_pulls_missed_changes() {
     assert_eq!(nodes[&5].sink.bodies()["a"], "old");
     assert!(nodes[&5].feed.staleness(GROUP).unwrap() > Duration::from_secs(50));
     network.heal();
-    until("it has pulled", 60, || have_same(&nodes)).await;
+    until("node 5 has pulled the changes", 60, || have_same(&nodes)).await;
     assert_eq!(nodes[&5].sink.bodies(), BTreeMap::from([("a".to_owned(), "49".to_owned())]));
     assert!(nodes[&5].feed.metrics().pulls > 0);
     assert_eq!(nodes[&5].feed.metrics().snapshots, 0);
-    until("it is fresh", 60, || nodes[&5].feed.staleness(GROUP).unwrap() < Duration::from_secs(3)).await;
+    until("node 5 is up to date again", 60, || {
+        nodes[&5].feed.staleness(GROUP).unwrap() < Duration::from_secs(3)
+    })
+    .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -93,14 +96,15 @@ async fn gap_from_lost_broadcasts_is_filled_by_a_pull() {
     let nodes = cluster(&network, 3, &Manner::default()).await;
     found(&nodes[&1]);
     publish(&nodes[&1], 2, "a", Some("first"));
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
+    until("all nodes have the object", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
 
     // Node 3 drops all feed messages, including broadcasts.
     nodes[&3].switch.on_message(Kind::FeedBroadcast, |_from, _payload| {});
     publish(&nodes[&1], 3, "b", Some("lost"));
-    until("the home's head is told", 20, || nodes[&3].sink.bodies().contains_key("b")).await;
-    assert!(nodes[&3].feed.metrics().pulls > 0, "only a pull can have brought it");
-    until("the head is the home's", 10, || have_same(&nodes)).await;
+    until("node 3 has the object whose broadcast was lost", 20, || nodes[&3].sink.bodies().contains_key("b"))
+        .await;
+    assert!(nodes[&3].feed.metrics().pulls > 0, "only a pull can have delivered it");
+    until("all heads match the leader's", 10, || have_same(&nodes)).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -117,7 +121,7 @@ async fn broadcast_beyond_the_head_is_stored_without_advancing_the_head() {
     sleep(Duration::from_millis(100)).await;
     network.heal();
     nodes[&1].feed.publish(GROUP, version(0, 4), vec![object(GROUP, version(0, 4), "c", Some("came"))], true);
-    until("the later one is there", 10, || nodes[&2].sink.bodies().contains_key("c")).await;
+    until("the later object has arrived", 10, || nodes[&2].sink.bodies().contains_key("c")).await;
     let has_both = nodes[&2].sink.bodies().contains_key("b");
     assert_eq!(nodes[&2].feed.heads()[&GROUP] == version(0, 4), has_both);
 }
@@ -133,7 +137,7 @@ async fn node_behind_the_watermark_pulls_a_snapshot_and_drops_deleted_objects() 
     for (index, id) in [(2, "kept"), (3, "deleted"), (4, "moved")] {
         publish(&nodes[&1], index, id, Some("x"));
     }
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&4].sink.bodies().len() == 3).await;
+    until("all nodes have the objects", 10, || have_same(&nodes) && nodes[&4].sink.bodies().len() == 3).await;
 
     cut_off(&network, 4, 4);
     publish(&nodes[&1], 5, "deleted", None);
@@ -144,7 +148,7 @@ async fn node_behind_the_watermark_pulls_a_snapshot_and_drops_deleted_objects() 
     // Wait longer than tombstones are retained.
     sleep(Duration::from_secs(180)).await;
     network.heal();
-    until("it has pulled", 60, || have_same(&nodes)).await;
+    until("node 4 has pulled the changes", 60, || have_same(&nodes)).await;
     let expected = [("kept", "y"), ("moved", "elsewhere")].map(|(id, body)| (id.to_owned(), body.to_owned()));
     assert_eq!(nodes[&4].sink.bodies(), BTreeMap::from(expected));
     assert_eq!(nodes[&4].feed.metrics().snapshots, 1);
@@ -160,12 +164,12 @@ async fn after_a_move_between_groups_the_higher_epoch_wins() {
     found(&nodes[&1]);
     nodes[&2].feed.replace_all(OTHER, state_at(version(0, 1), Vec::new()), true);
     publish(&nodes[&1], 900, "venue", Some("before"));
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
+    until("all nodes have the object", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 1).await;
     let moved = object(OTHER, version(1, 5), "venue", Some("after"));
     nodes[&2].feed.publish(OTHER, version(0, 5), vec![moved.clone()], true);
     // The old group publishes its deletion later, at a higher index.
     publish(&nodes[&1], 1_000, "venue", None);
-    until("everybody has the heads", 10, || {
+    until("all nodes have the latest heads", 10, || {
         have_same(&nodes) && nodes[&3].feed.heads().get(&GROUP) == Some(&version(0, 1_000))
     })
     .await;
@@ -183,7 +187,7 @@ async fn replace_all_keeps_unchanged_objects_and_deletes_missing_ones() {
     publish(&nodes[&1], 2, "same", Some("s"));
     publish(&nodes[&1], 3, "gone", Some("g"));
     publish(&nodes[&1], 4, "other", Some("o"));
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 3).await;
+    until("all nodes have the objects", 10, || have_same(&nodes) && nodes[&3].sink.bodies().len() == 3).await;
     let at = version(0, 9);
     let state = vec![
         object(GROUP, at, "same", Some("s")),
@@ -191,8 +195,10 @@ async fn replace_all_keeps_unchanged_objects_and_deletes_missing_ones() {
         object(GROUP, at, "fresh", Some("f")),
     ];
     nodes[&1].feed.replace_all(GROUP, state_at(at, state), true);
-    until("everybody has it", 10, || have_same(&nodes) && nodes[&3].sink.bodies().contains_key("fresh"))
-        .await;
+    until("all nodes have the new state", 10, || {
+        have_same(&nodes) && nodes[&3].sink.bodies().contains_key("fresh")
+    })
+    .await;
     let expected =
         [("fresh", "f"), ("other", "p"), ("same", "s")].map(|(id, body)| (id.to_owned(), body.to_owned()));
     assert_eq!(nodes[&3].sink.bodies(), BTreeMap::from(expected));
@@ -206,7 +212,7 @@ async fn replace_all_keeps_unchanged_objects_and_deletes_missing_ones() {
     sleep(Duration::from_secs(10)).await;
     assert_eq!(nodes[&3].feed.metrics().pulls, pulls);
     publish(&nodes[&1], 5_001, "fresh", Some("g"));
-    until("the next change is no gap", 10, || nodes[&3].sink.bodies()["fresh"] == "g").await;
+    until("the next change arrives without a gap", 10, || nodes[&3].sink.bodies()["fresh"] == "g").await;
     assert_eq!(nodes[&3].feed.metrics().pulls, pulls);
 }
 
@@ -220,16 +226,20 @@ async fn kept_keys_are_retained_and_a_missing_one_triggers_a_rebuild() {
     until("both have it", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 2).await;
     let kept = FeedState { kept: vec![key("map")], ..state_at(version(0, 9), Vec::new()) };
     nodes[&1].feed.replace_all(GROUP, kept, true);
-    until("the head is told", 10, || nodes[&2].feed.heads()[&GROUP] == version(0, 9)).await;
-    until("the map stays", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 1).await;
+    until("the new head has spread", 10, || nodes[&2].feed.heads()[&GROUP] == version(0, 9)).await;
+    until("only the map remains", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 1).await;
     assert_eq!(nodes[&2].feed.object(&key("map")).unwrap().version, version(0, 2));
 
     let rebuild = nodes[&1].feed.rebuild();
     let asked = *rebuild.borrow();
     let lost = FeedState { kept: vec![key("map"), key("lost")], ..state_at(version(0, 20), Vec::new()) };
     nodes[&1].feed.replace_all(GROUP, lost, true);
-    until("the lost one is asked for", 10, || *rebuild.borrow() > asked).await;
-    assert_eq!(nodes[&1].feed.heads()[&GROUP], version(0, 9), "what lacks something is not complete");
+    until("a rebuild is requested for the missing object", 10, || *rebuild.borrow() > asked).await;
+    assert_eq!(
+        nodes[&1].feed.heads()[&GROUP],
+        version(0, 9),
+        "an incomplete state must not advance the head"
+    );
     let again = vec![object(GROUP, version(0, 20), "lost", Some("l"))];
     let whole = FeedState { kept: vec![key("map")], ..state_at(version(0, 20), again) };
     nodes[&1].feed.replace_all(GROUP, whole, true);
@@ -246,14 +256,15 @@ async fn head_does_not_advance_between_reopen_and_replace_all() {
     // A snapshot replaced the state. It includes "b" at index 5, which the feed copy does not have yet.
     nodes[&1].feed.reopen(GROUP);
     publish(&nodes[&1], 7, "c", Some("later"));
-    until("the change is taken in", 10, || nodes[&1].sink.bodies().contains_key("c")).await;
+    until("the change is stored", 10, || nodes[&1].sink.bodies().contains_key("c")).await;
     assert_eq!(nodes[&1].feed.heads()[&GROUP], version(0, 2));
     // The state was read at index 6. The change at index 8 is queued with it, but is not part of it.
     publish(&nodes[&1], 8, "d", Some("last"));
     let objects =
         [("a", "first"), ("b", "jumped")].map(|(id, body)| object(GROUP, version(0, 6), id, Some(body)));
     nodes[&1].feed.replace_all(GROUP, state_at(version(0, 6), objects.to_vec()), true);
-    until("both have all", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 4).await;
+    until("both nodes have all objects", 10, || have_same(&nodes) && nodes[&2].sink.bodies().len() == 4)
+        .await;
     assert_eq!(nodes[&2].feed.heads()[&GROUP], version(0, 8));
 }
 
@@ -270,12 +281,12 @@ async fn large_bodies_are_pulled_in_chunks() {
         })
         .collect();
     nodes[&1].feed.publish(GROUP, version(0, 2), maps, true);
-    until("everybody has the maps", 30, || {
+    until("all nodes have the maps", 30, || {
         nodes.values().all(|node| node.feed.heads().get(&GROUP) == Some(&version(0, 2)))
     })
     .await;
     assert_eq!(nodes[&5].feed.object(&key("map 4")).unwrap().body, Some(body));
-    until("the sinks too", 5, || have_same(&nodes) && nodes[&5].sink.bodies().len() == 5).await;
+    until("all sinks have the maps", 5, || have_same(&nodes) && nodes[&5].sink.bodies().len() == 5).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -287,7 +298,7 @@ async fn ephemeral_objects_reach_existing_and_new_nodes() {
         nodes[&1].feed.publish_fleeting(GROUP, key("free"), (1, number), Bytes::from(number.to_string()));
         sleep(Duration::from_millis(20)).await;
     }
-    until("everybody has the last", 10, || {
+    until("all nodes have the last value", 10, || {
         nodes.values().all(|node| free(node) == Some(Bytes::from_static(b"50")))
     })
     .await;
@@ -295,7 +306,7 @@ async fn ephemeral_objects_reach_existing_and_new_nodes() {
     let node = start(&network, 5, &Manner::default());
     node.membership.announce(&[(NodeId(1), address(1))]);
     nodes.insert(5, node);
-    until("the newcomer has it", 60, || free(&nodes[&5]) == Some(Bytes::from_static(b"50"))).await;
+    until("the new node has the value", 60, || free(&nodes[&5]) == Some(Bytes::from_static(b"50"))).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -309,7 +320,7 @@ async fn late_sink_gets_all_objects_and_then_changes() {
     let late = Arc::<Shelf>::default();
     nodes[&2].feed.subscribe(late.clone());
     publish(&nodes[&1], 300, "id 2", Some("y"));
-    until("the late sink has all", 20, || {
+    until("the late sink has all objects", 20, || {
         late.bodies().len() == 298 && late.bodies().get("id 2").is_some_and(|body| body == "y")
     })
     .await;
@@ -332,7 +343,7 @@ async fn malformed_messages_are_rejected_and_counted() {
     until("counted", 1, || nodes[&1].feed.metrics().refused == 8).await;
     found(&nodes[&1]);
     publish(&nodes[&1], 2, "a", Some("x"));
-    until("the feed goes on", 10, || nodes[&2].sink.bodies().len() == 1).await;
+    until("the feed still works", 10, || nodes[&2].sink.bodies().len() == 1).await;
 }
 
 fn options(folder: &std::path::Path, key: Option<StorageKey>) -> FeedStoreOptions {
@@ -361,7 +372,7 @@ async fn copy_survives_a_restart_and_is_rebuilt_when_corrupt() {
         node
     };
     let node = follow(1, open());
-    until("it has it", 20, || node.sink.bodies().len() == 1).await;
+    until("node 2 has the object", 20, || node.sink.bodies().len() == 1).await;
     until("complete", 20, || node.feed.heads().get(&GROUP) == Some(&version(0, 2))).await;
     node.feed.close().await;
     drop(node);
@@ -370,7 +381,7 @@ async fn copy_survives_a_restart_and_is_rebuilt_when_corrupt() {
     network.cut(NodeId(1), NodeId(2));
     network.cut(NodeId(2), NodeId(1));
     let node = follow(2, open());
-    until("the sink has what is stored", 20, || node.sink.bodies().len() == 1).await;
+    until("the sink has the stored object", 20, || node.sink.bodies().len() == 1).await;
     assert_eq!(node.feed.heads(), BTreeMap::from([(GROUP, FeedVersion { epoch: 0, index: 2 })]));
     assert_eq!(node.feed.staleness(GROUP), None);
     node.feed.close().await;
@@ -380,7 +391,7 @@ async fn copy_survives_a_restart_and_is_rebuilt_when_corrupt() {
     let mut content = Vec::new();
     let mut handle = OpenOptions::new().read(true).write(true).open(&file).unwrap();
     handle.read_to_end(&mut content).unwrap();
-    assert!(!content.windows(5).any(|window| window == b"stays"), "the file is not encrypted");
+    assert!(!content.windows(5).any(|window| window == b"stays"), "the file should be encrypted");
     for at in (4_096..content.len()).step_by(512) {
         handle.seek(SeekFrom::Start(at as u64)).unwrap();
         handle.write_all(&[content[at] ^ 0x55]).unwrap();
@@ -388,13 +399,13 @@ async fn copy_survives_a_restart_and_is_rebuilt_when_corrupt() {
     drop(handle);
     network.heal();
     let node = follow(3, open());
-    until("it has pulled it again", 30, || node.sink.bodies().len() == 1).await;
+    until("node 2 has pulled the object again", 30, || node.sink.bodies().len() == 1).await;
     node.feed.close().await;
     drop(node);
 
     // A wrong or missing key is treated like corruption.
     let node = follow(4, FeedStore::open(&options(folder.path(), None)).unwrap());
-    until("it has pulled it again", 30, || node.sink.bodies().len() == 1).await;
+    until("node 2 has pulled the object again", 30, || node.sink.bodies().len() == 1).await;
     assert!(all_alive(&node) && states(&node).len() == 2);
     node.feed.close().await;
 }

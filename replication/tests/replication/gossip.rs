@@ -36,7 +36,7 @@ async fn set_changed_and_removed_values_spread() {
     until("the change is everywhere", 20, spread("region", |of| Some(format!("s{of}")))).await;
     until("the load is everywhere", 20, spread("load", |_of| Some("3".to_owned()))).await;
     nodes.values().for_each(|node| node.gossip.remove("load"));
-    until("the load is nowhere", 20, spread("load", |_of| None)).await;
+    until("the load is removed everywhere", 20, spread("load", |_of| None)).await;
     assert_eq!(hears(&nodes[&1], 5, "region"), Some("s5".to_owned()));
 }
 
@@ -47,7 +47,7 @@ async fn leader_hint_with_the_highest_term_wins() {
     nodes[&1].gossip.set(&home_key(GROUP), home_value(3, 100));
     nodes[&2].gossip.set(&home_key(GROUP), home_value(4, 90));
     let follows = |node: &Node| home_hint(&node.gossip.nodes().borrow(), GROUP).map(|hint| hint.home);
-    until("all follow", 20, || nodes.values().all(|node| follows(node) == Some(NodeId(2)))).await;
+    until("all nodes use the hint", 20, || nodes.values().all(|node| follows(node) == Some(NodeId(2)))).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -59,12 +59,15 @@ async fn values_of_a_dead_node_are_ignored() {
     network.leave(NodeId(3));
     drop(nodes.remove(&3));
     until("down", 20, || states(&nodes[&1])[&3] == Liveness::Down).await;
-    until("not heard", 5, || hears(&nodes[&1], 3, "region").is_none()).await;
+    until("the dead node's values are gone", 5, || hears(&nodes[&1], 3, "region").is_none()).await;
 
     let node = start(&network, 3, &Manner { incarnation: 2, ..Manner::default() });
     node.membership.announce(&[(NodeId(1), address(1))]);
     node.gossip.set("region", "us".to_owned());
-    until("heard anew", 20, || hears(&nodes[&1], 3, "region") == Some("us".to_owned())).await;
+    until("the restarted node's value has arrived", 20, || {
+        hears(&nodes[&1], 3, "region") == Some("us".to_owned())
+    })
+    .await;
     assert_eq!(node.gossip.metrics().restarts, 0);
 }
 
@@ -91,5 +94,5 @@ async fn malformed_messages_are_rejected_and_counted() {
     }
     until("counted", 1, || nodes[&1].gossip.metrics().refused == 5).await;
     nodes[&2].gossip.set("region", "eu".to_owned());
-    until("gossip goes on", 20, || hears(&nodes[&1], 2, "region").is_some()).await;
+    until("gossip still works", 20, || hears(&nodes[&1], 2, "region").is_some()).await;
 }

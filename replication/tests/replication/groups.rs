@@ -22,7 +22,7 @@ async fn three_nodes_have_the_same_state() {
     let lines = cluster.same_everywhere().await;
     assert_eq!(lines.len(), 32 * 20);
     let metrics = home.group.metrics();
-    assert!(metrics.entries < metrics.commands, "a rush is proposed in batches");
+    assert!(metrics.entries < metrics.commands, "concurrent commands are batched");
     assert_eq!(metrics.home, Some(NodeId(1)));
     assert!(metrics.is_home);
     cluster.stop_all().await;
@@ -87,8 +87,7 @@ async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
     };
     let (in_flight, ()) = tokio::join!(guarded("a command in flight", in_flight), go_on);
     // A command may be reported as not applied only if that is certain.
-    let barrier =
-        guarded("a barrier of a home that is cut off", cluster.node(old).group.read_barrier()).await;
+    let barrier = guarded("a barrier on a partitioned leader", cluster.node(old).group.read_barrier()).await;
     assert!(matches!(barrier, Err(ProposeError::NotHome { .. })), "{barrier:?}");
 
     cluster.links.heal();
@@ -96,8 +95,10 @@ async fn cut_off(cut: impl Fn(&Cluster, u64, u64)) {
     let lines = cluster.same_everywhere().await;
     let is_there = |command: &str| lines.iter().filter(|line| line.command == command).count();
     match in_flight {
-        Ok(_) => assert_eq!(is_there("in flight"), 1, "what was answered is there"),
-        Err(ProposeError::NotHome { .. }) => assert_eq!(is_there("in flight"), 0, "what was refused is not"),
+        Ok(_) => assert_eq!(is_there("in flight"), 1, "an acknowledged command is applied"),
+        Err(ProposeError::NotHome { .. }) => {
+            assert_eq!(is_there("in flight"), 0, "a rejected command is not applied")
+        }
         Err(ProposeError::OutcomeUnknown) => assert!(is_there("in flight") <= 1),
         Err(other) => panic!("{other}"),
     }
@@ -141,7 +142,7 @@ async fn partitioned_follower_does_not_disturb_the_leader() {
     }
     cluster.links.heal();
     assert_eq!(cluster.same_everywhere().await.len(), 200);
-    assert_eq!(cluster.node(home).group.metrics().term, term, "nobody stood for election for nothing");
+    assert_eq!(cluster.node(home).group.metrics().term, term, "there was no needless election");
     cluster.stop_all().await;
 }
 
@@ -182,7 +183,10 @@ async fn read_barrier_is_linearizable_on_the_leader_and_rejected_elsewhere() {
             cluster.hand_over(home, next).await;
             let new = cluster.home().await;
             cluster.node(new).group.read_barrier().await.unwrap();
-            assert!(cluster.node(new).lines().len() as u64 > written.line, "an earlier home's answers too");
+            assert!(
+                cluster.node(new).lines().len() as u64 > written.line,
+                "reads include writes acknowledged by earlier leaders"
+            );
         }
     }
     let home = cluster.home().await;
@@ -214,7 +218,7 @@ async fn retried_commands_survive_repeated_leader_failures() {
     }
     let lines = cluster.same_everywhere().await;
     for command in asked.keys() {
-        assert!(lines.iter().any(|line| line.command == *command), "{command} was answered");
+        assert!(lines.iter().any(|line| line.command == *command), "{command} was acknowledged");
     }
     cluster.stop_all().await;
 }
@@ -237,7 +241,7 @@ async fn unreachable_peer_is_retried_with_backoff() {
     guarded("beating", writing).await;
     let tried = network.metrics().append_streams - begin.append_streams;
     // Allow one attempt per heartbeat interval and peer. A loop without backoff would make thousands.
-    assert!(tried <= 4 * beats, "{tried} streams in {beats} beats");
+    assert!(tried <= 4 * beats, "{tried} streams in {beats} heartbeats");
     cluster.stop_all().await;
 }
 
@@ -264,7 +268,7 @@ async fn heartbeats_of_many_groups_share_frames() {
     let (beats, frames) = (end.beats - begin.beats, end.beat_frames - begin.beat_frames);
     assert!(beats >= 20 * GROUPS);
     // A busy machine splits some heartbeats that could share a frame.
-    assert!(frames * 2 < beats, "{beats} beats in {frames} frames");
+    assert!(frames * 2 < beats, "{beats} heartbeats in {frames} frames");
     for group in groups {
         group.close().await;
     }
@@ -300,7 +304,7 @@ async fn timeouts_can_be_changed_replica_by_replica_under_load() {
                         cluster.node(id).home_when(|view| view.home == Some(NodeId(1))).await;
                     }
                 };
-                guarded("other timeouts", set).await;
+                guarded("changing the timeouts", set).await;
                 cluster.node(id).home_when(|view| view.home == Some(NodeId(1))).await;
             }
         }

@@ -23,7 +23,7 @@ async fn send(peer: &MemoryTransport, kind: Kind, frames: Vec<Bytes>) -> Vec<Byt
     }
     let _ = stream.sender.finish();
     let mut answers = Vec::new();
-    while let Ok(Some(answer)) = guarded("an end", stream.receiver.receive()).await {
+    while let Ok(Some(answer)) = guarded("waiting for the stream to end", stream.receiver.receive()).await {
         answers.push(answer);
     }
     answers
@@ -64,7 +64,7 @@ async fn garbage_from_a_peer_is_rejected_counted_and_harmless() {
     // A well-formed request for an unknown group.
     let unknown = [&[1, 2][..], &77_u64.to_le_bytes()].concat();
     let answers = send(&peer, Kind::Consensus, vec![unknown.into()]).await;
-    assert_eq!(answers.len(), 1, "it is told so");
+    assert_eq!(answers.len(), 1, "the peer receives a rejection");
     assert_eq!(*told.lock(), [(GroupId(77), NodeId(9))]);
 
     cluster.write("still there").await;

@@ -57,12 +57,15 @@ async fn interrupted_membership_change_completes_when_retried() {
             if group.members().is_changing {
                 return Poll::Ready(());
             }
-            changing.as_mut().poll(context).map(|done| panic!("it did not stop: {done:?}"))
+            changing
+                .as_mut()
+                .poll(context)
+                .map(|done| panic!("the change completed before it could be interrupted: {done:?}"))
         });
-        guarded("the first half", half_way).await;
+        guarded("the first half of the change", half_way).await;
     }
-    assert_eq!(group.members().voters, nodes(1..=3), "they vote, and the first cannot be missing");
-    guarded("the other half", group.set_members(nodes(1..=3), nodes([]))).await.unwrap();
+    assert_eq!(group.members().voters, nodes(1..=3), "the joint configuration includes all voters");
+    guarded("the second half of the change", group.set_members(nodes(1..=3), nodes([]))).await.unwrap();
     assert_eq!(group.members(), members(nodes(1..=3), nodes([])));
     cluster.kill(1).await;
     cluster.write("without the first").await;
@@ -78,7 +81,7 @@ async fn change_without_a_live_quorum_does_not_stall_the_group() {
     let home = cluster.home().await;
     let changing = cluster.node(home).group.set_members(nodes([home, 3]), nodes([]));
     let changed = tokio::time::timeout(Duration::from_secs(1), changing).await;
-    assert!(!matches!(changed, Ok(Ok(()))), "half of two is dead");
+    assert!(!matches!(changed, Ok(Ok(()))), "two voters have no quorum if one is dead");
     cluster.write("still there").await;
     cluster.open(4).await;
     let home = cluster.home().await;
@@ -94,7 +97,7 @@ async fn learner_replicates_the_state_but_is_not_part_of_the_quorum() {
         cluster.write(&number.to_string()).await;
     }
     cluster.open(2).await;
-    guarded("a learner", cluster.node(1).group.set_members(nodes([1]), nodes([2]))).await.unwrap();
+    guarded("adding a learner", cluster.node(1).group.set_members(nodes([1]), nodes([2]))).await.unwrap();
     cluster.write("with a learner").await;
     assert_eq!(cluster.same_everywhere().await.len(), 31);
     assert_eq!(cluster.node(1).group.members(), members(nodes([1]), nodes([2])));
@@ -111,9 +114,9 @@ async fn learner_replicates_the_state_but_is_not_part_of_the_quorum() {
         assert!(cluster.node(1).group.home().borrow().is_home);
     }
     cluster.open(2).await;
-    assert_eq!(cluster.same_everywhere().await.len(), 42, "it has what it missed");
+    assert_eq!(cluster.same_everywhere().await.len(), 42, "the learner has caught up");
     // Remove the learner, which returns the group to a single member.
-    guarded("a farewell", cluster.node(1).group.set_members(nodes([1]), nodes([]))).await.unwrap();
+    guarded("removing the learner", cluster.node(1).group.set_members(nodes([1]), nodes([]))).await.unwrap();
     assert!(cluster.node(1).group.lags().is_empty());
     cluster.stop_all().await;
 }
@@ -169,7 +172,7 @@ async fn invalid_membership_changes_and_transfers_are_rejected() {
     assert_eq!(refused, Err(MembersError::NotHome { home: not_home }));
 
     cluster.kill(others[1]).await;
-    guarded("a hand-over to a dead node", async {
+    guarded("a leadership transfer to a dead node", async {
         // Retry until the node is noticed as unresponsive. The others may elect a new leader in the meantime.
         loop {
             let home = cluster.home().await;

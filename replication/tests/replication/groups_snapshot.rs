@@ -48,7 +48,7 @@ async fn learner_joins_through_a_snapshot_under_load() {
     cluster.write("after").await;
     let lines = cluster.same_everywhere().await;
     assert!(lines.len() > 113);
-    assert!(cluster.node(2).group.metrics().first_index > 0, "what the snapshot has is not in the log");
+    assert!(cluster.node(2).group.metrics().first_index > 0, "the snapshot's entries are not in the log");
     // The state machine continues from the snapshot, including as the leader and after a restart.
     cluster.hand_over(1, 2).await;
     let written = cluster.write("at the new home").await;
@@ -108,7 +108,7 @@ impl Fragile {
         if let Ok(group) = opened {
             let mut applied = group.applied();
             let wait = applied.wait_for(|applied| *applied >= upto);
-            guarded("a replica on a fragile disk", async {
+            guarded("waiting for a replica on failing disks", async {
                 tokio::select! {
                     _ = wait => lines = group.snapshot().ok().map(|state| read_lines(&state, GROUP)),
                     _ = store.failed() => {}

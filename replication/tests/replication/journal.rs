@@ -58,7 +58,7 @@ pub(crate) const FORGET: &[u8] = b"forget";
 pub(crate) const PANIC: &[u8] = b"panic";
 
 #[derive(Debug, thiserror::Error)]
-#[error("the journal's pen broke")]
+#[error("injected journal failure")]
 struct PenBroke;
 
 impl Journal {
@@ -147,7 +147,7 @@ impl Machine for Journal {
             match &command[..] {
                 FAIL => return Err(PenBroke.into()),
                 FORGET => continue,
-                PANIC => panic!("the journal panics, as it was told to"),
+                PANIC => panic!("injected journal panic"),
                 _ => {}
             }
             lines.insert(self.next, (at.index, at.now_ms, &command[..]))?;

@@ -34,7 +34,7 @@ async fn feature_level_is_raised_by_an_entry_and_persists() {
 
     let store = Store::open(store_options(folder.path())).unwrap();
     let group = found(&store, Journal::knowing(ONE, Level(2))).await.unwrap();
-    assert_eq!(group.level(), Level(2), "also after a restart");
+    assert_eq!(group.level(), Level(2), "the level survives a restart");
     group.close().await;
     store.close().await.unwrap();
 }

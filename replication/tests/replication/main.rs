@@ -1,6 +1,6 @@
 //! Integration tests of the commit pipeline, groups, transports, membership, gossip and feed.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests panic on failure")]
 
 mod at_rest;
 mod cluster;

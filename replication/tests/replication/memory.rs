@@ -201,6 +201,6 @@ async fn outdated_copy_of_a_node_is_rejected_and_notified() {
             one.transport.send_datagram(TWO, Kind::Membership, frame(datagram));
         }
         sleep(SOON).await;
-        assert!(two.datagrams.try_recv().is_ok(), "the latest one is heard");
+        assert!(two.datagrams.try_recv().is_ok(), "datagrams from the latest start are delivered");
     }
 }

@@ -56,7 +56,7 @@ async fn every_command_gets_one_response_in_caller_order() {
     }
     let metrics = group.metrics();
     assert_eq!(metrics.commands, CALLERS * COMMANDS);
-    assert!(metrics.entries < metrics.commands, "a rush is proposed in batches");
+    assert!(metrics.entries < metrics.commands, "concurrent commands are batched");
     group.close().await;
     store.close().await.unwrap();
 }
@@ -237,15 +237,18 @@ async fn break_by(command: &'static [u8]) -> StoreFailure {
 #[tokio::test]
 async fn machine_error_stops_the_store_with_its_reason() {
     let failure = break_by(FAIL).await;
-    assert_eq!(failure, StoreFailure::Machine { reason: "the journal's pen broke".to_owned() });
+    assert_eq!(failure, StoreFailure::Machine { reason: "injected journal failure".to_owned() });
 }
 
 #[tokio::test]
 async fn missing_response_stops_the_store() {
     let StoreFailure::Machine { reason } = break_by(FORGET).await else {
-        panic!("not the machine's failure")
+        panic!("expected a state machine failure")
     };
-    assert!(reason.starts_with("the machine gave 0 answers to the 1 commands of entry"), "{reason}");
+    assert!(
+        reason.starts_with("the state machine returned 0 responses for the 1 commands of entry"),
+        "{reason}"
+    );
 }
 
 #[tokio::test]

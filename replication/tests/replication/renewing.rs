@@ -46,7 +46,7 @@ impl Learner {
         let journal = Journal::misreading(GROUP, &Arc::new(AtomicBool::new(misreads)));
         let mut done = false;
         if let Ok(group) = Group::open(&store, &network, cluster.options(2), journal).await {
-            guarded("a learner on a fragile disk", async {
+            guarded("waiting for a learner on failing disks", async {
                 let waits = async {
                     while !is_done(&group) {
                         tokio::time::sleep(Duration::from_micros(200)).await;
@@ -92,7 +92,7 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
     let mut cluster = Cluster::new();
     cluster.found(1).await;
     let learns = cluster.node(1).group.set_members([NodeId(1)].into(), [NodeId(2)].into());
-    guarded("a learner", learns).await.unwrap();
+    guarded("adding a learner", learns).await.unwrap();
     for number in 0..5 {
         cluster.write(&number.to_string()).await;
     }
@@ -145,6 +145,6 @@ async fn power_cut_during_state_replacement_leaves_the_old_or_the_new_state() {
             "cut at {cut}"
         );
     }
-    assert!(renewed.into_inner(), "some cuts came after the renewal");
+    assert!(renewed.into_inner(), "some cuts came after the state was replaced");
     cluster.stop_all().await;
 }

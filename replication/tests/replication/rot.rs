@@ -169,7 +169,7 @@ async fn corrupt_last_commit_after_a_crash_is_detected_by_the_witness() {
         if has_rotted {
             for _start in 0..2 {
                 let refusal = Store::open(options(left.path())).unwrap_err().to_string();
-                assert!(refusal.contains("lost what was written last"), "{refusal}");
+                assert!(refusal.contains("most recent writes are missing"), "{refusal}");
             }
             fs::remove_file(left.path().join("log.witness")).unwrap();
         }

@@ -85,7 +85,7 @@ pub(crate) async fn cluster(network: &MemoryNetwork, count: u64, manner: &Manner
         node.membership.announce(&[(NodeId(1), address(1))]);
     }
     let everybody = |node: &Node| states(node).len() == nodes.len() && all_alive(node);
-    until("everybody knows everybody", 60, || nodes.values().all(everybody)).await;
+    until("all nodes know each other", 60, || nodes.values().all(everybody)).await;
     nodes
 }
 

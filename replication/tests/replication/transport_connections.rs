@@ -33,7 +33,10 @@ async fn simultaneous_dials_leave_one_connection() {
     for _ in 0..20 {
         tokio::join!(ask(&one, 2), ask(&two, 1));
     }
-    eventually("both stand", || one.metrics().connections == 1 && two.metrics().connections == 1).await;
+    eventually("both connections are still open", || {
+        one.metrics().connections == 1 && two.metrics().connections == 1
+    })
+    .await;
     ask(&one, 2).await;
     ask(&two, 1).await;
     assert_eq!(one.metrics().dials + two.metrics().dials, one.metrics().accepted + two.metrics().accepted);
@@ -91,7 +94,7 @@ async fn restarted_peer_resets_its_old_connection() {
     let answered = async {
         while call(&*one, NodeId(2), KIND, Bytes::new(), Duration::from_millis(200)).await.is_err() {}
     };
-    tokio::time::timeout(PATIENCE, answered).await.expect("the old connection is still believed in");
+    tokio::time::timeout(PATIENCE, answered).await.expect("the stale connection is still in use");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

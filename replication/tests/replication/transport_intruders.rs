@@ -130,7 +130,7 @@ async fn refused_stream(connection: &Connection, bytes: &[u8], refusal: Refusal)
     let (mut send, _receive) = connection.open_bi().await.unwrap();
     // The stream may be rejected before the write completes.
     let _ = send.write_all(bytes).await;
-    let stopped = tokio::time::timeout(PATIENCE, send.stopped()).await.expect("it is not refused");
+    let stopped = tokio::time::timeout(PATIENCE, send.stopped()).await.expect("the stream was not rejected");
     assert_eq!(stopped, Ok(Some(VarInt::from_u32(refusal.number().into()))));
 }
 
@@ -142,18 +142,18 @@ async fn certificate_of_another_cluster_is_rejected() {
     let intruder = others.start(3, echo(KIND));
     intruder.set_address(NodeId(1), scene.node.local_addr());
     let refused = intruder.open(NodeId(1), KIND, PATIENCE).await;
-    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
+    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "unexpected result: {refused:?}");
 
     // A client that does not verify the server.
     let validity = Validity::starting(SystemTime::now(), Validity::NODE_LIFETIME);
     let identity = others.authority.issue(NodeId(2), validity).unwrap();
     let (_endpoint, connection) = connect(scene.node.local_addr(), Some(&identity)).await;
-    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("it is let in");
+    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("the connection was not rejected");
 
     // The reverse direction: the node dials the intruder.
     scene.node.set_address(NodeId(3), intruder.local_addr());
     let refused = scene.node.open(NodeId(3), KIND, PATIENCE).await;
-    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
+    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "unexpected result: {refused:?}");
     scene.counted(Refusal::Handshake, 3).await;
     scene.assert_no_harm().await;
 }
@@ -166,7 +166,7 @@ async fn expired_certificate_is_rejected() {
     let past = Validity { from: now - 90 * day, until: now - day };
     let identity = scene.network.authority.issue(NodeId(3), past).unwrap();
     let (_endpoint, connection) = connect(scene.node.local_addr(), Some(&identity)).await;
-    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("it is let in");
+    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("the connection was not rejected");
     scene.counted(Refusal::Handshake, 1).await;
     scene.assert_no_harm().await;
 }
@@ -201,7 +201,7 @@ async fn joining_node_verifies_the_member_it_calls() {
     let ask = |authority| join_call(node.local_addr(), authority, Bytes::from_static(b"may I?"), PATIENCE);
     let asking = tokio::spawn(ask(network.authority.fingerprint()));
     let (from, stream) = next(&mut streams).await;
-    assert_eq!(from, NodeId(0), "who has no certificate is nobody");
+    assert_eq!(from, NodeId(0), "a peer without a certificate is node 0");
     let answer = |question: Bytes| async move {
         assert_eq!(question, "may I?");
         Bytes::from_static(b"welcome")
@@ -211,7 +211,7 @@ async fn joining_node_verifies_the_member_it_calls() {
 
     let others = Quic::default();
     let refused = ask(others.authority.fingerprint()).await;
-    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
+    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "unexpected result: {refused:?}");
     counted(&node, Refusal::Handshake, 1).await;
 }
 
@@ -224,7 +224,7 @@ async fn node_cannot_impersonate_another() {
     // Node 7 listens at the socket address configured for node 8.
     one.set_address(NodeId(8), seven.local_addr());
     let refused = one.open(NodeId(8), KIND, PATIENCE).await;
-    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "not {refused:?}");
+    assert!(matches!(refused, Err(TransportError::Unreachable { .. })), "unexpected result: {refused:?}");
     counted(&one, Refusal::Handshake, 1).await;
     // A peer's identity comes only from its certificate.
     let mut stream = seven.open(NodeId(1), KIND, PATIENCE).await.unwrap();
@@ -236,7 +236,7 @@ async fn node_cannot_impersonate_another() {
 async fn peer_with_the_nodes_own_id_is_rejected() {
     let scene = Scene::new(options());
     let (_endpoint, connection) = scene.rogue(1).await;
-    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("it is let in");
+    tokio::time::timeout(PATIENCE, connection.closed()).await.expect("the connection was not rejected");
     scene.counted(Refusal::OwnName, 1).await;
     scene.assert_no_harm().await;
 }
@@ -254,7 +254,7 @@ async fn removed_peer_cannot_reconnect() {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(PATIENCE, refused).await.expect("it is let in");
+    tokio::time::timeout(PATIENCE, refused).await.expect("the removed peer was not rejected");
     assert!(scene.node.open(NodeId(2), KIND, PATIENCE).await.is_err());
 }
 
@@ -337,7 +337,7 @@ async fn streams_per_peer_are_limited() {
     for open in opens.collect::<Vec<_>>() {
         match open.await.unwrap() {
             Ok(stream) => held.push(stream),
-            Err(error) => assert!(!error.may_have_arrived(), "it never went out: {error}"),
+            Err(error) => assert!(!error.may_have_arrived(), "nothing should have been sent: {error}"),
         }
     }
     assert_eq!(held.len(), 100);

@@ -35,13 +35,13 @@ suite! {
     many_calls_at_once_are_answered,
     a_slow_receiver_stops_the_sender,
     the_longest_frame_passes_and_a_longer_one_is_refused,
-    a_half_that_is_dropped_unfinished_breaks,
+    dropping_an_unfinished_half_breaks_the_stream,
     a_stream_breaks_when_the_peer_goes,
-    what_nobody_registered_for_is_refused_and_counted,
+    traffic_without_a_handler_is_rejected_and_counted,
     nothing_waits_longer_than_its_deadline,
     a_node_does_not_reach_itself,
     a_peer_that_comes_back_elsewhere_is_reached_again,
-    a_closed_transport_sends_and_takes_nothing,
+    a_closed_transport_sends_and_receives_nothing,
 }
 
 const KIND: Kind = Kind::Forward;
@@ -55,7 +55,9 @@ async fn open(from: &Arc<dyn Transport>, to: u64) -> Duplex {
 }
 
 async fn receive(stream: &mut Duplex) -> Result<Option<Bytes>, TransportError> {
-    tokio::time::timeout(PATIENCE, stream.receiver.receive()).await.expect("no frame and no end")
+    tokio::time::timeout(PATIENCE, stream.receiver.receive())
+        .await
+        .expect("timed out waiting for a frame or the end of the stream")
 }
 
 fn assert_broken<T: std::fmt::Debug>(result: Result<T, TransportError>, peer: u64) {
@@ -66,7 +68,7 @@ fn assert_broken<T: std::fmt::Debug>(result: Result<T, TransportError>, peer: u6
 }
 
 fn assert_unreachable<T: std::fmt::Debug>(result: &Result<T, TransportError>) {
-    assert!(matches!(result, Err(TransportError::Unreachable { .. })), "not {result:?}");
+    assert!(matches!(result, Err(TransportError::Unreachable { .. })), "unexpected result: {result:?}");
 }
 
 async fn a_datagram_arrives_with_its_sender(network: &dyn Network) {
@@ -144,7 +146,7 @@ async fn a_stream_carries_frames_both_ways_in_order(network: &dyn Network) {
         assert!(received.unwrap() == bytes(length(frame), frame), "frame {frame}");
     }
     assert_eq!(receiver.receive().await, Ok(None));
-    assert_eq!(receiver.receive().await, Ok(None), "the end stays the end");
+    assert_eq!(receiver.receive().await, Ok(None), "a finished stream stays finished");
     echoes.await.unwrap();
     sends.await.unwrap();
 }
@@ -200,7 +202,7 @@ async fn a_slow_receiver_stops_the_sender(network: &dyn Network) {
         before = sent.load(Ordering::SeqCst);
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
-    assert!(before * LENGTH <= 8 << 20, "{before} frames were taken that nobody read");
+    assert!(before * LENGTH <= 8 << 20, "{before} unread frames were accepted");
     for frame in 0..FRAMES {
         assert!(receive(&mut there).await.unwrap().unwrap() == bytes(LENGTH, frame), "frame {frame}");
     }
@@ -230,11 +232,11 @@ async fn the_longest_frame_passes_and_a_longer_one_is_refused(network: &dyn Netw
         here
     });
     assert_eq!(receive(&mut there).await.unwrap().unwrap().len(), FRAME_BYTES_MAX);
-    assert_eq!(receive(&mut there).await, Ok(None), "of the longer frame nothing was sent");
+    assert_eq!(receive(&mut there).await, Ok(None), "no part of the oversized frame was sent");
     sends.await.unwrap();
 }
 
-async fn a_half_that_is_dropped_unfinished_breaks(network: &dyn Network) {
+async fn dropping_an_unfinished_half_breaks_the_stream(network: &dyn Network) {
     let (there, .., mut streams) = switch(KIND);
     let one = network.join(1, Switch::new());
     let _two = network.join(2, there);
@@ -257,7 +259,7 @@ async fn a_half_that_is_dropped_unfinished_breaks(network: &dyn Network) {
             tokio::task::yield_now().await;
         }
     };
-    let error = tokio::time::timeout(PATIENCE, broken).await.expect("the sender never learns");
+    let error = tokio::time::timeout(PATIENCE, broken).await.expect("the sender never saw the stream break");
     assert_broken(Err::<(), _>(error), 2);
 }
 
@@ -274,7 +276,7 @@ async fn a_stream_breaks_when_the_peer_goes(network: &dyn Network) {
     assert_broken(receive(&mut here).await, 2);
 }
 
-async fn what_nobody_registered_for_is_refused_and_counted(network: &dyn Network) {
+async fn traffic_without_a_handler_is_rejected_and_counted(network: &dyn Network) {
     let there = echo(KIND);
     let one = network.join(1, Switch::new());
     let _two = network.join(2, Arc::clone(&there));
@@ -302,12 +304,12 @@ async fn nothing_waits_longer_than_its_deadline(network: &dyn Network) {
         assert_unreachable(&one.open(NodeId(3), KIND, DEADLINE).await);
         assert_unreachable(&call(&*one, NodeId(3), KIND, Bytes::new(), DEADLINE).await);
         let sent = one.send_message(NodeId(3), KIND, Bytes::new(), DEADLINE).await;
-        assert!(!sent.unwrap_err().may_have_arrived(), "to whom nothing leads, nothing was sent");
+        assert!(!sent.unwrap_err().may_have_arrived(), "nothing is sent to an unreachable peer");
         // Node 2 accepts the request and never responds.
         let unanswered = call(&*one, NodeId(2), KIND, Bytes::new(), DEADLINE).await;
         assert_eq!(unanswered, Err(TransportError::Late { peer: NodeId(2) }));
     };
-    tokio::time::timeout(PATIENCE, all).await.expect("something waits for ever");
+    tokio::time::timeout(PATIENCE, all).await.expect("an operation exceeded its deadline");
 }
 
 async fn a_node_does_not_reach_itself(network: &dyn Network) {
@@ -328,7 +330,7 @@ async fn a_peer_that_comes_back_elsewhere_is_reached_again(network: &dyn Network
     ask(two, 1).await.unwrap();
 }
 
-async fn a_closed_transport_sends_and_takes_nothing(network: &dyn Network) {
+async fn a_closed_transport_sends_and_receives_nothing(network: &dyn Network) {
     let (there, _, mut messages, _) = switch(KIND);
     let one = network.join(1, echo(KIND));
     let two = network.join(2, there);

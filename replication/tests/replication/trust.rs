@@ -118,7 +118,7 @@ async fn a_certificate_is_renewed_in_time_and_after_failures() {
     tokio::time::sleep(59 * DAY).await;
     assert_eq!(asked.lock().len(), 0, "too early");
     tokio::time::sleep(2 * DAY).await;
-    assert_eq!(asked.lock().len(), 3, "two failures, then it works, then it rests");
+    assert_eq!(asked.lock().len(), 3, "two failures, one success, and no further attempt");
     assert!(store.expires_at() > first_end + 59 * DAY);
     for month in 0..24 {
         tokio::time::sleep(30 * DAY).await;

@@ -71,7 +71,7 @@ pub fn import(files: &[PathBuf], folder: &Path) -> Result<Imported, Unusable> {
 pub fn load(folder: &Path) -> Result<(), Unusable> {
     let path = folder.join(FILE);
     let open = |bytes: Vec<u8>| {
-        Table::open(bytes.into()).ok_or_else(|| io::Error::other("it is damaged: import again"))
+        Table::open(bytes.into()).ok_or_else(|| io::Error::other("the file is corrupt: run the import again"))
     };
     match fs::read(&path).and_then(open) {
         Ok(table) => _ = IMPORTED.set(table),
@@ -98,7 +98,7 @@ impl Rows {
             self.text(file)?;
         }
         if self.lines.len() == before {
-            Err(io::Error::other("it has no postal code and no city"))
+            Err(io::Error::other("the file contains no postal codes or cities"))
         } else {
             Ok(())
         }
@@ -141,7 +141,9 @@ impl Rows {
                 11 | 12 => self.code(&columns),
                 19 => self.city(&columns),
                 count => {
-                    return Err(wrong(format!("GeoNames has 12 or 19 columns between tabs, not {count}")));
+                    return Err(wrong(format!(
+                        "GeoNames has 12 or 19 tab-separated columns, but this line has {count}"
+                    )));
                 }
             };
             self.counts.skipped += usize::from(taken.is_none());

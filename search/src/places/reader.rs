@@ -68,7 +68,7 @@ pub struct Located {
 pub enum UnknownPlace {
     /// Five digits that are not a postal code in the United States, the user's country or any country with
     /// venues.
-    #[error("{0}; for another country name it, as in 10115 DE")]
+    #[error("{0}; for another country, add its code, as in 10115 DE")]
     Zip(UnknownZip),
     /// Any other unknown text that contains a digit.
     #[error("this postal code is not known; try a city")]

@@ -52,7 +52,7 @@ impl fmt::Debug for Zip {
 
 /// Error for a ZIP code that does not exist.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no zip code {zip}; near it are {}", .near.iter().map(Zip::to_string).collect::<Vec<_>>().join(", "))]
+#[error("there is no zip code {zip}; similar codes are {}", .near.iter().map(Zip::to_string).collect::<Vec<_>>().join(", "))]
 pub struct UnknownZip {
     /// The requested ZIP code.
     pub zip: Zip,
@@ -328,7 +328,7 @@ mod tests {
         assert_eq!(unknown.near.len(), NEAR_ZIPS);
         assert!(unknown.near.is_sorted());
         assert!(unknown.near.contains(&zip("94601")), "{unknown}");
-        assert!(unknown.to_string().starts_with("there is no zip code 94600; near it are 94"));
+        assert!(unknown.to_string().starts_with("there is no zip code 94600; similar codes are 94"));
         assert_eq!(by_zip(zip("00000")).unwrap_err().near.len(), NEAR_ZIPS);
         assert_eq!(by_zip(zip("99999")).unwrap_err().near.len(), NEAR_ZIPS);
     }

@@ -50,7 +50,7 @@ fn point_of(zip: &str) -> Point {
 fn refusal(query: &Query) -> Refusal {
     match CATALOG.1.search(query, None) {
         Err(SearchError::Refused(refusal)) => refusal,
-        other => panic!("{other:?} is no refusal"),
+        other => panic!("expected a refusal, got {other:?}"),
     }
 }
 
@@ -243,7 +243,7 @@ fn invalid_queries_are_rejected() {
         assert_eq!(refusal(&far), Refusal::Radius, "for {radius_km}");
     }
     far.filters.place = Some(Where::Zip { zip: "60600".parse().unwrap(), radius_km: None });
-    assert!(refusal(&far).to_string().starts_with("there is no zip code 60600; near it are 60"));
+    assert!(refusal(&far).to_string().starts_with("there is no zip code 60600; similar codes are 60"));
     far.filters.place = Some(Where::Zip { zip: "09002".parse().unwrap(), radius_km: None });
     assert!(matches!(refusal(&far), Refusal::NowhereZip(_)));
 
@@ -308,7 +308,10 @@ fn special_characters_are_plain_text() {
         let _results = ask(&query(text));
         let _suggestions = CATALOG.1.suggest(text, None, NOW.parse().unwrap()).unwrap();
     }
-    assert!(names(&ask(&query(r#""unbalanced jazz"#))).contains(&"herbie"), "an odd quote is a blank");
+    assert!(
+        names(&ask(&query(r#""unbalanced jazz"#))).contains(&"herbie"),
+        "an unmatched quote counts as a space"
+    );
     assert_eq!(ask(&query("jazz)")).total, ask(&query("jazz")).total);
 }
 

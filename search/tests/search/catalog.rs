@@ -53,7 +53,7 @@ impl Catalog {
                     document.description = fields[2].to_owned();
                     catalog.documents.push(document);
                 }
-                other => panic!("what is a {other:?}?"),
+                other => panic!("unknown record type {other:?}"),
             }
         }
         for (person, popularity) in people {
@@ -74,7 +74,7 @@ impl Catalog {
     }
 
     fn add_name(&mut self, class: Class, name: String) -> u128 {
-        assert!(!self.has(&name), "{name:?} is twice in the catalog");
+        assert!(!self.has(&name), "{name:?} occurs twice in the catalog");
         // Scatter the ids like real ones.
         let id = (self.names.len() as u128 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835);
         self.names.insert((class, id), name);

@@ -1,6 +1,6 @@
 //! Integration tests for the public API: queries, index maintenance and relevance.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod any_text;
 mod asking;

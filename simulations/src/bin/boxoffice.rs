@@ -88,7 +88,10 @@ async fn run(options: Options) -> anyhow::Result<bool> {
     let data = options.data.as_deref().unwrap_or(folder.path());
     std::fs::create_dir_all(data)?;
     let mut fleet = office::start(Program::this()?, data).await?;
-    ensure!(fleet.ground().has_links(), "cutting the line takes root, iproute2 and nftables");
+    ensure!(
+        fleet.ground().has_links(),
+        "simulating a network partition requires root, iproute2 and nftables"
+    );
     let (mut out, mut is_right) = (std::io::stdout(), true);
     match options.trial {
         Trial::Cut { venue_at, sales, scans, seconds } => {
@@ -113,7 +116,7 @@ async fn run(options: Options) -> anyhow::Result<bool> {
     }
     office::verify(fleet).await?;
     if !options.json {
-        writeln!(out, "all ledgers are whole")?;
+        writeln!(out, "all ledgers verified")?;
     }
     Ok(is_right)
 }
@@ -124,13 +127,17 @@ fn write_cut(report: &cut::Report, scans: u32, out: &mut impl Write) -> std::io:
         VenueAt::BoxOffice => "venue at the box office, branch in a region",
         VenueAt::Region => "venue in a region, branch at the box office",
     };
-    writeln!(out, "{arrangement}; line cut for {cut_seconds:.1} s")?;
+    writeln!(out, "{arrangement}; partitioned for {cut_seconds:.1} s")?;
     writeln!(out, "{sold_by_venue} sold by the venue, {sold_by_branch} by the branch")?;
-    write!(out, "{scans} scans, {reported_late} reported late, {misjudged} misjudged; ")?;
-    writeln!(out, "{} of {} planted duplicates listed", report.duplicates_listed, report.duplicates_planted)?;
+    write!(out, "{scans} scans, {reported_late} uploaded late, {misjudged} with a wrong result; ")?;
+    writeln!(
+        out,
+        "{} of {} deliberate duplicates detected",
+        report.duplicates_listed, report.duplicates_planted
+    )?;
     match report.visible_seconds {
-        Some(seconds) => writeln!(out, "visible everywhere {seconds:.2} s after healing")?,
-        None => writeln!(out, "NOT visible everywhere after healing")?,
+        Some(seconds) => writeln!(out, "visible on all nodes {seconds:.2} s after reconnecting")?,
+        None => writeln!(out, "NOT visible on all nodes after reconnecting")?,
     }
     write_findings(&report.findings, report.double as u64, out)
 }
@@ -139,8 +146,11 @@ fn write_machine(report: &machine::Report, rate: u32, out: &mut impl Write) -> s
     let ([median, p99, worst], scans) = (report.check_in_ms, report.scans);
     writeln!(out, "{scans} check-ins at {rate}/s: p50 {median:.1} ms, p99 {p99:.1} ms, max {worst:.1} ms")?;
     let ([joined, signed_in], peak) = (report.resident_mb_before, report.resident_mb_max);
-    writeln!(out, "peak resident memory {peak:.0} MB ({joined:.0} when joined, {signed_in:.0} signed in)\n")?;
-    writeln!(out, "sold and scanned after   first answer   first sale    its time")?;
+    writeln!(
+        out,
+        "peak resident memory {peak:.0} MB ({joined:.0} after joining, {signed_in:.0} after sign-in)\n"
+    )?;
+    writeln!(out, "restart after          first response   first sale  clock skew")?;
     for machine::Restart { after, answer_ms, sale_ms, ahead_minutes } in &report.restarts {
         writeln!(out, "{after:24} {answer_ms:>9} ms {sale_ms:>9} ms {ahead_minutes:>+7} min")?;
     }
@@ -151,7 +161,7 @@ fn write_findings(findings: &Findings, acknowledged_twice: u64, out: &mut impl W
     let Findings { double_booked, lost, unclaimed, examples } = findings;
     writeln!(
         out,
-        "double {}, lost {lost}, booked for nobody {unclaimed}",
+        "sold twice {}, lost {lost}, booked without a buyer {unclaimed}",
         acknowledged_twice.max(*double_booked)
     )?;
     examples.iter().try_for_each(|words| writeln!(out, "  {words}"))?;

@@ -76,14 +76,14 @@ fn main() -> ExitCode {
 }
 
 fn run(options: &Options) -> anyhow::Result<()> {
-    anyhow::ensure!(options.tickets.is_sorted(), "--tickets must ascend");
+    anyhow::ensure!(options.tickets.is_sorted(), "--tickets must be in ascending order");
     let fresh = match options.data {
         Some(_) => None,
         // Unlike /tmp, /var/tmp is conventionally on disk, and the measurements should include disk writes.
         None => Some(tempfile::Builder::new().prefix("marquee-capacity-").tempdir_in("/var/tmp")?),
     };
     let given = options.data.as_deref().or(fresh.as_ref().map(tempfile::TempDir::path));
-    let folder = given.context("there is no folder")?;
+    let folder = given.context("no data directory")?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let mut filler = Filler::open(folder, options.tickets_per_order).await?;
@@ -258,7 +258,7 @@ fn tell(measured: &Measured, json: bool) -> anyhow::Result<()> {
         let Measured { tickets, booked_per_s, bytes, bytes_per_ticket, .. } = measured;
         writeln!(
             out,
-            "{tickets} tickets, booked at {booked_per_s}/s; {bytes} bytes, {bytes_per_ticket} a ticket"
+            "{tickets} tickets, booked at {booked_per_s}/s; {bytes} bytes, {bytes_per_ticket} per ticket"
         )?;
         let Measured { holds_per_s_1, holds_per_s_64, holds_per_s_1024, open_ms, .. } = measured;
         writeln!(

@@ -230,7 +230,7 @@ fn tell(seed: u64, outcome: &Outcome) -> anyhow::Result<()> {
 
 /// Builds the command that runs a seed in a child process.
 fn child(seed: u64, options: &Options, mistake: Option<Mistake>) -> anyhow::Result<Command> {
-    let mut command = Command::new(std::env::current_exe().context("this program's own file")?);
+    let mut command = Command::new(std::env::current_exe().context("failed to find the current executable")?);
     command.args(["--alone", &seed.to_string()]);
     command.args(flags(options, mistake));
     if options.trace {
@@ -297,7 +297,8 @@ fn run_seeds(
     let work = || -> anyhow::Result<()> {
         while !is_enough() {
             let Some(seed) = seeds.lock().next() else { return Ok(()) };
-            let output = child(seed, options, mistake)?.output().context("a process for a seed")?;
+            let output =
+                child(seed, options, mistake)?.output().context("failed to run the process for a seed")?;
             take(seed, &output);
         }
         Ok(())

@@ -98,7 +98,7 @@ async fn measure_all(options: &Options, folder: &Path) -> anyhow::Result<Vec<Row
                 add(&format!("etcd {version}: puts by gRPC"), etcd.measure(*callers, lasts).await?);
             }
         }
-        None => tell("etcd is not installed (Debian package etcd-server): only ours is measured"),
+        None => tell("etcd is not installed (Debian package etcd-server); measuring Marquee only"),
     }
     for work in &options.work {
         let name = format!("{work:?}").to_lowercase();

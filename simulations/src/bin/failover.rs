@@ -82,7 +82,7 @@ fn run(options: &Options) -> anyhow::Result<Sold> {
 
 fn write(sold: &Sold, out: &mut impl std::io::Write) -> std::io::Result<()> {
     let ground = if sold.has_links { "network namespaces" } else { "loopback addresses" };
-    writeln!(out, "three nodes on {ground}, buyers on the same machine; from the fault, in ms\n")?;
+    writeln!(out, "three nodes on {ground}, buyers on the same machine; times in ms after the fault\n")?;
     writeln!(out, "{:8} {:>6} {:>20} {:>20}", "", "", "first hold", "first booking")?;
     writeln!(
         out,
@@ -98,10 +98,11 @@ fn write(sold: &Sold, out: &mut impl std::io::Write) -> std::io::Result<()> {
     }
     let Findings { double_booked, lost, unclaimed, examples } = &sold.findings;
     let (bought, again, refused) = (sold.bought, sold.asked_again, sold.refused.len());
-    writeln!(out, "\n{bought} bought, {again} questions asked again, {refused} refused")?;
+    writeln!(out, "\n{bought} bought, {again} requests retried, {refused} rejected")?;
     writeln!(
         out,
-        "sold twice {double_booked}, lost {lost}, booked for nobody {unclaimed}; all ledgers are whole"
+        "sold twice {double_booked}, lost {lost}, booked without a buyer {unclaimed}; all ledgers \
+         verified"
     )?;
     for words in examples.iter().chain(&sold.refused) {
         writeln!(out, "  {words}")?;

@@ -141,8 +141,8 @@ fn serve(options: Options) -> anyhow::Result<Report> {
     let needed = options.buyers + 1_000;
     anyhow::ensure!(
         !options.scenario.contains(&Kind::Rush) || sockets >= needed,
-        "a rush of {} buyers takes {needed} open files and this machine allows {sockets}; raise `ulimit -n` or \
-         come with fewer --buyers",
+        "a rush of {} buyers needs {needed} open files, but the limit is {sockets}; raise `ulimit -n` or \
+         lower --buyers",
         options.buyers
     );
     let folder = match (&options.url, &options.data) {
@@ -162,7 +162,7 @@ fn serve(options: Options) -> anyhow::Result<Report> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (report, counts) = runtime.block_on(Run::all(options, target))?;
     if let Some(own) = own {
-        own.stop().context("the node, after the run")?;
+        own.stop().context("failed to stop the node after the run")?;
     }
     if let Some(file) = svg {
         let scenarios: Vec<_> = counts.iter().map(|(name, counts)| (*name, counts)).collect();
@@ -188,7 +188,7 @@ impl Target {
     fn of(options: &Options, own: Option<&OwnNode>) -> anyhow::Result<Self> {
         match (own, &options.url) {
             (Some(own), _) => {
-                let node = own.ready.nodes.first().context("the node did not say where it listens")?;
+                let node = own.ready.nodes.first().context("the node did not report its URL")?;
                 let organizer = own.ready.accounts.iter().find(|login| login.role == "organizer");
                 let organizer = organizer.unwrap_or(&options.organizer).clone();
                 Ok(Self { address: node::address(&node.http)?, organizer, pid: Some(node.pid) })
@@ -197,7 +197,7 @@ impl Target {
                 let address = node::address(url)?;
                 Ok(Self { address, organizer: options.organizer.clone(), pid: options.pid })
             }
-            (None, None) => anyhow::bail!("there is no node to buy from"),
+            (None, None) => anyhow::bail!("no node to test"),
         }
     }
 }
@@ -291,7 +291,7 @@ impl Run {
     fn half_rate(&self) -> anyhow::Result<f64> {
         let reached = self.reached_per_second.map(|reached| reached / 2.0);
         let rate = self.options.rate.or(reached).filter(|rate| *rate > 0.0);
-        rate.context("half needs purchases before it, or --rate")
+        rate.context("the half scenario needs --rate or an earlier purchases scenario")
     }
 
     /// Returns the CPU time used by the node and by this process.
@@ -303,7 +303,7 @@ impl Run {
 /// Returns a random name that distinguishes this run's data from other runs on the same node.
 fn fresh_name() -> anyhow::Result<String> {
     let mut bytes = [0; 4];
-    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no randomness: {error}"))?;
+    getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("failed to get random bytes: {error}"))?;
     Ok(format!("{:08x}", u32::from_le_bytes(bytes)))
 }
 

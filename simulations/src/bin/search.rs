@@ -92,7 +92,7 @@ async fn over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyhow::R
     let stage = Stage::open(folder.path(), catalog).await?;
     let questions = questions(catalog, options.events, options.seed, options.questions as usize);
     let mut out = std::io::stdout();
-    writeln!(out, "the node has it all after {:.1} s", stage.filled_in.as_secs_f64())?;
+    writeln!(out, "the node indexed the catalog in {:.1} s", stage.filled_in.as_secs_f64())?;
     writeln!(out, "\n| asked {rate} times a second | p50 | p99 | longest | wrong |\n|---|---|---|---|---|")?;
     let mut failed = 0;
     for way in Way::ALL {

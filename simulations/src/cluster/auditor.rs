@@ -655,7 +655,7 @@ mod tests {
         let is_latest = |term| auditor.books.lock().is_latest(group, term);
         hear(Some(2), 2);
         hear(None, 3);
-        assert!(is_latest(2), "who only stands for election has replaced nobody");
+        assert!(is_latest(2), "a candidate does not supersede the leader");
         hear(Some(3), 3);
         hear(Some(2), 2);
         assert!(!is_latest(2) && is_latest(3));

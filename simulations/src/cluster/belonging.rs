@@ -89,7 +89,7 @@ mod tests {
         let power = Power::default();
         let file = Belonging::new(Kept::default(), &power);
         let first = file.identify(10);
-        assert_eq!(file.identify(11), first, "nobody knows of it");
+        assert_eq!(file.identify(11), first, "a start that no peer has seen is reused");
         file.note_known();
         let copy = file.kept();
         assert!(!copy.is_outdated_by(&file.kept()));
@@ -97,7 +97,7 @@ mod tests {
         assert!(second.number > first.number && !copy.is_outdated_by(&file.kept()));
         power.cut();
         file.note_known();
-        assert!(!copy.is_outdated_by(&file.kept()), "it was not written");
+        assert!(!copy.is_outdated_by(&file.kept()), "nothing is written without power");
         let file = Belonging::new(file.kept(), &Power::default());
         file.note_known();
         assert!(copy.is_outdated_by(&file.kept()));

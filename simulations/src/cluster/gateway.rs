@@ -165,7 +165,7 @@ impl PaymentGateway for SimulatedGateway {
             let charged =
                 book.intents.entry(key).or_insert_with(|| Charged { request, asks: 0, is_cancelled: false });
             charged.asks += 1;
-            tracing::debug!(order = charged.request.order, status = ?charged.status(), "asked for a payment");
+            tracing::debug!(order = charged.request.order, status = ?charged.status(), "payment requested");
             Ok(charged.intent())
         })
     }
@@ -174,7 +174,7 @@ impl PaymentGateway for SimulatedGateway {
         self.answer(move |book| {
             let charged = book.intents.get_mut(intent.as_str()).ok_or_else(|| unknown("no such intent"))?;
             charged.asks += 1;
-            tracing::debug!(order = charged.request.order, status = ?charged.status(), "asked for a payment");
+            tracing::debug!(order = charged.request.order, status = ?charged.status(), "payment status requested");
             Ok(charged.intent())
         })
     }
@@ -214,7 +214,7 @@ impl PaymentGateway for SimulatedGateway {
             if charged.status() != IntentStatus::Succeeded {
                 charged.is_cancelled = true;
             }
-            tracing::debug!(order = charged.request.order, status = ?charged.status(), "a payment is called off");
+            tracing::debug!(order = charged.request.order, status = ?charged.status(), "payment cancellation requested");
             Ok(charged.intent())
         })
     }

@@ -447,12 +447,12 @@ mod tests {
             "Join",
             "Replace",
         ] {
-            assert!(faults.iter().any(|fault| fault.starts_with(kind)), "{kind} never comes");
+            assert!(faults.iter().any(|fault| fault.starts_with(kind)), "no plan contains {kind}");
         }
         for step in Step::ALL {
             assert!(
                 faults.iter().any(|fault| fault.contains(&format!("{step:?}"))),
-                "{step:?} is never crashed at"
+                "no plan crashes at {step:?}"
             );
         }
     }

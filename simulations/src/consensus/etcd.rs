@@ -86,7 +86,7 @@ impl Etcd {
                 tokio::time::sleep(LOOK_AGAIN).await;
             }
         };
-        etcd.leader = tokio::time::timeout(READY_MAX, found).await.context("etcd elects no leader")?;
+        etcd.leader = tokio::time::timeout(READY_MAX, found).await.context("etcd did not elect a leader")?;
         Ok(etcd)
     }
 
@@ -152,9 +152,9 @@ async fn ask(client: &mut Client, authority: &str, path: &str, message: &[u8]) -
     let early = status(answer.headers());
     let collected = answer.into_body().collect().await?;
     let is_ok = collected.trailers().and_then(status).or(early);
-    ensure!(is_ok == Some(true), "etcd refused: {:?}", collected.trailers());
+    ensure!(is_ok == Some(true), "etcd rejected the request: {:?}", collected.trailers());
     let mut message = collected.to_bytes();
-    ensure!(message.len() >= 5, "etcd answered nothing");
+    ensure!(message.len() >= 5, "etcd sent an empty response");
     Ok(message.split_off(5))
 }
 
@@ -170,7 +170,7 @@ async fn leads(address: SocketAddr) -> anyhow::Result<bool> {
 
 /// Appends a bytes field to a protobuf message. `content` must be shorter than 128 bytes.
 fn field(message: &mut BytesMut, number: u8, content: &[u8]) {
-    debug_assert!(content.len() < 128, "its length takes one byte");
+    debug_assert!(content.len() < 128, "the length must fit in one varint byte");
     message.put_u8(number << 3 | 2);
     message.put_u8(content.len() as u8);
     message.put_slice(content);

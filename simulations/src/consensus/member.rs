@@ -97,8 +97,8 @@ impl Three {
                 .stdin(Stdio::piped())
                 .stdout(Stdio::piped())
                 .spawn()?;
-            let input = child.stdin.take().context("it has no input")?;
-            let output = BufReader::new(child.stdout.take().context("it has no output")?);
+            let input = child.stdin.take().context("the member has no standard input")?;
+            let output = BufReader::new(child.stdout.take().context("the member has no standard output")?);
             members.push((child, input, output));
         }
         let switch = Switch::new();
@@ -135,7 +135,7 @@ impl Three {
             async move {
                 let command = Bytes::from_static(&[7; COMMAND_BYTES]);
                 let answer = call(&*transport, NodeId(1), Kind::Forward, command, DEADLINE).await?;
-                anyhow::ensure!(!answer.is_empty(), "a command was refused");
+                anyhow::ensure!(!answer.is_empty(), "a command was rejected");
                 Ok(())
             }
         })
@@ -167,7 +167,7 @@ impl Three {
         for (mut child, input, _output) in self.members.drain(..) {
             drop(input);
             let status = child.wait()?;
-            anyhow::ensure!(status.success(), "a member ended with {status}");
+            anyhow::ensure!(status.success(), "a member exited with {status}");
         }
         Ok(())
     }
@@ -181,7 +181,8 @@ impl Three {
     fn answer<T: for<'de> Deserialize<'de>>(&mut self, member: usize) -> anyhow::Result<T> {
         let mut line = String::new();
         self.members[member].2.read_line(&mut line)?;
-        serde_json::from_str(&line).with_context(|| format!("member {} said {line:?}", member + 1))
+        serde_json::from_str(&line)
+            .with_context(|| format!("unexpected response from member {}: {line:?}", member + 1))
     }
 }
 
@@ -277,7 +278,7 @@ struct Replica {
 impl Replica {
     async fn serve(orders: Orders) -> anyhow::Result<()> {
         let Orders { node, folder, addresses, work } = orders;
-        let own = addresses.get(usize::try_from(node - 1)?).context("it has no address")?;
+        let own = addresses.get(usize::try_from(node - 1)?).context("no socket address for this member")?;
         let identity = NodeIdentity::from_pem(&std::fs::read_to_string(folder.join("node.pem"))?)?;
         let switch = Switch::new();
         let transport =
@@ -364,7 +365,7 @@ impl Replica {
     }
 
     async fn put_on_sale(&self, stadiums: u64) -> anyhow::Result<()> {
-        let Proposed::Holds { home, .. } = &self.proposed else { bail!("there is no ledger") };
+        let Proposed::Holds { home, .. } = &self.proposed else { bail!("this workload has no ledger") };
         for nth in 0..stadiums {
             Stadium::open(home, nth).await?;
         }

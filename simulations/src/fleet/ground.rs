@@ -160,7 +160,7 @@ impl Ground {
 
     /// Drops all packets from member `from` to the namespace of process `pid`.
     pub(super) fn cut(&self, from: u8, pid: u32) -> anyhow::Result<()> {
-        ensure!(self.has_links(), "loopback addresses have no links that could be cut");
+        ensure!(self.has_links(), "cannot cut links without network namespaces");
         let from = self.address(from);
         within(pid, "nft", "add table ip cut")?;
         within(pid, "nft", "add chain ip cut lost { type filter hook input priority 0 ; }")?;
@@ -205,12 +205,12 @@ fn until_namespace(pid: u32) -> anyhow::Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
     let begun = Instant::now();
     loop {
-        let its = std::fs::read_link(format!("/proc/{pid}/ns/net")).context("the process has ended")?;
+        let its = std::fs::read_link(format!("/proc/{pid}/ns/net")).context("the process has exited")?;
         if its != own {
             return Ok(());
         }
         if begun.elapsed() > NAMESPACE_MAX {
-            bail!("the process got no network namespace");
+            bail!("timed out waiting for the process's network namespace");
         }
         std::thread::sleep(Duration::from_millis(1));
     }

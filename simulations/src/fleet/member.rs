@@ -47,7 +47,7 @@ impl Member {
         let input = child.stdin.take();
         let mut member_process = Self { child, input, log: log.to_owned() };
         ground.connect(member, member_process.pid())?;
-        let go = member_process.input.as_mut().context("it has no input")?;
+        let go = member_process.input.as_mut().context("the process has no standard input")?;
         go.write_all(b"go\n")?;
         Ok(member_process)
     }
@@ -57,7 +57,7 @@ impl Member {
     }
 
     pub(super) async fn until_ready(&mut self, address: SocketAddr) -> anyhow::Result<()> {
-        let ready = until("a node that answers", async || {
+        let ready = until("the node's health check", async || {
             match self.child.try_wait() {
                 Ok(None) => {}
                 Ok(Some(status)) => return Some(Err(status)),
@@ -67,7 +67,7 @@ impl Member {
         });
         match ready.await {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(status)) => bail!("the node ended ({status}):\n{}", last_lines(&self.log)),
+            Ok(Err(status)) => bail!("the node exited ({status}):\n{}", last_lines(&self.log)),
             Err(error) => Err(error.context(last_lines(&self.log))),
         }
     }
@@ -79,14 +79,15 @@ impl Member {
     }
 
     pub(super) fn signal(&self, signal: Signal) -> anyhow::Result<()> {
-        let pid = i32::try_from(self.pid()).ok().and_then(Pid::from_raw).context("it has no number")?;
+        let pid =
+            i32::try_from(self.pid()).ok().and_then(Pid::from_raw).context("the process has no valid id")?;
         Ok(kill_process(pid, signal)?)
     }
 
     /// Waits for the process to exit with an error, and returns the end of its log.
     pub(super) async fn ended(mut self) -> anyhow::Result<String> {
-        let status = until("the end of a process", async || self.child.try_wait().transpose()).await??;
-        ensure!(!status.success(), "it ended well");
+        let status = until("the process's exit", async || self.child.try_wait().transpose()).await??;
+        ensure!(!status.success(), "the process exited successfully but was expected to fail");
         Ok(last_lines(&self.log))
     }
 
@@ -95,7 +96,7 @@ impl Member {
         if let Some(mut to) = self.input.take() {
             to.write_all(input.as_bytes())?;
         }
-        let status = until("the end of a process", async || self.child.try_wait().transpose()).await??;
+        let status = until("the process's exit", async || self.child.try_wait().transpose()).await??;
         ensure!(status.success(), "{status}:\n{}", last_lines(&self.log));
         Ok(())
     }

@@ -52,7 +52,7 @@ impl Program {
     /// # Errors
     /// Fails if the executable's path cannot be determined.
     pub fn this() -> anyhow::Result<Self> {
-        let file = std::env::current_exe().context("cannot find this program")?;
+        let file = std::env::current_exe().context("cannot find the current executable")?;
         Ok(Self { file, before: vec![crate::node::SUBCOMMAND.into()] })
     }
 }
@@ -162,7 +162,7 @@ impl Fleet {
         let file = settings::write(&self.ground, &self.folder, member, "")?;
         let mut operator = self.sign_in(1, OPERATOR).await?;
         let made: Value = operator.call("POST", "/v1/cluster/tokens", Some(form)).await?;
-        let token = made["token"].as_str().context("the node gave no token")?;
+        let token = made["token"].as_str().context("the response has no join token")?;
         let at = settings::quic(&self.ground, 1).to_string();
         let join = ["cluster", "join", &at, "--token", token, "--config", &file];
         self.run(member, &join, "").await?;
@@ -184,7 +184,10 @@ impl Fleet {
     /// # Errors
     /// Fails if the command fails. The error includes the end of the member's log.
     pub async fn run(&self, member: u8, arguments: &[&str], input: &str) -> anyhow::Result<()> {
-        ensure!(!self.members.contains_key(&member), "{member} runs, and has its address to itself");
+        ensure!(
+            !self.members.contains_key(&member),
+            "member {member} is running, so its IP address is in use"
+        );
         let log = self.folder.join(format!("{member}.log"));
         let running = Member::spawn(&self.ground, &self.program, member, arguments, &log)?;
         running.finish(input).await.with_context(|| format!("marquee {}", arguments.join(" ")))
@@ -222,7 +225,7 @@ impl Fleet {
     /// Fails if it times out or exits. The error includes the end of its log.
     pub async fn until_ready(&mut self, member: u8) -> anyhow::Result<()> {
         let address = self.address(member);
-        let running = self.members.get_mut(&member).context("it does not run")?;
+        let running = self.members.get_mut(&member).context("the member is not running")?;
         running.until_ready(address).await
     }
 
@@ -231,7 +234,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn kill(&mut self, member: u8) -> anyhow::Result<()> {
-        self.members.remove(&member).context("it does not run")?.kill()
+        self.members.remove(&member).context("the member is not running")?.kill()
     }
 
     /// Waits for a member to exit with an error by itself, and returns the end of its log.
@@ -239,7 +242,7 @@ impl Fleet {
     /// # Errors
     /// Fails if it keeps running or exits successfully.
     pub async fn ended(&mut self, member: u8) -> anyhow::Result<String> {
-        self.members.remove(&member).context("it does not run")?.ended().await
+        self.members.remove(&member).context("the member is not running")?.ended().await
     }
 
     /// Returns the path of a member's settings file.
@@ -253,7 +256,7 @@ impl Fleet {
     /// # Errors
     /// Fails if it exits unsuccessfully.
     pub async fn stop(&mut self, member: u8) -> anyhow::Result<()> {
-        self.members.remove(&member).context("it does not run")?.finish("").await
+        self.members.remove(&member).context("the member is not running")?.finish("").await
     }
 
     /// Suspends a member with SIGSTOP.
@@ -261,7 +264,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn pause(&self, member: u8) -> anyhow::Result<()> {
-        self.members.get(&member).context("it does not run")?.signal(rustix::process::Signal::STOP)
+        self.members.get(&member).context("the member is not running")?.signal(rustix::process::Signal::STOP)
     }
 
     /// Resumes a member with SIGCONT.
@@ -269,7 +272,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the member is not running.
     pub fn go_on(&self, member: u8) -> anyhow::Result<()> {
-        self.members.get(&member).context("it does not run")?.signal(rustix::process::Signal::CONT)
+        self.members.get(&member).context("the member is not running")?.signal(rustix::process::Signal::CONT)
     }
 
     /// Drops all packets from one member to another.
@@ -277,7 +280,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the [network](Ground) does not use namespaces.
     pub fn cut(&self, from: u8, to: u8) -> anyhow::Result<()> {
-        let receiver = self.members.get(&to).context("it does not run")?;
+        let receiver = self.members.get(&to).context("the member is not running")?;
         self.ground.cut(from, receiver.pid())
     }
 
@@ -331,7 +334,7 @@ impl Fleet {
     pub async fn groups(&self, member: u8) -> anyhow::Result<BTreeMap<String, GroupView>> {
         let mut operator = self.sign_in(member, OPERATOR).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster", None).await?;
-        let groups = cluster["groups"].as_array().context("the cluster has no groups")?;
+        let groups = cluster["groups"].as_array().context("the cluster status lists no groups")?;
         let number = |node: &Value| node.as_str()?.strip_prefix('n')?.parse().ok();
         let view = |group: &Value| {
             let replicas = group["replicas"].as_array().map(Vec::as_slice).unwrap_or_default();
@@ -353,9 +356,12 @@ impl Fleet {
     pub async fn group_of(&self, member: u8, venue: &str) -> anyhow::Result<String> {
         let mut operator = self.sign_in(member, OPERATOR).await?;
         let cluster: Value = operator.call("GET", "/v1/cluster?venues=100000", None).await?;
-        let venues = cluster["venues"].as_array().context("the cluster has no venues")?;
-        let known = venues.iter().find(|known| known["id"] == venue).context("the venue is not known")?;
-        Ok(known["group"].as_str().context("it has no group")?.to_owned())
+        let venues = cluster["venues"].as_array().context("the cluster status lists no venues")?;
+        let known = venues
+            .iter()
+            .find(|known| known["id"] == venue)
+            .context("the cluster status does not list the venue")?;
+        Ok(known["group"].as_str().context("the venue has no group")?.to_owned())
     }
 
     /// Waits until every group has a leader, `voters` voters and no lagging replica.
@@ -363,13 +369,13 @@ impl Fleet {
     /// # Errors
     /// Fails on timeout.
     pub async fn until_whole(&self, voters: usize) -> anyhow::Result<()> {
-        let member = self.running().next().context("no node runs")?;
+        let member = self.running().next().context("no node is running")?;
         let is_whole = async || {
             let groups = self.groups(member).await.ok()?;
             let is_so = |view: &GroupView| view.home.is_some() && view.voters == voters && view.lag_max <= 64;
             (groups.len() >= voters && groups.values().all(is_so)).then_some(())
         };
-        until("all groups with all their replicas", is_whole).await
+        until("full replication of all groups", is_whole).await
     }
 
     /// Waits until member `home` leads a group.
@@ -381,7 +387,7 @@ impl Fleet {
             let groups = self.groups(home).await.ok()?;
             (groups.get(group)?.home == Some(home)).then_some(())
         };
-        until("a group's home", is_home).await
+        until("the expected group leader", is_home).await
     }
 
     /// Shuts all nodes down gracefully.
@@ -445,5 +451,5 @@ pub async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> a
         }
     };
     let waited = tokio::time::timeout(PATIENCE, seen).await;
-    waited.with_context(|| format!("{what}: not within {} s", PATIENCE.as_secs()))
+    waited.with_context(|| format!("timed out waiting for {what} after {} s", PATIENCE.as_secs()))
 }

@@ -62,21 +62,21 @@ pub async fn move_about(
     let hall = stage.hall(&mut organizer, SEATS).await?;
     let performances = stage.performances(&mut organizer, &hall, 1).await?;
     let group = fleet.group_of(1, stage.venue()).await?;
-    let owner = group.trim_start_matches('g').parse().context("a group has another name")?;
+    let owner = group.trim_start_matches('g').parse().context("unexpected group id")?;
     let venue = stage.venue().to_owned();
-    let performance = performances.first().context("there is no performance")?.clone();
+    let performance = performances.first().context("no performance was created")?.clone();
     let book = Book::default();
     let mut tour = Tour { fleet, venue, owner, performance, buyers, rounds: 0, book };
     let (mut frozen_ms, mut outages_ms) = (Vec::new(), Vec::new());
     for _move in 0..calm {
         let frozen = tour.move_on().await?;
-        tell(format!("moved: nobody could buy for {frozen} ms"));
+        tell(format!("moved: sales were frozen for {frozen} ms"));
         frozen_ms.push(frozen);
     }
     for after in KILLED_AFTER_MS.map(Duration::from_millis) {
         let outage = tour.move_and_kill(after).await.with_context(|| format!("killed after {after:?}"))?;
         let outage = u64::try_from(outage.as_millis()).unwrap_or(u64::MAX);
-        tell(format!("its home was killed after {after:?}: bought again after {outage} ms"));
+        tell(format!("leader killed after {after:?}: sales resumed after {outage} ms"));
         outages_ms.push(outage);
     }
     tour.end(frozen_ms, outages_ms, performances).await
@@ -113,7 +113,7 @@ impl Tour {
         let path = format!("/v1/cluster/venues/{}/move", self.venue);
         let form = json!({ "to": format!("n{}", self.next()) });
         let told: Value = operator.call("POST", &path, Some(&form)).await?;
-        ensure!(told["decided"] == true, "the move was not decided: {told}");
+        ensure!(told["decided"] == true, "the move was not started: {told}");
         Ok(())
     }
 
@@ -123,7 +123,7 @@ impl Tour {
         let mut operator = self.fleet.operator(through).await?;
         let path = format!("/v1/cluster/venues/{}/move", self.venue);
         let to = format!("g{}", self.next());
-        let looked = until("a move", async || {
+        let looked = until("the venue's move", async || {
             let look: Value = operator.call("GET", &path, None).await.ok()?;
             let is_told = !is_calm || look["frozen_ms"].is_u64();
             (look["group"] == to.as_str() && look["moving_to"].is_null() && is_told).then_some(look)
@@ -138,10 +138,10 @@ impl Tour {
         self.ask_to_move(self.owner).await?;
         let look = self.has_moved(self.owner, true).await?;
         let moved = Instant::now();
-        until("a purchase afterwards", async || buyers.has_bought_since(moved).then_some(())).await?;
+        until("a purchase after the move", async || buyers.has_bought_since(moved).then_some(())).await?;
         self.owner = self.next();
         self.keep(buyers.stop().await);
-        look["frozen_ms"].as_u64().context("nobody knows for how long nobody could buy")
+        look["frozen_ms"].as_u64().context("the move status has no freeze time")
     }
 
     /// Performs one move and kills the source leader after the given delay. Returns the time until the next
@@ -150,16 +150,16 @@ impl Tour {
         let replica = self.owner;
         self.fleet.until_home(&format!("g{replica}"), replica).await?;
         let others: Vec<_> = self.fleet.running().filter(|member| *member != replica).collect();
-        let through = *others.first().context("nobody else runs")?;
+        let through = *others.first().context("no other member is running")?;
         let buyers = self.rush(&others).await?;
         self.ask_to_move(through).await?;
         tokio::time::sleep(after).await;
         self.fleet.kill(replica)?;
         let killed = Instant::now();
-        until("a purchase elsewhere", async || buyers.has_bought_since(killed).then_some(())).await?;
+        until("a purchase after the kill", async || buyers.has_bought_since(killed).then_some(())).await?;
         self.has_moved(through, false).await?;
         let moved = Instant::now();
-        until("a purchase afterwards", async || buyers.has_bought_since(moved).then_some(())).await?;
+        until("a purchase after the move", async || buyers.has_bought_since(moved).then_some(())).await?;
         let book = buyers.stop().await;
         let later = book.bought.iter().filter(|bought| bought.asked_at > killed);
         let first = later.map(|bought| bought.booked_at).min().context("nothing was bought")?;
@@ -191,7 +191,7 @@ impl Tour {
         self.fleet.stop_all().await?;
         for member in 1..=NODES {
             let report = self.fleet.verify(member)?;
-            ensure!(report["whole"] == true, "a ledger of member {member} is not whole: {report}");
+            ensure!(report["whole"] == true, "a ledger of member {member} failed verification: {report}");
         }
         Ok(Moved { frozen_ms, outages_ms, bought, asked_again, refused, findings })
     }

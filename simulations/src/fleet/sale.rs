@@ -106,20 +106,22 @@ pub async fn sell(
     let performances = stage.performances(&mut organizer, &hall, 1).await?;
     let group = fleet.group_of(1, stage.venue()).await?;
     let home = fleet.groups(1).await?.get(&group).and_then(|view| view.home);
-    let preferred = home.context("the venue's group has no home")?;
-    let performance = performances.first().context("there is no performance")?.clone();
+    let preferred = home.context("the venue's group has no leader")?;
+    let performance = performances.first().context("no performance was created")?.clone();
     let mut sale = Sale { fleet, group, preferred, performance, buyers, rounds: 0, book: Book::default() };
     let mut outages = Vec::new();
     for (fault, times) in faults {
         if fault.needs_links() && !sale.fleet.ground().has_links() {
-            tell(format!("{fault:?}: left out, since cutting links takes network namespaces, and nft"));
+            tell(format!("{fault:?}: skipped, because cutting links requires network namespaces and nft"));
             continue;
         }
         let mut outage = Outage { fault: *fault, held_ms: Vec::new(), booked_ms: Vec::new() };
         for round in 1..=*times {
             let after = sale.outage(*fault).await.with_context(|| format!("{fault:?} {round}"))?;
             let [held, booked] = after.map(|after| u64::try_from(after.as_millis()).unwrap_or(u64::MAX));
-            tell(format!("{fault:?} {round}/{times}: held again after {held} ms, booked after {booked} ms"));
+            tell(format!(
+                "{fault:?} {round}/{times}: first hold after {held} ms, first booking after {booked} ms"
+            ));
             outage.held_ms.push(held);
             outage.booked_ms.push(booked);
         }
@@ -163,7 +165,7 @@ impl Sale {
             Fault::Deaf => others.iter().try_for_each(|other| self.fleet.cut(*other, replica))?,
         }
         let applied = Instant::now();
-        until("a purchase elsewhere", async || buyers.has_bought_since(applied).then_some(())).await?;
+        until("a purchase after the fault", async || buyers.has_bought_since(applied).then_some(())).await?;
         if let Some(lasts) = fault.lasts() {
             tokio::time::sleep_until((began + lasts).into()).await;
         }
@@ -196,7 +198,7 @@ impl Sale {
         self.fleet.stop_all().await?;
         for member in 1..=NODES {
             let report = self.fleet.verify(member)?;
-            ensure!(report["whole"] == true, "a ledger of member {member} is not whole: {report}");
+            ensure!(report["whole"] == true, "a ledger of member {member} failed verification: {report}");
         }
         Ok(Sold { has_links, outages, bought, asked_again, refused, findings })
     }

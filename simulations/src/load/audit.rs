@@ -76,7 +76,7 @@ pub async fn read_back(
     for performance in 0..wish.performances.len() {
         let path = format!("/v1/performances/{}/seats", wish.performances[performance]);
         let (status, body) = session.exchange("GET", &path, b"").await?;
-        anyhow::ensure!(status == 200, "GET {path} was answered {status}");
+        anyhow::ensure!(status == 200, "GET {path} returned {status}");
         let map: SeatMap<'_> =
             serde_json::from_slice(body).context("the seat map has an unexpected shape")?;
         match errand {
@@ -136,7 +136,7 @@ async fn read_some(
         });
         if !as_acknowledged {
             findings.lost += 1;
-            findings.tell(|| format!("GET {path} is answered {status}: {}", String::from_utf8_lossy(body)));
+            findings.tell(|| format!("GET {path} returned {status}: {}", String::from_utf8_lossy(body)));
         }
         for ticket in order.iter().flat_map(|order| &order.tickets).filter(|ticket| ticket.status == "valid")
         {
@@ -165,7 +165,7 @@ fn compare_orders(
             if let Some(other) = owners.insert(seat, *nth) {
                 findings.double_booked += 1;
                 let (one, two) = (&possessions[other].id, &possessions[*nth].id);
-                findings.tell(|| format!("{seat:?} is in {one} and in {two}"));
+                findings.tell(|| format!("{seat:?} is in both {one} and {two}"));
             }
         }
     }
@@ -175,7 +175,7 @@ fn compare_orders(
         booked.insert(name);
         if !owners.contains_key(&name) {
             findings.unclaimed += 1;
-            findings.tell(|| format!("{} is booked for nobody", seat.id));
+            findings.tell(|| format!("{} is booked without a buyer", seat.id));
         }
     }
     let without_seat: HashSet<_> =
@@ -195,7 +195,7 @@ fn compare_holds(performance: usize, possessions: &[Possession], map: &SeatMap<'
         for seat in &possession.seats {
             if let Some(other) = owners.insert(seat, &possession.id) {
                 findings.double_booked += 1;
-                findings.tell(|| format!("{seat} is in {other} and in {}", possession.id));
+                findings.tell(|| format!("{seat} is in both {other} and {}", possession.id));
             }
         }
         if possession.seats.is_empty() || !possession.seats.iter().all(|seat| held.contains(seat.as_str())) {

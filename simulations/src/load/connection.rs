@@ -19,16 +19,16 @@ const READ_BYTES: usize = 4 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum Unanswered {
     /// An I/O error occurred.
-    #[error("the connection broke")]
+    #[error("the connection failed")]
     Broken(#[from] io::Error),
     /// The node closed the connection before the response was complete.
-    #[error("the node closed the connection before it had answered")]
+    #[error("the node closed the connection before responding")]
     Closed,
     /// The response is not valid HTTP/1.1.
-    #[error("the answer is not HTTP/1.1: {0}")]
+    #[error("the response is not valid HTTP/1.1: {0}")]
     Garbled(&'static str),
     /// No response arrived within a minute.
-    #[error("no answer for {} s", PATIENCE.as_secs())]
+    #[error("no response within {} s", PATIENCE.as_secs())]
     Late,
 }
 
@@ -104,7 +104,7 @@ impl Connection {
                 break searched + at + 4;
             }
             if self.input.len() > HEAD_BYTES_MAX {
-                return Err(Unanswered::Garbled("its head does not end"));
+                return Err(Unanswered::Garbled("the headers are too long"));
             }
             searched = self.input.len().saturating_sub(3);
             self.read_more().await?;
@@ -185,7 +185,7 @@ impl Head {
             .next()
             .and_then(|line| line.strip_prefix(b"HTTP/1.1 "))
             .and_then(|rest| number(rest.get(..3)?, 10))
-            .ok_or(Unanswered::Garbled("it has no status"))?;
+            .ok_or(Unanswered::Garbled("the status line is missing"))?;
         // Without framing headers, the body is empty, as for status 204.
         let mut framing = Framing::Length(0);
         let mut keep_alive = true;
@@ -193,7 +193,8 @@ impl Head {
             let colon = line.iter().position(|byte| *byte == b':').unwrap_or(line.len() - 1);
             let (name, value) = (&line[..colon], line[colon + 1..].trim_ascii());
             if name.eq_ignore_ascii_case(b"content-length") {
-                let length = number(value, 10).ok_or(Unanswered::Garbled("its length is not a number"))?;
+                let length =
+                    number(value, 10).ok_or(Unanswered::Garbled("the content length is not a number"))?;
                 framing = Framing::Length(length);
             } else if name.eq_ignore_ascii_case(b"transfer-encoding") {
                 framing = Framing::Chunks;

@@ -100,7 +100,7 @@ impl Crowd {
         }
         progress(gate.meter.ended());
         // All tasks have ended and dropped their references.
-        let gate = std::sync::Arc::into_inner(gate).expect("the lanes have ended");
+        let gate = std::sync::Arc::into_inner(gate).expect("all tasks have ended");
         let possessions = gate.possessions.into_inner().unwrap_or_else(PoisonError::into_inner);
         Ok(Outcome { counts: gate.meter.finish(), possessions })
     }

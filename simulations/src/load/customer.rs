@@ -183,7 +183,10 @@ impl<'a> Customer<'a> {
                 Progress::Awaited => {}
             }
         }
-        Err(Ended::Unanswered(format!("order {id} awaited its payment for {} s", PAYMENT_PATIENCE.as_secs())))
+        Err(Ended::Unanswered(format!(
+            "order {id} was still awaiting payment after {} s",
+            PAYMENT_PATIENCE.as_secs()
+        )))
     }
 }
 
@@ -216,7 +219,7 @@ pub fn has_valid_tickets(order: &Order<'_>) -> bool {
 
 fn read<'a, T: serde::Deserialize<'a>>(body: &'a [u8]) -> Result<T, Ended> {
     serde_json::from_slice(body)
-        .map_err(|error| Ended::Unanswered(format!("an answer has an unexpected shape: {error}")))
+        .map_err(|error| Ended::Unanswered(format!("a response has an unexpected shape: {error}")))
 }
 
 fn refused(status: u16, body: &[u8]) -> Ended {

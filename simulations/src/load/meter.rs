@@ -45,7 +45,7 @@ pub struct Counts {
 /// Creates a histogram of microseconds up to two minutes, with two significant digits.
 fn histogram() -> Histogram<u64> {
     // The bounds are valid constants.
-    Histogram::new_with_bounds(1, 120_000_000, 2).expect("fit bounds")
+    Histogram::new_with_bounds(1, 120_000_000, 2).expect("valid histogram bounds")
 }
 
 impl Meter {

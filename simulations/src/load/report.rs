@@ -152,7 +152,7 @@ impl Report {
             "",
             "customers",
             "succeeded",
-            "a second",
+            "per second",
             "p50 ms",
             "p99 ms",
             "p99.9 ms",
@@ -179,14 +179,10 @@ impl Report {
         }
         for scenario in &self.scenarios {
             for (code, count) in &scenario.refusals {
-                writeln!(out, "{}: {count} were told {code}", scenario.name)?;
+                writeln!(out, "{}: {count} rejected with {code}", scenario.name)?;
             }
             if let Some(why) = &scenario.unanswered_because {
-                writeln!(
-                    out,
-                    "{}: {} were left without an answer: {why}",
-                    scenario.name, scenario.unanswered
-                )?;
+                writeln!(out, "{}: {} got no response: {why}", scenario.name, scenario.unanswered)?;
             }
             for example in &scenario.findings.examples {
                 writeln!(out, "{}: WRONG: {example}", scenario.name)?;

@@ -24,14 +24,15 @@ impl Session {
     /// # Errors
     /// Fails if the node is unreachable or rejects the login.
     pub async fn open(address: SocketAddr, login: &Login) -> anyhow::Result<Self> {
-        let connection =
-            Connection::open(address).await.with_context(|| format!("no node listens on {address}"))?;
+        let connection = Connection::open(address)
+            .await
+            .with_context(|| format!("cannot connect to a node at {address}"))?;
         let mut session = Self { address, connection, bearer: None };
         let body = serde_json::json!({"email": login.email, "password": login.password});
         let answer: Value = session.call("POST", "/v1/sessions", Some(&body)).await?;
         session.bearer = answer["access_token"].as_str().map(str::to_owned);
         if session.bearer.is_none() {
-            bail!("the node gave no access token");
+            bail!("the sign-in response has no access token");
         }
         Ok(session)
     }
@@ -58,10 +59,11 @@ impl Session {
         let body = body.map(Value::to_string).unwrap_or_default();
         let (status, answer) = self.exchange(method, path, body.as_bytes()).await?;
         if !(200..300).contains(&status) {
-            bail!("{method} {path} was answered {status}: {}", String::from_utf8_lossy(answer));
+            bail!("{method} {path} returned {status}: {}", String::from_utf8_lossy(answer));
         }
-        serde_json::from_slice(answer)
-            .with_context(|| format!("{method} {path} was answered: {}", String::from_utf8_lossy(answer)))
+        serde_json::from_slice(answer).with_context(|| {
+            format!("{method} {path} returned an unexpected body: {}", String::from_utf8_lossy(answer))
+        })
     }
 
     /// Sends a request and returns the status and the body.

@@ -99,10 +99,10 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
         let members = members.borrow();
         members.len() as u64 == count && members.values().all(|member| member.state.is_active())
     };
-    let formed = until("everybody knows everybody", || nodes.values().all(knows_all)).await?;
+    let formed = until("all nodes know each other", || nodes.values().all(knows_all)).await?;
     tell(&format!("{count} nodes know each other after {:.1} s", formed.as_secs_f64()));
     let told = measure_gossip(&nodes).await?;
-    tell(&format!("a value is told to all after {:.1} s", told.as_secs_f64()));
+    tell(&format!("gossip reaches all nodes after {:.1} s", told.as_secs_f64()));
 
     sleep(Duration::from_secs(10)).await;
     let _until_now = network.take_bytes();
@@ -110,7 +110,7 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     let per_node = |bytes: u64, time: Duration| bytes as f64 / count as f64 / time.as_secs_f64();
     let rest: BTreeMap<Kind, f64> =
         network.take_bytes().into_iter().map(|(kind, bytes)| (kind, per_node(bytes, REST))).collect();
-    tell(&format!("at rest {:.0} bytes per node and second", rest.values().sum::<f64>()));
+    tell(&format!("idle traffic is {:.0} bytes per node per second", rest.values().sum::<f64>()));
 
     let spread = measure_changes(&nodes, &arrivals).await?;
     let busy = network.take_bytes();
@@ -121,10 +121,10 @@ async fn measure_all(count: u64, seed: u64, tell: impl Fn(&str)) -> anyhow::Resu
     };
     let bytes_per_change =
         (feed(Kind::FeedBroadcast) + feed(Kind::FeedPull)) * time.as_secs_f64() / CHANGES as f64;
-    tell(&format!("a change is everywhere after {:.2} s", spread.all_s));
+    tell(&format!("a change reaches all nodes after {:.2} s", spread.all_s));
 
     let (suspected, down) = measure_death(&network, &mut nodes, count).await?;
-    tell(&format!("a death is suspected after {suspected:?}, and known after {down:?}"));
+    tell(&format!("a failed node is suspected after {suspected:?} and marked down after {down:?}"));
     delivery.abort();
     Ok(Measured {
         nodes: count,
@@ -184,7 +184,7 @@ fn address(node: u64) -> SocketAddr {
 async fn until(what: &str, is_so: impl Fn() -> bool) -> anyhow::Result<Duration> {
     let start = Instant::now();
     while !is_so() {
-        anyhow::ensure!(start.elapsed() < PATIENCE, "not within {PATIENCE:?}: {what}");
+        anyhow::ensure!(start.elapsed() < PATIENCE, "timed out after {PATIENCE:?} waiting for: {what}");
         sleep(LOOK_INTERVAL).await;
     }
     Ok(start.elapsed())
@@ -198,7 +198,7 @@ async fn measure_gossip(nodes: &BTreeMap<u64, Node>) -> anyhow::Result<Duration>
         let told = told.borrow();
         told.get(&NodeId(*number)).is_some_and(|values| values.contains_key("load"))
     };
-    until("everybody heard of the load", || nodes.values().all(hears)).await
+    until("all nodes have the gossiped value", || nodes.values().all(hears)).await
 }
 
 struct Spread {
@@ -232,7 +232,7 @@ async fn measure_changes(nodes: &BTreeMap<u64, Node>, arrivals: &Arrivals) -> an
             let arrivals = arrivals.0.lock().unwrap_or_else(PoisonError::into_inner);
             arrivals.get(&key).is_some_and(|arrivals| arrivals.len() == nodes.len())
         };
-        until("everybody has the change", has_come).await?;
+        until("all nodes have the change", has_come).await?;
         let mut arrivals = arrivals.0.lock().unwrap_or_else(PoisonError::into_inner);
         let times = arrivals.entry(key).or_default();
         times.sort_unstable();
@@ -263,7 +263,8 @@ async fn measure_death(
     drop(nodes.remove(&dead.0));
     let state = |node: &Node| node.membership.members().borrow().get(&dead).map(|member| member.state);
     let start = Instant::now();
-    until("somebody suspects", || nodes.values().any(|node| state(node) != Some(Liveness::Alive))).await?;
+    until("a node suspects the failure", || nodes.values().any(|node| state(node) != Some(Liveness::Alive)))
+        .await?;
     let suspected = start.elapsed();
     let enough = (nodes.len() as f64 * 0.99).ceil() as usize;
     let knowing = || nodes.values().filter(|node| state(node) == Some(Liveness::Down)).count();

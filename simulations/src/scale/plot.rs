@@ -26,14 +26,14 @@ pub fn times(measured: &[Measured]) -> String {
     let spread: [Line<'_>; 3] =
         [("50 %", &|at| at.half_s), ("99 %", &|at| at.most_s), ("all", &|at| at.all_s)];
     let death: [Line<'_>; 2] = [("suspected", &|at| at.suspected_s), ("down at 99 %", &|at| at.down_s)];
-    let told: [Line<'_>; 2] = [("a value told to all", &|at| at.told_s), ("formed", &|at| at.formed_s)];
+    let told: [Line<'_>; 2] = [("gossip reaches all", &|at| at.told_s), ("formed", &|at| at.formed_s)];
     draw(
-        "Time until a change is on the nodes",
+        "Propagation time by cluster size",
         measured,
         &[
-            ("A catalog change, seconds until it is on 50 %, 99 % and all of the nodes", &spread),
-            ("A dead node, seconds until somebody suspects it and 99 % know", &death),
-            ("Gossip and forming, seconds", &told),
+            ("Catalog change: seconds to reach 50 %, 99 % and all of the nodes", &spread),
+            ("Node failure: seconds until first suspected and until 99 % mark it down", &death),
+            ("Gossip and cluster formation: seconds", &told),
         ],
     )
 }
@@ -49,9 +49,12 @@ pub fn bytes(measured: &[Measured]) -> String {
     ];
     let change: [Line<'_>; 1] = [("feed", &|at| at.bytes_per_change)];
     draw(
-        "Bytes that a node sends",
+        "Bytes sent per node",
         measured,
-        &[("At rest, bytes per node and second", &rest), ("A change of 1 kB, bytes per node", &change)],
+        &[
+            ("Idle traffic: bytes per node per second", &rest),
+            ("One change of 1 kB: bytes per node", &change),
+        ],
     )
 }
 

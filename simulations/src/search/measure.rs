@@ -244,7 +244,7 @@ mod tests {
         for way in Asked::ALL {
             let times = ask(&index, from, &questions, way).unwrap();
             assert_eq!(times.count(), 60);
-            assert!(times.results >= 30, "{} results by {}", times.results, way.name());
+            assert!(times.results >= 30, "only {} results for {}", times.results, way.name());
             assert!(times.ms(0.5) <= times.ms(0.99));
         }
     }

@@ -120,7 +120,7 @@ impl Stage {
         settings.limits.loopback_exempt = true;
         let listener = TcpListener::bind("127.0.0.1:0").await.context("cannot listen")?;
         let address = listener.local_addr()?;
-        let node = Arc::new(Node::open(settings, address).await.context("the node does not open")?);
+        let node = Arc::new(Node::open(settings, address).await.context("failed to open the node")?);
         let serving = {
             let node = Arc::clone(&node);
             tokio::spawn(async move { _ = node.serve(listener).await })
@@ -278,7 +278,7 @@ fn sale(event: &catalog::Event) -> anyhow::Result<Sale> {
         anyhow::Ok(Price { category, concession: 0, amount: i64::try_from(amount)? })
     };
     Ok(Sale {
-        currency: "USD".parse().map_err(|_never| anyhow::anyhow!("dollars are a currency"))?,
+        currency: "USD".parse().map_err(|_never| anyhow::anyhow!("failed to parse the currency USD"))?,
         concessions: vec!["adult".to_owned()],
         prices: vec![price(0, event.price_min)?, price(1, event.price_max)?],
         refund: RefundPolicy { until_ms_before: 0, share_basis_points: 10_000, halves_up: false },

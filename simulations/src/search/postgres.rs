@@ -253,10 +253,10 @@ struct Server {
 
 impl Server {
     fn start() -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir().context("cannot make a folder")?;
+        let folder = tempfile::tempdir().context("cannot create a temporary directory")?;
         if rustix::process::geteuid().is_root() {
             let owned = Command::new("chown").arg("postgres").arg(folder.path()).status()?;
-            anyhow::ensure!(owned.success(), "cannot give the folder to the user postgres");
+            anyhow::ensure!(owned.success(), "cannot change the directory's owner to postgres");
         }
         let data = folder.path().join("data");
         let made = program("initdb")
@@ -271,7 +271,7 @@ impl Server {
             .arg(&data)
             .stdout(Stdio::null())
             .status()
-            .context("cannot run initdb: is the package postgresql-15 there?")?;
+            .context("cannot run initdb; is the package postgresql-15 installed?")?;
         anyhow::ensure!(made.success(), "initdb failed");
         let mut server = program("postgres");
         server.arg("-D").arg(&data).arg("-k").arg(folder.path());
@@ -282,7 +282,7 @@ impl Server {
         let server = Self { folder, process };
         let began = Instant::now();
         while server.connect().is_err() {
-            anyhow::ensure!(began.elapsed() < START, "the server does not listen");
+            anyhow::ensure!(began.elapsed() < START, "timed out waiting for Postgres to accept connections");
             // There is no readiness signal, so poll.
             std::thread::sleep(Duration::from_millis(50));
         }

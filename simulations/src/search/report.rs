@@ -26,9 +26,9 @@ impl Report {
         // Writing to a string cannot fail.
         let _written = write!(
             text,
-            "index: {documents} documents in {:.1} s ({:.0}/s; making them up takes {:.1} s of it), {:.0} MiB on disk, \
-             {:.0} MiB of memory at most\n\
-             a changed event is found after {:.0} ms (p50), {:.0} ms (p99); the index opens in {:.2} s\n\n",
+            "index: {documents} documents in {:.1} s ({:.0}/s, including {:.1} s to generate them), {:.0} MiB on disk, \
+             {:.0} MiB peak memory\n\
+             a changed event is searchable after {:.0} ms (p50), {:.0} ms (p99); the index opens in {:.2} s\n\n",
             time.as_secs_f64(),
             *documents as f64 / time.as_secs_f64(),
             generating.as_secs_f64(),

@@ -26,7 +26,7 @@ async fn run(seats: u32, manners: Manners, errand: Errand, pace: Pace) -> Ran {
     let crowd = Crowd { address, errand, wish: wish.clone(), customers: 20, connections: 4, pace };
     let mut last = 0;
     let mut outcome = crowd.run(|done| last = done).await.unwrap();
-    assert_eq!(last, 20, "everyone is accounted for");
+    assert_eq!(last, 20, "every customer finishes");
     let login = Login { role: String::new(), email: "o@example.org".to_owned(), password: "p".to_owned() };
     let mut session = Session::open(address, &login).await.unwrap();
     let possessions = std::mem::take(&mut outcome.possessions);

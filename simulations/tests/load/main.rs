@@ -1,6 +1,6 @@
 //! Tests of the load generator against a mock node with injected faults, and of the cluster simulator.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod benchmarks;
 mod clusters;

@@ -115,7 +115,7 @@ impl Books {
                 if forgotten { (404, json!({"code": "unknown-order"})) } else { (200, self.order(order)) }
             }
             ("GET", ["performances", _id, "seats"]) => (200, self.map()),
-            other => panic!("nobody should ask for {other:?}"),
+            other => panic!("unexpected request: {other:?}"),
         })
     }
 

@@ -53,17 +53,17 @@ async fn backup_of_a_running_node_can_be_restored() {
     );
     let after = buy(&demo.guest(), &stage, 2).await;
     let again = run(&back_up).await;
-    assert!(text(&again.stderr).contains("is not empty"), "a second one takes no first one's place");
+    assert!(text(&again.stderr).contains("is not empty"), "a backup must not overwrite another");
     demo.stop().await;
     let sealed = fs::read(copy.join("state.sealed")).unwrap();
-    assert!(!sealed.windows(8).any(|window| window == b"Rehearsa"), "nothing can be read in it");
+    assert!(!sealed.windows(8).any(|window| window == b"Rehearsa"), "the backup must be encrypted");
 
     let (restored, words) = restore(&copy, &data, &[]).await;
-    assert!(!restored && words.contains("has a node's data already"), "{words}");
+    assert!(!restored && words.contains("already contains a node's data"), "{words}");
     let new = folder.path().join("new");
     let (restored, words) =
         restore(&copy, &new, &["--key", data.with_extension("log").to_str().unwrap()]).await;
-    assert!(!restored && words.contains("is no key"), "{words}");
+    assert!(!restored && words.contains("is not a backup key"), "{words}");
     let (restored, words) = restore(&copy, &new, &[]).await;
     assert!(restored && words.contains("3 valid tickets"), "{words}");
     let demo = Demo::start(&new).await;
@@ -97,7 +97,7 @@ async fn a_damaged_backup_restores_nothing() {
         fs::write(&file, wrong).unwrap();
         let (restored, words) = restore(&copy, &new, &[]).await;
         assert!(!restored && words.contains("state.sealed"), "{words}");
-        assert_eq!(fs::read_dir(&new).unwrap().count(), 0, "nothing is half done");
+        assert_eq!(fs::read_dir(&new).unwrap().count(), 0, "a failed restore leaves no files");
     }
     fs::write(&file, &whole).unwrap();
     assert!(restore(&copy, &new, &[]).await.0);
@@ -120,7 +120,7 @@ async fn interrupted_restore_can_be_repeated_and_a_damaged_directory_is_untouche
     fs::remove_file(new.join("state.redb")).unwrap();
     let log = fs::read(new.join("log.redb")).unwrap();
     let (restored, words) = restore(&copy, &new, &[]).await;
-    assert!(!restored && words.contains("has a node's data already"), "{words}");
+    assert!(!restored && words.contains("already contains a node's data"), "{words}");
     assert_eq!(fs::read(new.join("log.redb")).unwrap(), log);
 }
 
@@ -168,7 +168,7 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     let told = fleet.run(1, &recover[..4], "").await.unwrap_err();
     assert!(format!("{told:?}").contains("Nothing was changed"), "{told:?}");
     fleet.run(1, &recover, "").await.unwrap();
-    assert!(fleet.run(1, &recover, "").await.is_err(), "it needs nobody any more");
+    assert!(fleet.run(1, &recover, "").await.is_err(), "a second recovery is rejected");
     fleet.restart(1).await.unwrap();
     let mut guest = fleet.organizer(1).await.unwrap();
     purchase(&mut guest, &performance).await;
@@ -179,7 +179,7 @@ async fn last_of_three_nodes_is_recovered_and_the_lost_nodes_stay_out() {
     for lost in [2, 3] {
         fleet.start_member(lost).unwrap();
         let words = fleet.ended(lost).await.unwrap();
-        assert!(words.contains("the cluster goes on without this node"), "{words}");
+        assert!(words.contains("this node is no longer in the cluster"), "{words}");
     }
     fleet.stop_all().await.unwrap();
     assert_eq!(fleet.verify(1).unwrap()["whole"], true);
@@ -214,10 +214,12 @@ async fn node_started_from_an_older_copy_is_rejected() {
     for _start in 0..2 {
         fleet.start_member(2).unwrap();
         let words = fleet.ended(2).await.unwrap();
-        assert!(words.contains("from another copy of this folder"), "{words}");
+        assert!(words.contains("this data directory is stale"), "{words}");
     }
     let mut guest = fleet.organizer(1).await.unwrap();
-    fleet_until("a hold at the others", async || hold(&mut guest, &performance).await).await.unwrap();
+    fleet_until("a hold at the remaining nodes", async || hold(&mut guest, &performance).await)
+        .await
+        .unwrap();
     fleet.stop_all().await.unwrap();
 }
 
@@ -248,11 +250,11 @@ async fn node_with_corrupt_state_recovers_from_its_peers() {
     copy(&empty.join("state.redb"), &state);
     let refused =
         fleet.run(2, &["cluster", "recover", "--config", &fleet.settings(2), "--accept-loss"], "").await;
-    assert!(format!("{refused:?}").contains("go on with another node"), "{refused:?}");
+    assert!(format!("{refused:?}").contains("recover from another node"), "{refused:?}");
     fleet.restart(2).await.unwrap();
     fleet.until_whole(3).await.unwrap();
     let log = fs::read_to_string(folder.path().join("2.log")).unwrap();
-    assert!(log.contains("it is taken from the group's home"), "{log}");
+    assert!(log.contains("fetching it from the leader"), "{log}");
     // With node 3 stopped, this purchase needs the repaired node's vote.
     fleet.stop(3).await.unwrap();
     purchase(&mut fleet.organizer(2).await.unwrap(), &performance).await;
@@ -346,7 +348,7 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     let newcomers: tokio::task::JoinSet<_> = newcomers.collect();
     assert_eq!(hold(&mut buyer, &performance).await, None);
     assert_eq!(newcomers.join_all().await, [503; 12]);
-    assert!(asked.elapsed() < Duration::from_secs(30), "a buyer is not kept waiting for a minute");
+    assert!(asked.elapsed() < Duration::from_secs(30), "requests must fail quickly without a quorum");
     let status = run(&["cluster", "status", "--json", "--node", &node, "--config", &settings]).await;
     assert!(
         text(&status.stdout).contains("\"healthy\":false"),

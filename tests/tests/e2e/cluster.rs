@@ -11,7 +11,7 @@ async fn venue_moves_under_load_survive_leader_failures() {
     let folder = folder();
     let program = Program { file: binary(), before: Vec::new() };
     // Visible with `--nocapture`.
-    #[allow(clippy::print_stderr, reason = "figures for people")]
+    #[allow(clippy::print_stderr, reason = "prints measurements for the developer")]
     let tell = |words: String| eprintln!("{words}");
     let moved = move_about(program, folder.path(), 2, 4, tell).await.unwrap();
     assert!(moved.is_right(), "{moved:?}");

@@ -18,7 +18,7 @@ async fn help_covers_every_command() {
         assert!(own.status.success() && own.stdout.len() > 100, "{command}: {}", text(&own.stdout));
     }
     let example = text(&run(&["demo", "--help"]).await.stdout);
-    assert!(example.contains("marquee demo --"), "it has an example: {example}");
+    assert!(example.contains("marquee demo --"), "the help must include an example: {example}");
 }
 
 #[tokio::test]

@@ -45,7 +45,7 @@ async fn no_acknowledged_sale_is_lost_across_repeated_kills() {
         crowd.until_bought(5 + fastrand::usize(..15)).await;
         demo.kill().await;
         let (bought, unanswered) = crowd.ended().await;
-        assert!(bought.len() >= 5, "they bought before the power went");
+        assert!(bought.len() >= 5, "some sales must complete before the kill");
         acknowledged.extend(bought);
         asked.extend(unanswered);
         demo = Demo::start(&data).await;

@@ -45,12 +45,13 @@ async fn every_buyer_gets_one_email_despite_a_server_failure_and_a_crash() {
         order["email"] = format!("buyer-{buyer}@example.org").into();
         assert_eq!(guest.post("/v1/bookings", &order).await.expect(201)["status"], "booked");
     }
-    until("a letter at the second server", async || (!letters(&servers[1..]).is_empty()).then_some(())).await;
+    until("an e-mail at the second server", async || (!letters(&servers[1..]).is_empty()).then_some(()))
+        .await;
     node.kill().await.unwrap();
 
     servers[1].mend(usize::MAX);
     let _node = serve(&file, &url).await;
-    until("a letter for everybody", async || (letters(&servers).len() == BUYERS).then_some(())).await;
+    until("an e-mail for every buyer", async || (letters(&servers).len() == BUYERS).then_some(())).await;
     // A resent e-mail has the same `Message-ID`, so e-mail clients show it once.
     assert!(letters(&servers).values().all(|names| names.len() == 1), "{:?}", letters(&servers));
 }

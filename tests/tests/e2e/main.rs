@@ -2,7 +2,7 @@
 //!
 //! `tests/run` builds the binary first. Set `MARQUEE_BIN` to test another one, such as a release build.
 
-#![allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+#![allow(clippy::unwrap_used, reason = "tests fail by panicking")]
 
 mod backup;
 mod bad_input;

@@ -47,7 +47,10 @@ pub(crate) async fn run_with(arguments: &[&str], input: &str) -> Output {
     // A command that does not read its input may already have exited.
     _ = stdin.write_all(input.as_bytes()).await;
     drop(stdin);
-    tokio::time::timeout(PATIENCE, child.wait_with_output()).await.expect("the command ends").unwrap()
+    tokio::time::timeout(PATIENCE, child.wait_with_output())
+        .await
+        .expect("the command exits in time")
+        .unwrap()
 }
 
 /// Decodes process output as UTF-8.
@@ -123,14 +126,17 @@ impl Demo {
 
     /// Sends SIGTERM to request a graceful shutdown.
     pub(crate) fn terminate(&self) {
-        let pid = i32::try_from(self.child.id().expect("it is running")).unwrap();
+        let pid = i32::try_from(self.child.id().expect("the process is running")).unwrap();
         let pid = rustix::process::Pid::from_raw(pid).unwrap();
         rustix::process::kill_process(pid, rustix::process::Signal::TERM).unwrap();
     }
 
     /// Waits for the process to exit and asserts that it succeeded.
     pub(crate) async fn ended(mut self) {
-        let status = tokio::time::timeout(PATIENCE, self.child.wait()).await.expect("it ends").unwrap();
+        let status = tokio::time::timeout(PATIENCE, self.child.wait())
+            .await
+            .expect("the process exits in time")
+            .unwrap();
         assert!(status.success(), "{status}: {}", log_of(&self.log));
     }
 
@@ -166,7 +172,7 @@ pub(crate) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T
         if let Some(found) = look().await {
             return found;
         }
-        assert!(Instant::now() < deadline, "{what} did not happen");
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(30)).await;
     }
 }

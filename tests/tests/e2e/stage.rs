@@ -57,7 +57,7 @@ impl Stage {
         let seats = map["seats"].as_array().unwrap();
         let free = seats.iter().filter(|seat| seat["status"] == "free");
         let ids: Vec<_> = free.take(count).map(|seat| seat["id"].as_str().unwrap().to_owned()).collect();
-        assert_eq!(ids.len(), count, "there are enough free seats");
+        assert_eq!(ids.len(), count, "not enough free seats");
         ids
     }
 
@@ -78,5 +78,5 @@ pub(crate) fn order(hold: &Value, card: &str) -> Value {
 
 /// Returns the id of a created resource.
 pub(crate) fn id(made: &Value) -> String {
-    made["id"].as_str().unwrap_or_else(|| panic!("it has no id: {made}")).to_owned()
+    made["id"].as_str().unwrap_or_else(|| panic!("the response has no id: {made}")).to_owned()
 }

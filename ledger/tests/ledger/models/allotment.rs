@@ -204,22 +204,19 @@ impl Model for Allotments {
                 there.count() + usize::from(world.allotted_to.is_none()) <= 1
             }),
             Property::always("no seat is sold twice", |_, world: &World| !world.sold_twice),
-            Property::always("whoever sells knows every sale", |_, world: &World| {
+            Property::always("the selling group knows every sale", |_, world: &World| {
                 let knows = |sold: u8| sold & world.told == world.told;
                 let there = world.receivers.iter().filter(|receiver| receiver.held == Held::Accepted);
                 (world.allotted_to.is_some() || knows(world.sold))
                     && there.into_iter().all(|receiver| knows(receiver.sold))
             }),
-            Property::sometimes(
-                "both receivers sell, one after the other, and all comes back",
-                |_, world: &World| {
-                    let gave_back = |by: usize| {
-                        world.receivers[by].held == Held::Relinquished && world.receivers[by].sold != 0
-                    };
-                    gave_back(0) && gave_back(1) && world.allotted_to.is_none() && world.sold == 3
-                },
-            ),
-            Property::sometimes("what was never accepted comes back", |_, world: &World| {
+            Property::sometimes("both receivers sell in turn and return the block", |_, world: &World| {
+                let gave_back = |by: usize| {
+                    world.receivers[by].held == Held::Relinquished && world.receivers[by].sold != 0
+                };
+                gave_back(0) && gave_back(1) && world.allotted_to.is_none() && world.sold == 3
+            }),
+            Property::sometimes("a block that was never accepted is reclaimed", |_, world: &World| {
                 let never = world
                     .receivers
                     .iter()
@@ -259,7 +256,7 @@ impl World {
 fn at_most_one_group_sells_an_allotted_block() {
     let (states, wrong) = check(Allotments { flaw: Flaw::None, epochs_max: 3 });
     assert_eq!(wrong, Vec::<&str>::new());
-    assert!(states > 1_000, "{states} states are too few to say anything");
+    assert!(states > 1_000, "only {states} states were explored");
 }
 
 #[test]
@@ -268,6 +265,6 @@ fn every_injected_flaw_is_detected() {
         [Flaw::ReclaimsUnasked, Flaw::AcceptsAgain, Flaw::AnyEpoch, Flaw::SalesForgotten, Flaw::SellsAllotted]
     {
         let (_states, wrong) = check(Allotments { flaw, epochs_max: 3 });
-        assert!(!wrong.is_empty(), "{flaw:?} goes unseen");
+        assert!(!wrong.is_empty(), "{flaw:?} was not detected");
     }
 }

@@ -277,7 +277,7 @@ impl Model for Moves {
                 world.ledgers.iter().filter(|ledger| ledger.sells()).count() <= 1
             }),
             Property::always("no seat is sold twice", |_, world: &World| !world.sold_twice),
-            Property::always("whoever sells knows every sale", |_, world: &World| {
+            Property::always("the selling group knows every sale", |_, world: &World| {
                 let mut selling = world.ledgers.iter().filter(|ledger| ledger.sells());
                 selling.all(|ledger| ledger.sold & world.told == world.told)
             }),
@@ -287,12 +287,12 @@ impl Model for Moves {
         ];
         // A model that makes no progress is trivially safe, so also check reachability.
         if self.epochs_max > 1 {
-            properties.push(Property::sometimes("a venue moves twice, and sells", |_, world: &World| {
+            properties.push(Property::sometimes("a venue migrates twice and sells", |_, world: &World| {
                 let at_home = world.ledgers[2].sells() && world.owner == 2 && world.moving_to.is_none();
                 at_home && world.epoch == 2 && world.told == 3 && world.ledgers[0].stage == Stage::Gone
             }));
             properties.push(Property::sometimes(
-                "a move is called off, the next is not",
+                "a migration succeeds after an aborted one",
                 |_, world: &World| {
                     let called_off = world.answered.contains(&Answered::Stayed { epoch: 1 });
                     called_off && world.owner == 1 && world.epoch == 2 && world.ledgers[1].sells()
@@ -300,11 +300,14 @@ impl Model for Moves {
             ));
         }
         if self.attempts_max > 1 {
-            properties.push(Property::sometimes("an attempt ends what another began", |_, world: &World| {
-                let first = Answered::Departed { epoch: 1, attempt: 1 };
-                let second = Answered::Departed { epoch: 1, attempt: 2 };
-                world.answered.contains(&first) && world.answered.contains(&second) && world.owner != 0
-            }));
+            properties.push(Property::sometimes(
+                "a later attempt completes an earlier one",
+                |_, world: &World| {
+                    let first = Answered::Departed { epoch: 1, attempt: 1 };
+                    let second = Answered::Departed { epoch: 1, attempt: 2 };
+                    world.answered.contains(&first) && world.answered.contains(&second) && world.owner != 0
+                },
+            ));
         }
         properties
     }
@@ -489,7 +492,7 @@ fn at_most_one_group_sells_a_migrating_venue() {
     for model in models(Flaw::None) {
         let (states, wrong) = check(model);
         assert_eq!(wrong, Vec::<&str>::new());
-        assert!(states > 1_000, "{states} states are too few to say anything");
+        assert!(states > 1_000, "only {states} states were explored");
     }
 }
 
@@ -504,12 +507,12 @@ fn every_injected_flaw_is_detected() {
         Flaw::ForgetsEarly,
     ] {
         let is_safe = |name: &&str| {
-            ["at most one", "no seat", "whoever sells", "somebody"]
+            ["at most one", "no seat", "the selling group", "somebody"]
                 .iter()
                 .any(|begins| name.starts_with(begins))
         };
         let wrong: Vec<_> =
             models(flaw).into_iter().flat_map(|model| check(model).1).filter(is_safe).collect();
-        assert!(!wrong.is_empty(), "{flaw:?} goes unseen");
+        assert!(!wrong.is_empty(), "{flaw:?} was not detected");
     }
 }

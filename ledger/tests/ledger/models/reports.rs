@@ -138,7 +138,7 @@ impl Model for Reports {
             Property::always("no seat has two buyers", |_, world: &World| {
                 world.buyers.is_sorted_by(|one, next| one.0 < next.0)
             }),
-            Property::always("in the end the venue knows every buyer", |_, world: &World| {
+            Property::always("the venue knows every buyer after reclaiming", |_, world: &World| {
                 !world.is_reclaimed
                     || world
                         .buyers
@@ -156,6 +156,6 @@ impl Model for Reports {
 fn reports_never_double_sell_and_every_injected_flaw_is_detected() {
     assert_eq!(check(Reports(Flaw::None)).1, Vec::<&str>::new());
     for flaw in [Flaw::ResellsVoided, Flaw::SkipsEntries, Flaw::ReclaimsEarly, Flaw::VoidsAnybody] {
-        assert!(check(Reports(flaw)).1.contains(&"no seat has two buyers"), "{flaw:?} goes unseen");
+        assert!(check(Reports(flaw)).1.contains(&"no seat has two buyers"), "{flaw:?} was not detected");
     }
 }

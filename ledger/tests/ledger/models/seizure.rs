@@ -261,10 +261,10 @@ impl Model for Seizing {
 
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
-            Property::always("what has settled is what the directory wrote down", |_, world: &World| {
+            Property::always("the cutover uses the copy that the directory recorded", |_, world: &World| {
                 !matches!(world.there, There::Owned { .. }) || world.base.is_some()
             }),
-            Property::always("no sale is lost without a word", |_, world: &World| {
+            Property::always("no sale is silently lost", |_, world: &World| {
                 (0..SEATS).all(|seat| !world.is_lost(seat))
             }),
             Property::always("no order is kept and refunded", |_, world: &World| {
@@ -273,10 +273,10 @@ impl Model for Seizing {
                     !is_refunded || world.seats[usize::from(seat)] != Seat::Old
                 })
             }),
-            Property::sometimes("an order is kept after it was refused once", |_, world: &World| {
+            Property::sometimes("an order is kept after an earlier rejection", |_, world: &World| {
                 world.forgotten && world.late.contains(&Late::Kept) && !world.refused.is_empty()
             }),
-            Property::sometimes("all is settled at the last epoch", |_, world: &World| {
+            Property::sometimes("all conflicts are resolved at the last epoch", |_, world: &World| {
                 world.forgotten && world.epoch == EPOCHS && world.late == [Late::Refunded, Late::Kept]
             }),
         ]
@@ -405,15 +405,15 @@ impl Seizing {
 fn takeover_never_loses_a_sale() {
     let (states, wrong) = check(Seizing(Flaw::None));
     assert_eq!(wrong, Vec::<&str>::new());
-    assert!(states > 4_000, "{states} states");
+    assert!(states > 4_000, "only {states} states were explored");
 }
 
 #[test]
 fn every_injected_flaw_is_detected() {
-    const LOST: &str = "no sale is lost without a word";
+    const LOST: &str = "no sale is silently lost";
     const BOTH: &str = "no order is kept and refunded";
     for (flaw, what) in [
-        (Flaw::BaseNotWritten, "what has settled is what the directory wrote down"),
+        (Flaw::BaseNotWritten, "the cutover uses the copy that the directory recorded"),
         (Flaw::NotShutOut, LOST),
         (Flaw::ListsNothing, LOST),
         (Flaw::ForgetsEarly, LOST),
@@ -421,6 +421,6 @@ fn every_injected_flaw_is_detected() {
         (Flaw::JudgedTwice, BOTH),
     ] {
         let (_states, wrong) = check(Seizing(flaw));
-        assert!(wrong.contains(&what), "{flaw:?} does no harm: {wrong:?}");
+        assert!(wrong.contains(&what), "{flaw:?} did not violate the expected property; violated: {wrong:?}");
     }
 }

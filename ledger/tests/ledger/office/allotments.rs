@@ -255,7 +255,7 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
         assert!(!house.play("seats").contains('x'), "seed {seed}");
         house.venue.audit();
     }
-    assert!(resold > 20, "{resold} sales of the branch are too few to say anything");
+    assert!(resold > 20, "the branch made only {resold} sales, too few for a meaningful test");
 }
 
 #[test]

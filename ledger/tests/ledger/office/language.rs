@@ -375,7 +375,7 @@ impl House {
         assert_eq!(
             self.venue.read(|ledger| ledger.digest_of(VENUE)).unwrap(),
             Default::default(),
-            "nothing is left"
+            "the source has no rows of the venue left"
         );
         self.venue = next;
         meanwhile
@@ -418,7 +418,7 @@ impl House {
                 .map(|known| known.clashes.len())
                 .sum::<usize>()
                 .to_string(),
-            other => panic!("{other} is no deed"),
+            other => panic!("unknown action {other}"),
         })
     }
 

@@ -65,7 +65,7 @@ pub(crate) fn transcript(expected: &str) {
         play.there.audit();
     }
     let expected = expected.join("\n");
-    assert!(actual.trim_end() == expected, "what happened is\n{actual}\nbut expected was\n{expected}");
+    assert!(actual.trim_end() == expected, "actual transcript:\n{actual}\nexpected transcript:\n{expected}");
 }
 
 struct Play {
@@ -210,7 +210,7 @@ impl Play {
                 Command::Anonymise { orders: vec![self.order(word(0))], account }
             }
             "join" => {
-                let account = person(word(1)).account.expect("an account");
+                let account = person(word(1)).account.expect("the person has an account");
                 let email = person(word(1).trim_start_matches('@')).email;
                 Command::JoinAccount { orders: vec![self.order(word(0))], email, account }
             }
@@ -236,7 +236,7 @@ impl Play {
             "hands" => return self.hands(self.order(word(0))),
             "tasks" => return self.tasks(),
             "sold" => return self.sold(),
-            other => panic!("what is {other:?}?"),
+            other => panic!("unknown command {other:?}"),
         };
         match self.stage.command(command) {
             Ok(outcome) => self.told(outcome),
@@ -404,12 +404,14 @@ impl Play {
     }
 
     fn hold(&self, name: &str) -> HoldId {
-        let number: usize = name.strip_prefix('h').and_then(|n| n.parse().ok()).expect("a hold's name");
+        let number: usize =
+            name.strip_prefix('h').and_then(|n| n.parse().ok()).expect("a hold name such as h1");
         self.holds.get(number - 1).copied().unwrap_or(HoldId(number as u128))
     }
 
     fn order(&self, name: &str) -> OrderId {
-        let number: usize = name.strip_prefix('o').and_then(|n| n.parse().ok()).expect("an order's name");
+        let number: usize =
+            name.strip_prefix('o').and_then(|n| n.parse().ok()).expect("an order name such as o1");
         self.orders.get(number - 1).copied().unwrap_or(OrderId(number as u128 * 256))
     }
 
@@ -471,7 +473,7 @@ fn terms(words: &[&str]) -> Terms {
                 terms.occupancy = Some(Occupancy { until_ms, is_shared: false, ends_sale: false, moved });
             }
             ("free", _) => terms.prices.iter_mut().for_each(|price| price.amount = 0),
-            (other, _) => panic!("what is {other:?}?"),
+            (other, _) => panic!("unknown sale option {other:?}"),
         }
     }
     terms
@@ -499,7 +501,7 @@ fn best(words: &[&str]) -> Selection {
             ("section", n) => section = Some(n.parse().unwrap()),
             ("category", n) => category = Some(n.parse().unwrap()),
             ("accessible", _) => accessible = true,
-            (other, _) => panic!("what is {other:?}?"),
+            (other, _) => panic!("unknown best-available option {other:?}"),
         }
     }
     Selection::BestAvailable(BestAvailable { concessions, section, category, accessible })

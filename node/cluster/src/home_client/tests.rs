@@ -102,7 +102,7 @@ async fn newly_elected_leader_is_retried_until_ready() {
     let stage = stage([Does::Names(Some(2), 5), Does::TakesOverAfter(4), Does::Nothing]);
     stage.home_client.hint(GROUP, NodeId(2), 5);
     assert_eq!(stage.send(true).await, Ok((2, 40)), "four pauses of ten milliseconds");
-    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "nobody else is asked");
+    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "no other node should be tried");
 }
 
 #[tokio::test(start_paused = true)]
@@ -120,7 +120,7 @@ async fn node_that_becomes_leader_answers_its_own_pending_request() {
     *stage.posts[&1].does.lock() = Does::Answers;
     stage.home_client.look_again();
     assert_eq!(sending.await.unwrap(), Ok((1, 140)));
-    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "nobody else is asked");
+    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "no other node should be tried");
 }
 
 #[tokio::test(start_paused = true)]
@@ -133,7 +133,7 @@ async fn retries_pause_during_a_leadership_transfer() {
     tokio::time::sleep(Duration::from_millis(35)).await;
     *stage.posts[&1].does.lock() = Does::Names(Some(2), 5);
     assert_eq!(sending.await.unwrap(), Ok((2, 40)));
-    assert_eq!(stage.posts[&1].asked.load(Ordering::Relaxed), 4, "now, and after three pauses");
+    assert_eq!(stage.posts[&1].asked.load(Ordering::Relaxed), 4, "one initial attempt and three retries");
 }
 
 #[tokio::test(start_paused = true)]
@@ -147,5 +147,5 @@ async fn unresponsive_guess_is_abandoned_early() {
 async fn non_idempotent_request_is_not_retried_elsewhere() {
     let stage = stage([Does::Names(None, 3), Does::Nothing, Does::Answers]);
     assert_eq!(stage.send(false).await, Err(RpcError::Unknown));
-    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "nobody else is asked");
+    assert_eq!(stage.posts[&3].asked.load(Ordering::Relaxed), 0, "no other node should be tried");
 }

@@ -92,14 +92,14 @@ impl<'h> Coordinator<'h> {
                     tracing::error!(
                         venue,
                         epoch = self.epoch,
-                        "a venue does not settle, and stays where it is"
+                        "failed to hand the venue over to the destination; cancelling the move"
                     );
                     return self.call_off().await;
                 }
                 self.tell_directory().await?;
                 let frozen = frozen_at.elapsed();
                 moves.thawed(venue, frozen);
-                tracing::info!(venue, to = %self.to, epoch = self.epoch, ?frozen, "a venue has moved");
+                tracing::info!(venue, to = %self.to, epoch = self.epoch, ?frozen, "venue moved");
                 return self.forget().await;
             }
         }
@@ -197,7 +197,7 @@ impl<'h> Coordinator<'h> {
                 Err(Halt::Refused(Refusal::Sale(marquee_ledger::Refusal::Incomplete))) => {
                     tracing::warn!(
                         venue = self.venue,
-                        "a venue is not whole where it goes, and is copied anew"
+                        "venue is incomplete at the destination; copying it again"
                     );
                     self.known = Known::default();
                 }
@@ -285,7 +285,7 @@ impl<'h> Coordinator<'h> {
                 }
                 // Buyers are waiting for this, so retry for as long as this node is the leader.
                 Err(failure) if self.replica.is_home() => {
-                    tracing::debug!(venue, %failure, "the directory is told again");
+                    tracing::debug!(venue, %failure, "failed to record the move in the directory; retrying");
                     tokio::time::sleep(DIRECTORY_PAUSE).await;
                 }
                 Err(failure) => return Err(failure.into()),
@@ -373,6 +373,6 @@ fn ledger_outcome(answer: Answer) -> Result<marquee_ledger::Outcome, Halt> {
 }
 
 pub(super) fn misplaced(answer: &impl std::fmt::Debug) -> Halt {
-    let what = format!("a step of a move is answered with something else: {answer:?}");
+    let what = format!("unexpected response to a move step: {answer:?}");
     Halt::Failed(Failure::Broken(marquee_ledger::Broken::Contradiction { what }))
 }

@@ -139,7 +139,9 @@ impl Drill {
             contested(&[("the box office".to_owned(), &here), ("its successor".to_owned(), &there)]);
         violations.extend(here.violations.into_iter().chain(there.violations));
         let open = conflicts.iter().filter(|(conflict, _order)| conflict.is_open());
-        violations.extend(open.map(|(_conflict, order)| format!("{} stays in conflict", order.id)));
+        violations.extend(
+            open.map(|(_conflict, order)| format!("the conflict of {} is still unresolved", order.id)),
+        );
         Ok(Played {
             orders: taken.orders,
             tickets: taken.tickets_valid,
@@ -206,7 +208,13 @@ impl Drill {
 
     async fn conflicts(&self) -> Result<Vec<(Conflict, Order)>, Stop> {
         let all = Conflicts { venue: self.venue, after: None, limit: usize::MAX };
-        Ok(self.office.context().query(OFFICE, all).await?.ok_or("the box office has not yielded")?.conflicts)
+        Ok(self
+            .office
+            .context()
+            .query(OFFICE, all)
+            .await?
+            .ok_or("the box office has not yielded the venue")?
+            .conflicts)
     }
 
     async fn at_office(&self, act: Act) -> Result<(), Stop> {

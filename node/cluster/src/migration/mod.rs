@@ -53,21 +53,19 @@ enum Halt {
     #[error(transparent)]
     Failed(#[from] Failure),
     /// A step was rejected.
-    #[error("a step was refused: {0}")]
+    #[error("a move step was rejected: {0}")]
     Refused(#[from] Refusal),
     /// The directory rejected a command.
-    #[error("the directory refused: {0}")]
+    #[error("the directory rejected the command: {0}")]
     Directory(#[from] marquee_state::directory::Refusal),
     /// The replica has no copy of the venue.
-    #[error("this node's copy of the group does not have the venue")]
+    #[error("this node's replica of the group does not contain the venue")]
     NoCopy,
     /// Another attempt or another leader has superseded this one.
-    #[error("another attempt is under way")]
+    #[error("another attempt is in progress")]
     Overtaken,
     /// The destination's feature level is too low to read this group's data.
-    #[error(
-        "group {to} goes by the rules of level {there}, earlier ones than this group's, which are of level {here}"
-    )]
+    #[error("group {to} is at feature level {there}, below this group's feature level {here}")]
     EarlierRules {
         /// The destination group.
         to: GroupId,
@@ -113,7 +111,7 @@ async fn tend(replica: &Replica) -> bool {
     let standings = match standings(replica) {
         Ok(standings) => standings,
         Err(failure) => {
-            tracing::warn!(group = %replica.id(), %failure, "it is not known where venues stand");
+            tracing::warn!(group = %replica.id(), %failure, "failed to read the migration state of venues; will retry");
             return false;
         }
     };
@@ -124,7 +122,7 @@ async fn tend(replica: &Replica) -> bool {
         if let Err(halt) = fulfil(replica, *placement, next_step).await {
             let venue = placement.venue;
             replica.context().moves.halted(venue, &halt.to_string());
-            tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "a move goes on later");
+            tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "venue move interrupted; will retry");
             is_frozen |= standing_now(replica, venue).is_some_and(|standing| {
                 matches!(standing.stage, Stage::Departed(_)) && placement.group == replica.id()
             });
@@ -143,7 +141,7 @@ async fn fulfil(replica: &Replica, placement: Placement, next_step: NextStep) ->
         NextStep::Yield { epoch, base } => {
             let to = placement.group;
             Coordinator::new(replica, placement.venue, epoch, to).here(Act::Yield { base }).await?;
-            tracing::warn!(group = %replica.id(), venue = placement.venue, %to, epoch, "a venue was taken over from here");
+            tracing::warn!(group = %replica.id(), venue = placement.venue, %to, epoch, "venue was taken over by another group; sales stopped here");
             Ok(())
         }
         NextStep::Reconcile { epoch } => reconciling::reconcile(replica, placement, epoch).await,

@@ -49,7 +49,7 @@ pub(super) async fn reconcile(replica: &Replica, placement: Placement, epoch: u6
         Coordinator::new(replica, venue, epoch, placement.group).forget().await?;
     }
     replica.directory(None, Command::Reconcile { venue, epoch }).await??;
-    tracing::info!(group = %replica.id(), venue, epoch, "nothing of a venue that was taken over is in conflict any more");
+    tracing::info!(group = %replica.id(), venue, epoch, "all conflicts from the venue's takeover are resolved");
     Ok(())
 }
 
@@ -143,19 +143,19 @@ impl Account<'_> {
             End::Void | End::Refunded => {
                 // If this fails, the only consequence is that the buyer cannot view the order.
                 if let Err(refusal) = self.adopt(entry).await? {
-                    tracing::warn!(order = %order.id, %refusal, "an order is not shown by its venue's owner");
+                    tracing::warn!(order = %order.id, %refusal, "the venue's new owner rejected a void or refunded order; its buyer cannot view it");
                 }
             }
             End::Kept => {
                 if let Err(refusal) = self.adopt(entry).await? {
-                    tracing::warn!(order = %order.id, %refusal, "an order cannot be kept");
+                    tracing::warn!(order = %order.id, %refusal, "the venue's new owner rejected the order; withdrawing the verdict to keep it");
                     self.here(Act::Withdraw { order: order.id, why: refusal.to_string() }).await?;
                     return Ok(false);
                 }
             }
         }
         self.here(Act::Close { order: order.id, end }).await?;
-        tracing::info!(order = %order.id, ?end, "an order is in conflict no more");
+        tracing::info!(order = %order.id, ?end, "order conflict resolved");
         Ok(true)
     }
 
@@ -190,8 +190,9 @@ impl Account<'_> {
 
 /// Loads an order and the layout version that its seats refer to.
 fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), Failure> {
-    let missing =
-        || marquee_ledger::Broken::Contradiction { what: format!("{id} is in conflict and not there") };
+    let missing = || marquee_ledger::Broken::Contradiction {
+        what: format!("order {id} has a conflict record but does not exist"),
+    };
     let order = ledger.order(id)?.ok_or_else(missing)?;
     let performance = ledger.performance(order.performance)?.ok_or_else(missing)?;
     Ok((order, performance.terms.layout_version))

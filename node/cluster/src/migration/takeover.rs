@@ -51,7 +51,7 @@ async fn take_over_venues(worker: &Worker, replica: &Replica, own: NodeId) {
             if let Err(halt) = worker.try_round(Taking { replica, placement, seizure, to }.run()).await {
                 let venue = placement.venue;
                 context.moves.halted(venue, &halt.to_string());
-                tracing::info!(group = %replica.id(), venue, %halt, "a venue is taken over later");
+                tracing::info!(group = %replica.id(), venue, %halt, "venue takeover interrupted; will retry");
             }
         }
         if is_idle {
@@ -145,7 +145,7 @@ impl Taking<'_> {
         let Seizure { from, epoch, .. } = self.seizure;
         let venue = self.placement.venue;
         self.replica.context().moves.enter(venue, Phase::Done);
-        tracing::warn!(venue, %from, to = %self.to, epoch, "a venue was taken over");
+        tracing::warn!(venue, %from, to = %self.to, epoch, "venue takeover completed");
         Ok(())
     }
 

@@ -216,7 +216,7 @@ fn catalog_moves_with_the_ledger() {
     to.step(settle, changed, Some(from.manifest())).unwrap();
 
     let told = to.told();
-    assert!(told.iter().all(|(stamp, _change)| *stamp > before), "newer than what its group told");
+    assert!(told.iter().all(|(stamp, _change)| *stamp > before), "stamps must be newer than the source's");
     let told: Vec<_> = told.iter().map(|(_stamp, change)| change).collect();
     assert!(matches!(told[..], [Change::Venue(_), Change::Hall(_), Change::SeatMap(..)]), "{told:?}");
     let Change::Venue(known) = told[0] else { panic!() };
@@ -240,7 +240,7 @@ fn catalog_moves_with_the_ledger() {
         from.step(Act::Forget { limit: 1 }, Vec::new(), None)
     {}
     assert_eq!(from.manifest().items, []);
-    assert_eq!(from.told(), [], "nothing is told of what is forgotten");
+    assert_eq!(from.told(), [], "deleting the moved rows must not publish changes");
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn catalog_idempotency_records_move_with_the_venue() {
     let (items, manifest) = (from.items(), Some(from.manifest()));
     let step = catalog::migration::Step { ledger, items, manifest, answers };
     to.ask(None, Action::Transfer(Box::new(step))).unwrap();
-    assert_eq!(to.ask(Some(4), rename), Ok(first), "the first answer, and nothing is written again");
+    assert_eq!(to.ask(Some(4), rename), Ok(first), "a retry must return the original response");
 }
 
 #[test]
@@ -310,7 +310,7 @@ fn frozen_venue_is_not_republished_with_newer_stamps() {
         catalog::Catalog::new(&from.group.namespace()).open(&state, &mut all).unwrap();
         let snapshot = from.snapshot();
         let published = catalog::Snapshot::new(&snapshot, &from.group.namespace()).all().unwrap();
-        assert_eq!(all, published, "who opens a replica and who publishes it say the same");
+        assert_eq!(all, published, "opening and publishing a replica must yield the same changes");
         all.iter().filter(|change| matches!(change, Change::Venue(_) | Change::Hall(_))).count()
     };
     from.step(Act::Prepare, Vec::new(), None).unwrap();

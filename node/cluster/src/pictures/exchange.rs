@@ -54,7 +54,7 @@ impl PictureStore {
             };
             net.spawn(async move {
                 if !matches!(tokio::time::timeout(EXCHANGE_MAX, answered).await, Ok(Ok(()))) {
-                    tracing::debug!(%from, "a request for a picture broke off");
+                    tracing::debug!(%from, "image request from a peer failed or timed out");
                 }
             });
         });
@@ -88,7 +88,7 @@ impl PictureStore {
                 if master.len() <= MASTER_BYTES_MAX && PictureHash::of(&master) == hash {
                     return Some(master);
                 }
-                tracing::warn!(%peer, %hash, "refused: a peer gives another file than was asked for");
+                tracing::warn!(%peer, %hash, "rejected an image from a peer: wrong hash or too large");
             }
         }
         None
@@ -108,5 +108,7 @@ impl PictureStore {
 
 async fn ask(net: &Net, peer: NodeId, request: &Request) -> Option<Reply> {
     let reply = call(&*net.transport, peer, Kind::Pictures, rpc::write(request), EXCHANGE_MAX).await;
-    rpc::read(&reply.inspect_err(|error| tracing::debug!(%peer, %error, "no answer about a picture")).ok()?)
+    rpc::read(
+        &reply.inspect_err(|error| tracing::debug!(%peer, %error, "image request to a peer failed")).ok()?,
+    )
 }

@@ -50,7 +50,7 @@ pub struct PictureStore {
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicateError {
     /// Too many nodes are down or out of disk space. Retrying may help.
-    #[error("only {copies} of the group's {voters} nodes could store the picture")]
+    #[error("only {copies} of the group's {voters} nodes could store the image")]
     NoMajority {
         /// Number of nodes that stored the file.
         copies: usize,
@@ -171,7 +171,7 @@ impl PictureStore {
     ) -> Option<T> {
         let store = Arc::clone(self);
         let done = tokio::task::spawn_blocking(move || work(&store)).await.ok()?;
-        done.inspect_err(|error| tracing::error!(%error, "the folder of pictures cannot be used")).ok()
+        done.inspect_err(|error| tracing::error!(%error, "I/O error in the image directory")).ok()
     }
 }
 

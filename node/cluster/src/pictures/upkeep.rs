@@ -65,7 +65,7 @@ impl PictureStore {
             // Continue on error. Otherwise the remaining files would never be touched and would lose their
             // grace period.
             if let Err(error) = swept {
-                tracing::error!(file = %file.name, %error, "a picture's file cannot be checked or removed");
+                tracing::error!(file = %file.name, %error, "failed to verify or delete an image file");
             }
         }
         Ok(())
@@ -82,7 +82,7 @@ impl PictureStore {
             }
             let lacking = self.replenish().await;
             if lacking > was_lacking {
-                tracing::warn!(lacking, "no node that answers has the files of some pictures");
+                tracing::warn!(lacking, "some image files are missing on all reachable nodes; will retry");
             }
             (seen, due, was_lacking) = (circumstances, Instant::now() + COMPARE, lacking);
         }

@@ -211,19 +211,19 @@ pub enum Objection {
     #[error("there is no such venue")]
     UnknownVenue,
     /// The venue is already moving.
-    #[error("the venue is moving to {0} already")]
+    #[error("the venue is already moving to {0}")]
     AlreadyMoving(GroupId),
     /// The node was permanently removed.
-    #[error("{0} was removed for good; it can only join anew, under another number")]
+    #[error("{0} was permanently removed; it can only join again as a new node")]
     Removed(NodeId),
     /// No other active node would remain.
-    #[error("{0} is the only node that takes work; let another one join, or rejoin one that is drained")]
+    #[error("{0} is the only active node; add another node, or rejoin a drained one")]
     LastNode(NodeId),
     /// The node is still running.
-    #[error("{0} is alive; drain and stop it first, or ask with force=true")]
+    #[error("{0} is alive; drain and stop it first, or retry with force=true")]
     StillAlive(NodeId),
     /// The node has the only replica of some groups.
-    #[error("nobody but {node} has a replica of {}; give them other replicas first", list(.groups))]
+    #[error("{node} has the only replica of {}; add other replicas first", list(.groups))]
     OnlyReplica {
         /// The node.
         node: NodeId,
@@ -231,7 +231,7 @@ pub enum Objection {
         groups: Vec<GroupId>,
     },
     /// The leader of a solo group cannot change.
-    #[error("{group} is a solo group: its home is {on}, which must be named first")]
+    #[error("{group} is a solo group: its leader {on} must be listed first")]
     HomeStays {
         /// The group.
         group: GroupId,
@@ -239,10 +239,10 @@ pub enum Objection {
         on: NodeId,
     },
     /// The group is shared, so it fails over automatically.
-    #[error("{0} is a shared group: another replica takes over by itself")]
+    #[error("{0} is a shared group: it fails over automatically")]
     NotSolo(GroupId),
     /// The leader is alive, so the venue can be moved without data loss.
-    #[error("{home}, the home of {group}, is there: move the venue instead")]
+    #[error("{home}, the leader of {group}, is alive; move the venue instead")]
     HomeAlive {
         /// The group.
         group: GroupId,
@@ -250,13 +250,13 @@ pub enum Objection {
         home: NodeId,
     },
     /// Conflicts from the previous takeover are unresolved.
-    #[error("orders of venue {0} are in conflict still since it was taken over the last time")]
+    #[error("venue {0} still has unresolved order conflicts from its last takeover")]
     InConflict(u32),
     /// No node is able to take over.
-    #[error("no node with a copy of {0} and a shared group of its own answers")]
+    #[error("no reachable node has both a replica of {0} and a shared group of its own")]
     NoCopy(GroupId),
     /// The requested node cannot take over.
-    #[error("{node} does not answer, has no copy of {group}, or has no shared group of its own")]
+    #[error("{node} is unreachable, has no replica of {group}, or has no shared group of its own")]
     UnfitSuccessor {
         /// The group to take over from.
         group: GroupId,
@@ -272,16 +272,16 @@ pub enum Objection {
         node: NodeId,
     },
     /// A confined box office cannot hold replicas of other groups.
-    #[error("{0} is a box office that is confined to its venues: it holds no replica of another group")]
+    #[error("{0} is a confined box office and cannot hold a replica of another group")]
     Confined(NodeId),
     /// The node had the cluster's secrets, which one command cannot revoke.
     #[error(
-        "{0} is no confined box office: it had all keys of the cluster. Remove it, and see \"A full node is stolen\" in \
-         docs/cluster.md"
+        "{0} is not a confined box office, so it had all of the cluster's keys. Remove it, and see \"A \
+         full node is stolen\" in docs/cluster.md"
     )]
     NotConfined(NodeId),
     /// The replica list is empty, too long or has duplicates.
-    #[error("a group needs 1 to {REPLICAS_MAX} replicas, each on another node")]
+    #[error("a group needs 1 to {REPLICAS_MAX} replicas, each on a different node")]
     Unfit,
 }
 

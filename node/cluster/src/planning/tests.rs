@@ -61,18 +61,18 @@ fn drain_moves_leadership_to_the_next_live_replica() {
     assert_eq!(
         told(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(2))),
         [
-            "n2 (eu-2) gets no more homes and no more replicas.",
-            "The home of g2 goes from n2 (eu-2) to n3 (ap-3)."
+            "n2 (eu-2) gets no new leader roles or replicas.",
+            "Leadership of g2 moves from n2 (eu-2) to n3 (ap-3)."
         ]
     );
     assert_eq!(
         told(&view, &[1, 2, 3, 4], &[1, 2, 4], |now| now.drain(NodeId(2)))[1],
-        "The home of g2 goes from n2 (eu-2) to n1 (us-1).",
-        "n3 is away"
+        "Leadership of g2 moves from n2 (eu-2) to n1 (us-1).",
+        "n3 is down"
     );
     assert_eq!(
         told(&view, &[1, 2, 3, 4], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
-        "! g3 stays on n3 (ap-3): no other replica of it can be home."
+        "! g3 stays on n3 (ap-3): no other replica can become its leader."
     );
 }
 
@@ -86,18 +86,14 @@ fn unsafe_drain_and_removal_are_rejected() {
         };
         assert_eq!(told(&two, &[1, 2], &[1, 2], decide), [format!("refused: {expected}")]);
     };
-    check(
-        1,
-        "n1 is the only node that takes work; let another one join, or rejoin one that is drained",
-        None,
-    );
-    check(3, "n3 was removed for good; it can only join anew, under another number", None);
+    check(1, "n1 is the only active node; add another node, or rejoin a drained one", None);
+    check(3, "n3 was permanently removed; it can only join again as a new node", None);
     check(9, "there is no such node", None);
-    check(2, "nobody but n2 has a replica of g2; give them other replicas first", Some(true));
-    check(1, "n1 is alive; drain and stop it first, or ask with force=true", Some(false));
+    check(2, "n2 has the only replica of g2; add other replicas first", Some(true));
+    check(1, "n1 is alive; drain and stop it first, or retry with force=true", Some(false));
     let lone = view(&["us"], &[&[1]]);
     let last = told(&lone, &[1], &[1], |now| now.remove(NodeId(1), true));
-    assert!(last[0].starts_with("refused: n1 is the only node"), "{last:?}");
+    assert!(last[0].starts_with("refused: n1 is the only active node"), "{last:?}");
 }
 
 #[test]
@@ -108,7 +104,10 @@ fn redundant_command_changes_nothing() {
         |now| now.rejoin(NodeId(1)),
         |now| now.set_replicas(GroupId(1), &[NodeId(1), NodeId(2)]),
     ] {
-        assert_eq!(told(&view, &[1], &[1, 2], decide), ["! It is so already; nothing changes."]);
+        assert_eq!(
+            told(&view, &[1], &[1, 2], decide),
+            ["! Already in the requested state; nothing changes."]
+        );
     }
 }
 
@@ -117,18 +116,18 @@ fn reconcile_copies_the_state_of_the_chosen_replica() {
     let view = view(&WORLD, &[&[1, 2, 3]]);
     let told = |right| told(&view, &[], &[1, 2, 4], |now| now.reconcile(GroupId(1), NodeId(right)));
     let words = told(2);
-    assert!(words[0].starts_with("n1 (us-1) takes the state of g1 from n2 (eu-2), if"), "{words:?}");
-    assert_eq!(words[1..], ["! n3 (ap-3) does not answer: it compares its state of g1 when it is back."]);
+    assert!(words[0].starts_with("n1 (us-1) copies the state of g1 from n2 (eu-2), if"), "{words:?}");
+    assert_eq!(words[1..], ["! n3 (ap-3) is unreachable: it will compare its state of g1 when it returns."]);
     assert_eq!(told(4), ["refused: n4 has no replica of g1"]);
 }
 
 #[test]
 fn rejoined_node_gets_leadership_back() {
     let view = view(&["us", "eu:draining", "ap"], &[&[1, 2, 3], &[2, 3, 1]]);
-    let expected = ["n2 (eu-2) takes work again.", "The home of g2 goes from n3 (ap-3) to n2 (eu-2)."];
+    let expected = ["n2 (eu-2) becomes active again.", "Leadership of g2 moves from n3 (ap-3) to n2 (eu-2)."];
     assert_eq!(told(&view, &[1, 3], &[1, 2, 3], |now| now.rejoin(NodeId(2))), expected);
     let away = told(&view, &[1, 3], &[1, 3], |now| now.rejoin(NodeId(2)));
-    assert_eq!(away[2], "! g2 waits until n2 (eu-2) answers.");
+    assert_eq!(away[2], "! g2 waits until n2 (eu-2) is reachable.");
 }
 
 #[test]
@@ -137,23 +136,23 @@ fn removed_node_is_replaced_by_the_least_loaded_one() {
     assert_eq!(
         told(&view, &[1, 2, 1, 4], &[1, 2, 4], |now| now.remove(NodeId(3), false)),
         [
-            "n3 (ap-3) is gone for good; its number is never used again.",
+            "n3 (ap-3) is permanently removed; its id is never reused.",
             "n4 (us-4) gets a replica of g1.",
-            "The replica of g1 on n3 (ap-3) counts no more.",
+            "The replica of g1 on n3 (ap-3) is removed.",
             "n4 (us-4) gets a replica of g2.",
-            "The replica of g2 on n3 (ap-3) counts no more.",
+            "The replica of g2 on n3 (ap-3) is removed.",
             "n4 (us-4) gets a replica of g3.",
-            "The replica of g3 on n3 (ap-3) counts no more.",
+            "The replica of g3 on n3 (ap-3) is removed.",
             "n1 (us-1) gets a replica of g4.",
-            "The replica of g4 on n3 (ap-3) counts no more.",
+            "The replica of g4 on n3 (ap-3) is removed.",
         ]
     );
     let three = self::view(&["us", "eu", "ap"], &[&[1, 2, 3]]);
     assert_eq!(
         told(&three, &[1], &[1, 2], |now| now.remove(NodeId(3), false))[2..],
         [
-            "! g1 has 2 of 3 replicas then; the cluster adds what is missing as nodes are there.",
-            "! g1 has 2 replicas then, which live through the loss of none, as 1 would.",
+            "! g1 will have 2 of 3 replicas; the cluster adds more as nodes become available.",
+            "! g1 will have 2 replicas, which tolerate no failures, the same as 1.",
         ]
     );
     let silent = told(&three, &[1], &[1], |now| now.remove(NodeId(3), false));
@@ -173,16 +172,16 @@ fn venue_move_checks_venue_and_groups() {
     view = view.with(&Change::Placement(taken));
     let told = |venue, to| told(&view, &[1, 2], &[1, 2], |now| now.move_venue(venue, GroupId(to)));
     let moves = |venue: u32, to: u64| {
-        format!("Venue {venue} goes from g1 to g{to}: it sells all the while, but for less than a second.")
+        format!("Venue {venue} moves from g1 to g{to}; sales pause for less than a second.")
     };
     assert_eq!(told(7, 2), [moves(7, 2)]);
-    assert_eq!(told(8, 2), [moves(8, 2)], "it goes on");
-    assert_eq!(told(7, 1), ["! It is so already; nothing changes."]);
-    assert_eq!(told(7, 3)[1], "! Nobody is home of g3: it begins when somebody is.");
-    assert_eq!(told(8, 3), ["refused: the venue is moving to g2 already"]);
+    assert_eq!(told(8, 2), [moves(8, 2)], "the move in progress continues");
+    assert_eq!(told(7, 1), ["! Already in the requested state; nothing changes."]);
+    assert_eq!(told(7, 3)[1], "! g3 has no leader: the change starts once it has one.");
+    assert_eq!(told(8, 3), ["refused: the venue is already moving to g2"]);
     assert_eq!(told(9, 2), ["refused: there is no such venue"]);
-    let conflict = "refused: orders of venue 10 are in conflict still since it was taken over the last time";
-    assert_eq!(told(10, 2), [conflict], "it was taken from there");
+    let conflict = "refused: venue 10 still has unresolved order conflicts from its last takeover";
+    assert_eq!(told(10, 2), [conflict], "the venue was taken over from g2");
     assert_eq!(told(7, 9), ["refused: there is no such group"]);
 }
 
@@ -197,14 +196,14 @@ fn replicas_are_copied_before_others_are_dropped() {
         set(&[2, 3, 4], &[1, 2, 3, 4]),
         [
             "n4 (us-4) gets a replica of g1.",
-            "The home of g1 goes from n1 (us-1) to n2 (eu-2).",
-            "The replica of g1 on n1 (us-1) counts no more.",
+            "Leadership of g1 moves from n1 (us-1) to n2 (eu-2).",
+            "The replica of g1 on n1 (us-1) is removed.",
         ]
     );
-    assert_eq!(set(&[1, 4, 2], &[1, 2, 3])[2], "! g1 waits until n4 (us-4) answers.");
-    assert!(set(&[1, 4], &[1, 2, 3, 4]).iter().any(|words| words.contains("are in us then")));
-    assert_eq!(set(&[], &[1]), ["refused: a group needs 1 to 7 replicas, each on another node"]);
-    assert_eq!(set(&[1, 1], &[1]), ["refused: a group needs 1 to 7 replicas, each on another node"]);
+    assert_eq!(set(&[1, 4, 2], &[1, 2, 3])[2], "! g1 waits until n4 (us-4) is reachable.");
+    assert!(set(&[1, 4], &[1, 2, 3, 4]).iter().any(|words| words.contains("will be in us:")));
+    assert_eq!(set(&[], &[1]), ["refused: a group needs 1 to 7 replicas, each on a different node"]);
+    assert_eq!(set(&[1, 1], &[1]), ["refused: a group needs 1 to 7 replicas, each on a different node"]);
     assert_eq!(set(&[9], &[1]), ["refused: there is no such node"]);
 }
 
@@ -222,13 +221,14 @@ fn solo_group_keeps_its_leader() {
     let view = counter();
     assert_eq!(
         told(&view, &[1, 2, 3], &[1, 2, 3, 4], |now| now.drain(NodeId(3)))[1],
-        "! g3 is a solo group and stays on n3 (ap-3): move its venues first, or they are not sold while it is stopped."
+        "! g3 is a solo group and stays on n3 (ap-3): move its venues first, or their sales stop while \
+         the node is down."
     );
     let set =
         told(&view, &[1, 2, 3], &[1, 2, 3], |now| now.set_replicas(GroupId(3), &[NodeId(1), NodeId(3)]));
-    assert_eq!(set, ["refused: g3 is a solo group: its home is n3, which must be named first"]);
+    assert_eq!(set, ["refused: g3 is a solo group: its leader n3 must be listed first"]);
     let removed = told(&view, &[1, 2], &[1, 2, 4], |now| now.remove(NodeId(3), false));
-    assert!(removed[1].starts_with("! g3 is a solo group: nobody sells its venues until"), "{removed:?}");
+    assert!(removed[1].starts_with("! g3 is a solo group: its venues cannot sell until"), "{removed:?}");
 }
 
 #[test]
@@ -245,13 +245,14 @@ fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
     };
     let seizes = |to: u64, by: &str| {
         format!(
-            "Venue 7 is taken over from g3 by g{to}, from the copy on {by}. g3 sells it no more as soon as it hears."
+            "Venue 7 is taken over from g3 by g{to}, using the replica on {by}. g3 stops selling it as \
+             soon as it reconnects."
         )
     };
     let loss = |index: u64| {
         format!(
-            "! What g3 did after entry {index} of its ledger, of 2025-11-24T16:00:00Z, is not in the copy. It comes up as \
-             conflicts when its home is back; if that is lost for good, it is lost."
+            "! The replica lacks all changes in g3 after ledger entry {index} (2025-11-24T16:00:00Z). \
+             They appear as conflicts when the group's leader returns, and are lost if it never does."
         )
     };
     let away = [1, 2, 4];
@@ -259,25 +260,25 @@ fn takeover_uses_the_newest_replica_and_requires_a_down_leader() {
     assert_eq!(promote(&view, &away, None, &[(1, 41), (2, 41)]), [seizes(1, "n1 (us-1)"), loss(41)]);
     assert_eq!(
         promote(&view, &away, Some(1), &[(1, 40), (2, 44)]),
-        [seizes(1, "n1 (us-1)"), loss(40), "! The copy on n2 (eu-2) is 4 entries further.".to_owned()]
+        [seizes(1, "n1 (us-1)"), loss(40), "! The replica on n2 (eu-2) is 4 entries ahead.".to_owned()]
     );
     let refused = |told: Vec<String>| told[0].clone();
     assert_eq!(
         refused(promote(&view, &[1, 2, 3], None, &[(1, 40)])),
-        "refused: n3, the home of g3, is there: move the venue instead"
+        "refused: n3, the leader of g3, is alive; move the venue instead"
     );
     assert_eq!(
         refused(promote(&view, &away, Some(2), &[(1, 40)])),
-        "refused: n2 does not answer, has no copy of g3, or has no shared group of its own"
+        "refused: n2 is unreachable, has no replica of g3, or has no shared group of its own"
     );
     // The box office cannot be its own successor.
     assert_eq!(
         refused(promote(&view, &away, None, &[(3, 90)])),
-        "refused: no node with a copy of g3 and a shared group of its own answers"
+        "refused: no reachable node has both a replica of g3 and a shared group of its own"
     );
     let shared = view.with(&Change::Placement(Placement::first(7, GroupId(1))));
     assert_eq!(
         refused(promote(&shared, &away, None, &[(1, 40)])),
-        "refused: g1 is a shared group: another replica takes over by itself"
+        "refused: g1 is a shared group: it fails over automatically"
     );
 }

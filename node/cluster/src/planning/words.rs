@@ -37,34 +37,36 @@ impl Step {
     pub fn words(&self, view: &View) -> String {
         let name = |node: NodeId| called(view, node);
         match *self {
-            Self::Rests(node) => format!("{} gets no more homes and no more replicas.", name(node)),
-            Self::Works(node) => format!("{} takes work again.", name(node)),
-            Self::Goes(node) => format!("{} is gone for good; its number is never used again.", name(node)),
+            Self::Rests(node) => format!("{} gets no new leader roles or replicas.", name(node)),
+            Self::Works(node) => format!("{} becomes active again.", name(node)),
+            Self::Goes(node) => format!("{} is permanently removed; its id is never reused.", name(node)),
             Self::Distrusted(node) => format!(
-                "The ticket key of {} signs nothing any more. Tickets that were sold with it admit at doors that reach a node.",
+                "The ticket key of {} is revoked. Tickets already sold with it remain valid at scanners \
+                 that can reach a node.",
                 name(node)
             ),
             Self::Copies { group, to } => format!("{} gets a replica of {group}.", name(to)),
             Self::Drops { group, from } => {
-                format!("The replica of {group} on {} counts no more.", name(from))
+                format!("The replica of {group} on {} is removed.", name(from))
             }
             Self::Moves { group, from: Some(from), to } => {
-                format!("The home of {group} goes from {} to {}.", name(from), name(to))
+                format!("Leadership of {group} moves from {} to {}.", name(from), name(to))
             }
             Self::Reconciles { group, node, right } => format!(
-                "{} takes the state of {group} from {}, if its own is another. What it alone had sold is settled: each buyer gets \
-                 the seats, or the money back.",
+                "{} copies the state of {group} from {}, if its own differs. Buyers whose orders exist \
+                 only there get their seats or a refund.",
                 name(node),
                 name(right)
             ),
-            Self::Transfers { venue, from, to } => format!(
-                "Venue {venue} goes from {from} to {to}: it sells all the while, but for less than a second."
-            ),
+            Self::Transfers { venue, from, to } => {
+                format!("Venue {venue} moves from {from} to {to}; sales pause for less than a second.")
+            }
             Self::Seizes { venue, from, to, by } => format!(
-                "Venue {venue} is taken over from {from} by {to}, from the copy on {}. {from} sells it no more as soon as it hears.",
+                "Venue {venue} is taken over from {from} by {to}, using the replica on {}. {from} stops \
+                 selling it as soon as it reconnects.",
                 name(by)
             ),
-            Self::Moves { group, from: None, to } => format!("{} becomes home of {group}.", name(to)),
+            Self::Moves { group, from: None, to } => format!("{} becomes the leader of {group}.", name(to)),
         }
     }
 }
@@ -95,50 +97,59 @@ impl Warning {
     pub fn words(&self, view: &View) -> String {
         let name = |node: NodeId| called(view, node);
         match self {
-            Self::AlreadySo => "It is so already; nothing changes.".to_owned(),
+            Self::AlreadySo => "Already in the requested state; nothing changes.".to_owned(),
             Self::HomeStays { group, on } => {
-                format!("{group} stays on {}: no other replica of it can be home.", name(*on))
+                format!("{group} stays on {}: no other replica can become its leader.", name(*on))
             }
             Self::SoloStays { group, on } => format!(
-                "{group} is a solo group and stays on {}: move its venues first, or they are not sold while it is stopped.",
+                "{group} is a solo group and stays on {}: move its venues first, or their sales stop \
+                 while the node is down.",
                 name(*on)
             ),
             Self::SoloLost { group } => format!(
-                "{group} is a solo group: nobody sells its venues until they are taken over (`marquee cluster promote`)."
+                "{group} is a solo group: its venues cannot sell until they are taken over (`marquee \
+                 cluster promote`)."
             ),
             Self::NoQuorum { group, there, of } => format!(
-                "{group} has lost its quorum ({there} of {of} replicas answer): nothing of it changes until more are back."
+                "{group} has lost its quorum ({there} of {of} replicas reachable): it cannot change \
+                 until more replicas return."
             ),
             Self::TooFew { group, replicas, wanted } => format!(
-                "{group} has {replicas} of {wanted} replicas then; the cluster adds what is missing as nodes are there."
+                "{group} will have {replicas} of {wanted} replicas; the cluster adds more as nodes \
+                 become available."
             ),
             Self::Even { group, replicas } => {
                 let lives = match (replicas - 1) / 2 {
-                    0 => "the loss of none".to_owned(),
+                    0 => "no failures".to_owned(),
                     losses => format!("the loss of {losses}"),
                 };
                 format!(
-                    "{group} has {replicas} replicas then, which live through {lives}, as {} would.",
+                    "{group} will have {replicas} replicas, which tolerate {lives}, the same as {}.",
                     replicas - 1
                 )
             }
             Self::OneRegion { group, region } => {
-                format!("All replicas of {group} are in {region} then: it stops when the region is lost.")
+                format!("All replicas of {group} will be in {region}: the group stops if that region fails.")
             }
             Self::ComparesLater { group, node } => {
-                format!("{} does not answer: it compares its state of {group} when it is back.", name(*node))
+                format!(
+                    "{} is unreachable: it will compare its state of {group} when it returns.",
+                    name(*node)
+                )
             }
             Self::Loss { group, copy } => format!(
-                "What {group} did after entry {} of its ledger, of {}, is not in the copy. It comes up as conflicts when its home is \
-                 back; if that is lost for good, it is lost.",
+                "The replica lacks all changes in {group} after ledger entry {} ({}). They appear as \
+                 conflicts when the group's leader returns, and are lost if it never does.",
                 copy.index,
                 instant(copy.at_ms)
             ),
             Self::BetterCopy { on, entries } => {
-                format!("The copy on {} is {entries} entries further.", name(*on))
+                format!("The replica on {} is {entries} entries ahead.", name(*on))
             }
-            Self::NobodyHome { group } => format!("Nobody is home of {group}: it begins when somebody is."),
-            Self::Waits { group, node } => format!("{group} waits until {} answers.", name(*node)),
+            Self::NobodyHome { group } => {
+                format!("{group} has no leader: the change starts once it has one.")
+            }
+            Self::Waits { group, node } => format!("{group} waits until {} is reachable.", name(*node)),
         }
     }
 }

@@ -213,7 +213,7 @@ queries! {
 }
 
 fn misplaced(found: &Found) -> Failure {
-    Failure::Broken(Broken::Contradiction { what: format!("something else was found: {found:?}") })
+    Failure::Broken(Broken::Contradiction { what: format!("unexpected query result: {found:?}") })
 }
 
 impl Replica {

@@ -8,18 +8,19 @@ use marquee_state::machine::Answer;
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
     /// The command queue is full. The command had no effect.
-    #[error("too many commands wait for the log")]
+    #[error("too many commands are queued for the log")]
     Overloaded,
     /// The node's clock may be wrong. The command had no effect.
     #[error(
-        "it is not sure what time it is: if this machine's clock is right, say so with `marquee clock confirm`"
+        "the system time is unconfirmed; if this machine's clock is correct, run `marquee clock \
+         confirm`"
     )]
     Untimed,
     /// The node is shutting down. The command had no effect.
     #[error("the node is stopping")]
     Stopping,
     /// This node is not the leader, or no leader is reachable. The command had no effect.
-    #[error("group {group} has its home elsewhere, or none for a moment")]
+    #[error("the leader of group {group} is on another node or temporarily unavailable")]
     NotHome {
         /// The group.
         group: GroupId,
@@ -27,13 +28,13 @@ pub enum Failure {
         home: Option<NodeId>,
     },
     /// The venue is moving or belongs to another group. The command had no effect and can be retried.
-    #[error("the venue moves from group {group}, or has moved")]
+    #[error("the venue is moving or has moved away from group {group}")]
     Moved {
         /// The group that received the request.
         group: GroupId,
     },
     /// The command may have been applied. Retry it with the same idempotency key, or check the state.
-    #[error("it is not known whether the command was carried out")]
+    #[error("the outcome of the command is unknown")]
     OutcomeUnknown,
     /// The idempotency key was used for another request. The command had no effect.
     #[error("the idempotency key was used for another request")]
@@ -62,10 +63,10 @@ pub enum Failure {
     #[error("the command is too large for the log")]
     TooLarge,
     /// The storage failed or is inconsistent.
-    #[error("the storage broke")]
+    #[error("storage failure")]
     Broken(#[from] Broken),
     /// A read snapshot could not be opened.
-    #[error("the storage gives no snapshot")]
+    #[error("cannot open a storage snapshot")]
     Store(#[from] StoreError),
 }
 
@@ -84,7 +85,7 @@ pub(super) fn misplaced(answer: &Answer, group: GroupId) -> Failure {
         | Answer::Wallets(_)
         | Answer::Webhooks(_)
         | Answer::Unreadable => {
-            Failure::Broken(Broken::Contradiction { what: format!("an answer of another kind: {answer:?}") })
+            Failure::Broken(Broken::Contradiction { what: format!("unexpected response type: {answer:?}") })
         }
     }
 }

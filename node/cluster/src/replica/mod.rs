@@ -331,7 +331,7 @@ impl Replica {
         let limits = self.snapshot()?.ledger()?.limits()?.unwrap_or(limits);
         let raised = group.raise(level_max, encode_command(&levels::raising(limits))).await;
         raised.map_err(|error| failure(self.0.id, error))?;
-        tracing::info!(group = %self.0.id, level = %level_max, ?limits, "a group goes by later rules");
+        tracing::info!(group = %self.0.id, level = %level_max, ?limits, "raised the group's feature level");
         Ok(())
     }
 
@@ -563,7 +563,7 @@ impl Replica {
     ///
     /// # Panics
     /// If the group fails to open.
-    #[allow(clippy::unwrap_used, reason = "a test that cannot go on says so by a panic")]
+    #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
     pub async fn in_memory_at(clock: Clock) -> (Self, Store) {
         use redb::backends::InMemoryBackend;
 

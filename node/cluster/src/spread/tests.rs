@@ -54,7 +54,7 @@ fn moved_venue_is_not_treated_as_deleted() {
     // group's update, which has a lower stamp, arrives afterwards.
     let moved = Opened { index: 90, stamp: 90, all: Vec::new(), away: BTreeSet::from([7]) };
     spread.opened(before, moved);
-    assert!(copy.read().venue(id).is_some(), "it is shown as it was");
+    assert!(copy.read().venue(id).is_some(), "the venue should still be listed");
     spread.committed(after, vec![(31, venue(id, "Fox Theater"))]);
     assert_eq!(copy.read().venue(id).unwrap().facts.name, "Fox Theater");
 

@@ -48,7 +48,11 @@ pub(super) fn dates(
         first_of_week: Weekday::Monday,
     };
     for part in rule.split(';').filter(|part| !part.trim().is_empty()) {
-        let other = || format!("repeats in a way that is not read ({part}): write an entry for each date");
+        let other = || {
+            format!(
+                "this recurrence rule is not supported ({part}): add a separate entry for each performance"
+            )
+        };
         let (name, value) = part.split_once('=').ok_or_else(other)?;
         let value = value.trim();
         match name.trim().to_ascii_uppercase().as_str() {
@@ -78,10 +82,15 @@ pub(super) fn dates(
         && read.months.is_empty()
         && !(read.days.is_empty() && read.month_days.is_empty())
     {
-        return Err("repeats on days of a whole year: write an entry for each date".to_owned());
+        return Err(
+            "yearly recurrence by day is not supported without BYMONTH: add a separate entry for each \
+         performance"
+                .to_owned(),
+        );
     }
     if count.is_none() && until.is_none() {
-        return Err("repeats without an end: give it one, or write an entry for each date".to_owned());
+        return Err("repeats without an end: set an end date, or add a separate entry for each performance"
+            .to_owned());
     }
     let mut dates = vec![start];
     let ahead =
@@ -93,7 +102,7 @@ pub(super) fn dates(
             break;
         }
         if dates.len() == DATES_MAX {
-            return Err(format!("repeats on more than {DATES_MAX} dates: give it an earlier end"));
+            return Err(format!("repeats more than {DATES_MAX} times: set an earlier end date"));
         }
         dates.push(date);
     }
@@ -201,10 +210,10 @@ mod tests {
         }
         for (rule, words) in [
             ("FREQ=DAILY", "repeats without an end"),
-            ("FREQ=HOURLY;COUNT=3", "not read (FREQ=HOURLY)"),
-            ("FREQ=MONTHLY;COUNT=3;BYSETPOS=1", "not read (BYSETPOS=1)"),
-            ("FREQ=DAILY;COUNT=9999", "more than 2000 dates"),
-            ("FREQ=DAILY;INTERVAL=0;COUNT=3", "not read"),
+            ("FREQ=HOURLY;COUNT=3", "not supported (FREQ=HOURLY)"),
+            ("FREQ=MONTHLY;COUNT=3;BYSETPOS=1", "not supported (BYSETPOS=1)"),
+            ("FREQ=DAILY;COUNT=9999", "more than 2000 times"),
+            ("FREQ=DAILY;INTERVAL=0;COUNT=3", "not supported"),
         ] {
             assert!(all(rule, "2027-04-01T20:00").unwrap_err().contains(words), "{rule}");
         }

@@ -75,7 +75,7 @@ fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> 
         }
         (None, Some(counts), None) if counts.len() == rows => counts.iter().copied().map(f64::from).collect(),
         (None, Some(counts), None) => {
-            let words = format!("must have a number for each of the {rows} rows, and has {}", counts.len());
+            let words = format!("must have one number for each of the {rows} rows, but has {}", counts.len());
             faults.add(at("seats_by_row"), words);
             return None;
         }
@@ -92,14 +92,14 @@ fn counts(form: &BlockForm, rows: usize, pointer: &str, faults: &mut Faults) -> 
             (0..rows).map(|row| (room(row) / form.seat_gap).floor()).collect()
         }
         _ => {
-            faults.add(pointer, "must have one of \"seats\", \"seats_by_row\" and \"wedge\"");
+            faults.add(pointer, "must have exactly one of \"seats\", \"seats_by_row\" and \"wedge\"");
             return None;
         }
     };
     let most = ROW_SEATS_MAX as f64;
     match counts.iter().position(|count| !(1.0..=most).contains(count)) {
         Some(row) => {
-            let words = format!("row {} must have 1 to {most} seats, and has {}", row + 1, counts[row]);
+            let words = format!("row {} must have 1 to {most} seats, but has {}", row + 1, counts[row]);
             faults.add(pointer, words);
             None
         }
@@ -299,7 +299,7 @@ impl Marks {
                     for seat in &seats {
                         let before = marks.insert((row.clone(), seat.clone()), (mark, field, false));
                         if before.is_some() {
-                            faults.add(at.clone(), format!("seat {row} {seat} is named twice"));
+                            faults.add(at.clone(), format!("seat {row} {seat} is listed twice"));
                         }
                     }
                 }

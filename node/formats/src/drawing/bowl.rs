@@ -25,10 +25,7 @@ pub(super) fn sections(form: &BowlForm, pointer: &str, faults: &mut Faults) -> V
     let straight = form.field.map(|length| length + 2.0 * form.distance - 2.0 * corner);
     let shortest = straight[0].min(straight[1]);
     if shortest <= 0.0 {
-        faults.add(
-            format!("{pointer}/corner"),
-            "must be smaller: nothing is left of a side between its corners",
-        );
+        faults.add(format!("{pointer}/corner"), "must be smaller: the corners leave no room for the sides");
         return Vec::new();
     }
     let mut blocks = Vec::new();

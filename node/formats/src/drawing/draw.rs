@@ -114,8 +114,7 @@ impl Budget {
             (Some(seats_left), Some(rows_left)) => (self.seats, self.rows) = (seats_left, rows_left),
             _ => {
                 self.is_spent = true;
-                let words =
-                    format!("a hall has at most {SEATS_MAX} seats in {ROWS_MAX} rows, and this goes beyond");
+                let words = format!("exceeds the limit of {SEATS_MAX} seats in {ROWS_MAX} rows per hall");
                 faults.add(pointer, words);
             }
         }
@@ -152,12 +151,16 @@ impl Palette {
         faults: &mut Faults,
     ) -> Option<u8> {
         let found = match key {
-            None => inherited.ok_or_else(|| "must be said here or for the whole section".to_owned()),
+            None => inherited.ok_or_else(|| "is required unless the section has a price category".to_owned()),
             Some(key) => {
                 let index = self.0.iter().position(|known| known == key);
                 // The cast is safe: `CATEGORIES` bounds the index.
                 index.map(|index| index as u8).ok_or_else(|| {
-                    format!("there is no price category {}; there are: {}", Quoted(key), self.0.join(", "))
+                    format!(
+                        "there is no price category {}; the categories are: {}",
+                        Quoted(key),
+                        self.0.join(", ")
+                    )
                 })
             }
         };
@@ -444,7 +447,7 @@ fn place_row(
             faults.add(format!("{at}/number"), format!("must have 1 to {LABEL_CHARS_MAX} characters"));
         }
         if seat.accessible && seat.companion {
-            faults.add(format!("{at}/companion"), "a seat is accessible or a companion's, not both");
+            faults.add(format!("{at}/companion"), "a seat cannot be both accessible and a companion seat");
         }
         in_range(&at, &[seat.x, seat.y], PLACE, faults);
         let at = format!("{at}/price_category");
@@ -487,7 +490,10 @@ impl Frame {
             let is_sound = in_range(&format!("{pointer}/size"), &size, SIZE, faults);
             let fits = |axis: usize| low[axis] >= 0.0 && high[axis] <= size[axis];
             if is_sound && !(fits(0) && fits(1)) {
-                faults.add(format!("{pointer}/size"), "something stands beyond the edge; leave out the size");
+                faults.add(
+                    format!("{pointer}/size"),
+                    "part of the drawing lies outside this size; omit the size to fit it automatically",
+                );
             }
             return Some(Self { origin: [0.0; 2], size: (hundredths(size[0]), hundredths(size[1])) });
         }

@@ -21,12 +21,12 @@ pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
     }
     let strange = |label: &&String| label.is_empty() || label.chars().count() > LABEL_CHARS_MAX;
     if let Some(label) = labels.iter().find(strange) {
-        return Err(format!("{} is no label: write 1 to {LABEL_CHARS_MAX} characters", Quoted(label)));
+        return Err(format!("{} is not a valid label: use 1 to {LABEL_CHARS_MAX} characters", Quoted(label)));
     }
     let mut sorted: Vec<&String> = labels.iter().collect();
     sorted.sort_unstable();
     match sorted.windows(2).find(|pair| pair[0] == pair[1]) {
-        Some(pair) => Err(format!("the label {} comes twice", pair[0])),
+        Some(pair) => Err(format!("the label {} occurs twice", pair[0])),
         None => Ok(labels),
     }
 }
@@ -34,7 +34,8 @@ pub(super) fn labels(text: &str) -> Result<Vec<String>, String> {
 fn range(first: &str, last: &str, labels: &mut Vec<String>) -> Result<(), String> {
     let unclear = || {
         format!(
-            "{first}-{last} is no range: write two numbers, two letters, or two doubled letters as in AA-DD"
+            "{first}-{last} is not a valid range: use two numbers, two letters, or two doubled letters \
+             as in AA-DD"
         )
     };
     if let (Ok(from), Ok(to)) = (first.parse::<u32>(), last.parse::<u32>()) {
@@ -87,14 +88,14 @@ mod tests {
     #[test]
     fn invalid_ranges_and_labels_are_rejected() {
         let error = |text| labels(text).unwrap_err();
-        assert!(error("A-9").contains("A-9 is no range"));
-        assert!(error("A-CC").contains("no range"));
-        assert!(error("A-c").contains("no range"));
-        assert!(error("AB-AD").contains("no range"));
+        assert!(error("A-9").contains("A-9 is not a valid range"));
+        assert!(error("A-CC").contains("not a valid range"));
+        assert!(error("A-c").contains("not a valid range"));
+        assert!(error("AB-AD").contains("not a valid range"));
         assert!(error("1-4000000000").contains("more than 2000"));
-        assert!(error("A-C,B").contains("B comes twice"));
-        assert!(error("").contains("no label"));
-        assert!(error("A,,B").contains("no label"));
-        assert!(error(&"x".repeat(21)).contains("no label"));
+        assert!(error("A-C,B").contains("B occurs twice"));
+        assert!(error("").contains("not a valid label"));
+        assert!(error("A,,B").contains("not a valid label"));
+        assert!(error(&"x".repeat(21)).contains("not a valid label"));
     }
 }

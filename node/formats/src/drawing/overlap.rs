@@ -39,7 +39,7 @@ pub(super) fn check(
             {
                 told += 1;
                 let detail = format!(
-                    "{} stands on {}: move one of them",
+                    "{} overlaps {}: move one of them",
                     name(sections, rows, row, seat),
                     name(sections, rows, *other_row, *other_seat)
                 );

@@ -81,7 +81,7 @@ impl EventForm {
             (Some(word), _) => faults.take("/kind", word.parse::<EventKind>()),
             (None, Some(usual)) => Some(usual),
             (None, None) => {
-                faults.add("/kind", "must be said, such as concert");
+                faults.add("/kind", "is required, for example concert");
                 None
             }
         };

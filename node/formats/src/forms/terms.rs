@@ -290,10 +290,10 @@ impl TermsForm {
             code.parse().map_err(|error: marquee_ledger::money::NotACurrency| error.to_string())?;
         match iso_currency::Currency::from_code(&code) {
             Some(former) if former.is_superseded().is_some() => {
-                Err(format!("{code} is not in use any more: no card can be charged in it"))
+                Err(format!("{code} is no longer in use: cards cannot be charged in it"))
             }
             Some(_in_use) if code.starts_with('X') && !CURRENCIES_OF_SEVERAL.contains(&&*code) => {
-                Err(format!("{code} is no money that people pay with"))
+                Err(format!("{code} is not a payment currency"))
             }
             Some(_in_use) => Ok(currency),
             None => Err(format!("{code} is no currency of ISO 4217")),

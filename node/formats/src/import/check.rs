@@ -150,25 +150,26 @@ impl Desk<'_> {
             }
         };
         let Value::Object(mut document) = value else {
-            self.mistakes.at(index, "", "a catalog document is an object");
+            self.mistakes.at(index, "", "a catalog document must be a JSON object");
             return Map::new();
         };
         match document.remove("marquee_catalog") {
             Some(version) if version == VERSION => {}
             Some(version) => {
-                let words = format!("this reads version {VERSION} of catalog documents, and not {version}");
+                let words =
+                    format!("only version {VERSION} of catalog documents is supported, not {version}");
                 self.mistakes.at(index, "/marquee_catalog", words);
                 return Map::new();
             }
             None => {
                 let words =
-                    format!("this is no catalog document: it must have \"marquee_catalog\": {VERSION}");
+                    format!("this is not a catalog document: it must have \"marquee_catalog\": {VERSION}");
                 self.mistakes.at(index, "", words);
                 return Map::new();
             }
         }
         for name in document.keys().filter(|name| !LISTS.contains(&name.as_str())) {
-            let words = format!("unknown field; there are: {}", LISTS.join(", "));
+            let words = format!("unknown field; expected one of: {}", LISTS.join(", "));
             self.mistakes.at(index, &format!("/{}", escaped(name)), words);
         }
         document
@@ -263,7 +264,7 @@ impl Desk<'_> {
         match address_in(&image) {
             Some(url) => self.checked.images.note(of, url),
             None if image.is_null() => {}
-            None => self.mistakes.at(at.source, &format!("{}/image", at.pointer), "must be a web address"),
+            None => self.mistakes.at(at.source, &format!("{}/image", at.pointer), "must be a URL"),
         }
     }
 
@@ -305,7 +306,7 @@ impl Desk<'_> {
             // Report the limit only once.
             if !std::mem::replace(&mut self.is_cut, true) {
                 let words = format!(
-                    "at most {PERFORMANCES_MAX} performances are imported at once: import the others apart"
+                    "at most {PERFORMANCES_MAX} performances can be imported at once: import the rest separately"
                 );
                 self.mistakes.at(at.source, &at.pointer, words);
             }
@@ -347,7 +348,8 @@ impl Desk<'_> {
         let other = self.times.other(None, place, at_ms, until_ms).filter(|_other| !terms.shares_hall);
         if let Some(other) = other {
             let words = format!(
-                "the hall has {} then: choose another time, or write \"shares_hall\": true in the offer",
+                "the hall is in use by {} at that time: choose another time, or set \"shares_hall\": \
+                 true in the offer",
                 Quoted(&self.checked.performances[other].key)
             );
             self.mistakes.at(at.source, &format!("{}/starts", at.pointer), words);
@@ -360,7 +362,7 @@ impl Desk<'_> {
             |key: &str| self.checked.halls[hall].map.categories.iter().any(|category| category.key == key);
         if let Some(price) = terms.prices.iter().find(|price| !has(&price.category)) {
             let words = format!(
-                "the offer {} has a price for {}, which is no price category of the hall {}",
+                "the offer {} has a price for {}, which is not a price category of the hall {}",
                 Quoted(&entry.offer),
                 Quoted(&price.category),
                 Quoted(&entry.hall)

@@ -18,7 +18,7 @@ pub struct Encoding(&'static encoding_rs::Encoding);
 
 /// Error for an unknown encoding name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("write an encoding such as utf-8, windows-1252, macintosh or shift_jis")]
+#[error("unknown encoding: use a name such as utf-8, windows-1252, macintosh or shift_jis")]
 pub struct UnknownEncoding;
 
 impl Encoding {

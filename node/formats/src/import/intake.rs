@@ -211,7 +211,10 @@ impl<'k> Intake<'k> {
             .seat_map(hall.id, hall.latest_map())
             .map_err(|failure| failure.to_string())?;
         let map = map.ok_or_else(|| {
-            format!("the seat map of {} is not here: import where its venue is sold", Quoted(word))
+            format!(
+                "the seat map of {} is not on this node: run the import on a node that sells its venue",
+                Quoted(word)
+            )
         })?;
         let venue = self.venue(&hall.venue.to_string())?;
         let key = hall.stamp.key.clone().unwrap_or_else(|| hall.id.to_string());
@@ -235,8 +238,8 @@ impl<'k> Intake<'k> {
         let name = Quoted(venue);
         match self.halls_at(venue).as_slice() {
             [hall] => self.hall(&hall.to_string()),
-            [] => Err(format!("you have no venue {name} with a hall: make it first, or name a hall")),
-            _several => Err(format!("{name} has several halls: name the one that is meant")),
+            [] => Err(format!("you have no venue {name} with a hall: create it first, or specify a hall")),
+            _several => Err(format!("{name} has several halls: specify which one to use")),
         }
     }
 
@@ -268,10 +271,7 @@ impl<'k> Intake<'k> {
             if named.is_empty() {
                 return self.hall(&as_key(word)).or(Err(unknown));
             }
-            return Err(format!(
-                "several halls are called {}: write the key of the one that is meant",
-                Quoted(word)
-            ));
+            return Err(format!("several halls are called {}: use the hall's key instead", Quoted(word)));
         };
         self.hall(&hall.to_string())
     }
@@ -293,10 +293,9 @@ impl<'k> Intake<'k> {
         match titled.as_slice() {
             [event] => self.event(&event.to_string()),
             [] => self.event(&as_key(word)).or(Err(unknown)),
-            _several => Err(format!(
-                "several events are called {}: write the key of the one that is meant",
-                Quoted(word)
-            )),
+            _several => {
+                Err(format!("several events are called {}: use the event's key instead", Quoted(word)))
+            }
         }
     }
 
@@ -419,7 +418,7 @@ impl<'k> Intake<'k> {
         if self.checked.performances.len() >= PERFORMANCES_MAX {
             // Report the limit only once.
             let words =
-                format!("at most {PERFORMANCES_MAX} performances are imported at once: split the file");
+                format!("at most {PERFORMANCES_MAX} performances can be imported at once: split the file");
             let fault = Fault { pointer: String::new(), detail: words };
             return if std::mem::replace(&mut self.is_cut, true) { Ok(()) } else { Err(vec![fault]) };
         }
@@ -453,7 +452,7 @@ impl<'k> Intake<'k> {
             if !known.iter().any(|category| category.key == price.category) {
                 let keys: Vec<_> = known.iter().map(|category| category.key.as_str()).collect();
                 let words = format!(
-                    "{} is no price category of the hall {}; there are: {}",
+                    "{} is not a price category of the hall {}; the categories are: {}",
                     Quoted(&price.category),
                     Quoted(&hall.key),
                     keys.join(", ")
@@ -544,7 +543,7 @@ impl<'k> Intake<'k> {
             }
         };
         let other = Quoted(&other);
-        Some(format!("the hall has {other} then: choose another time, or say that they share it"))
+        Some(format!("the hall is in use by {other} at that time: choose another time, or set shares_hall"))
     }
 
     /// Returns the validated contents of the file.
@@ -555,14 +554,14 @@ impl<'k> Intake<'k> {
         if self.mistakes.is_empty() {
             if self.over > 0 {
                 let words = match self.over {
-                    1 => "a performance is over, and is left out".to_owned(),
-                    over => format!("{over} performances are over, and are left out"),
+                    1 => "skipped 1 performance in the past".to_owned(),
+                    over => format!("skipped {over} performances in the past"),
                 };
                 let note = self.said(&Spot { line: 1, column: 1, field: String::new() }, words);
                 self.checked.notes.push(note);
             }
             if self.untold > 0 {
-                let words = format!("there are more notes than are shown: {}", self.untold);
+                let words = format!("additional notes not shown: {}", self.untold);
                 let note = self.said(&Spot { line: 1, column: 1, field: String::new() }, words);
                 self.checked.notes.push(note);
             }
@@ -574,7 +573,7 @@ impl<'k> Intake<'k> {
 }
 
 fn no_such(kind: &str, word: &str) -> String {
-    format!("there is no {kind} {}: write the key of one of yours, or an id", Quoted(word))
+    format!("there is no {kind} {}: use one of your keys, or an id", Quoted(word))
 }
 
 /// Normalizes a key by undoing a phone keyboard's automatic capital letter and trailing period.

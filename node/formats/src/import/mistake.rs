@@ -57,7 +57,7 @@ impl<'s> Mistakes<'s> {
         let (line, column) = (error.line(), error.column());
         let words = error.to_string();
         let words = words.strip_suffix(&format!(" at line {line} column {column}")).unwrap_or(&words);
-        self.push(source, Place { line, column }, "", format!("this is no JSON: {words}"));
+        self.push(source, Place { line, column }, "", format!("invalid JSON: {words}"));
     }
 
     fn push(&mut self, source: usize, place: Place, pointer: &str, detail: String) {

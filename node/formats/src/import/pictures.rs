@@ -62,10 +62,9 @@ impl Checked {
                 Some(of) => {
                     import(writer, pictures, of, url, update).await.map_err(|error| error.to_string())
                 }
-                None => Err("this node has not heard of it yet; import again".to_owned()),
+                None => Err("it has not reached this node yet; run the import again".to_owned()),
             };
-            imported
-                .map_err(|why| format!("the picture {} of {} is left out: {why}", Quoted(url), Quoted(key)))
+            imported.map_err(|why| format!("skipped the image {} of {}: {why}", Quoted(url), Quoted(key)))
         });
         let mut report = PictureReport::default();
         for imported in imports.buffered(UPLOADS_MAX).collect::<Vec<_>>().await {

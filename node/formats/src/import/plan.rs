@@ -178,7 +178,9 @@ impl<'c> Plan<'c> {
                 && let Some(public) = catalog.event(id)
             {
                 let title = Quoted(&public.facts.title);
-                return Err(format!("{title} is public already, and so would be what the file says of it"));
+                return Err(format!(
+                    "{title} is already public, so the imported changes would be public too"
+                ));
             }
         }
         Ok(Self { as_drafts: true, ..self })
@@ -595,11 +597,11 @@ impl What<'_> {
     }
 
     fn misplaced(self, made: Created) -> ImportError {
-        self.failed(contradiction(format!("{self} was to be made, and the answer was {made:?}")))
+        self.failed(contradiction(format!("creating {self} returned the unexpected result {made:?}")))
     }
 
     fn nothing(self) -> ImportError {
-        self.failed(contradiction(format!("{self} was to be made, and nothing was")))
+        self.failed(contradiction(format!("creating {self} returned no id")))
     }
 }
 

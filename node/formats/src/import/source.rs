@@ -46,7 +46,7 @@ pub enum SourceError {
         path: PathBuf,
     },
     /// The file is too large.
-    #[error("{} has {bytes} bytes; a document may have {FILE_BYTES_MAX}: split it", path.display())]
+    #[error("{} has {bytes} bytes, but the limit is {FILE_BYTES_MAX}: split it", path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,

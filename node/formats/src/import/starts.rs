@@ -89,7 +89,7 @@ pub(super) fn clock(text: &str) -> Result<Time, String> {
 
 pub(super) fn weekday(text: &str) -> Result<Weekday, String> {
     moments::weekday(text)
-        .ok_or_else(|| format!("{text} is no day: write mon, tue, wed, thu, fri, sat or sun"))
+        .ok_or_else(|| format!("{text} is not a weekday: use mon, tue, wed, thu, fri, sat or sun"))
 }
 
 #[cfg(test)]
@@ -130,6 +130,6 @@ mod tests {
         let day: Start = "2026-12-01".parse().unwrap();
         assert!(day.instant(Date::MIN, &TimeZone::UTC).unwrap_err().contains("must be a time"));
         assert!("+1d 7:30".parse::<Start>().unwrap_err().contains("may be 07:30 or 19:30"));
-        assert!("+1w someday 19:30".parse::<Start>().unwrap_err().contains("no day"));
+        assert!("+1w someday 19:30".parse::<Start>().unwrap_err().contains("not a weekday"));
     }
 }

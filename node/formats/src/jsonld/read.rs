@@ -50,7 +50,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     let mut intake = Intake::new(reader, file);
     let data = is_page(text).then(|| data_of(text));
     let Some(text) = data.as_ref().map_or(Some(text), Option::as_deref) else {
-        let words = "this page has no events for search engines (a script of the type application/ld+json)";
+        let words = "this page has no structured event data (a script of type application/ld+json)";
         intake.mistake(&Spot { line: 1, column: 1, field: String::new() }, words);
         return intake.finish();
     };
@@ -58,7 +58,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
         Ok(value) => value,
         Err(error) => {
             let spot = Spot { line: error.line(), column: error.column(), field: String::new() };
-            intake.mistake(&spot, format!("this is no JSON: {error}"));
+            intake.mistake(&spot, format!("invalid JSON: {error}"));
             return intake.finish();
         }
     };
@@ -73,7 +73,7 @@ pub fn read(text: &str, file: &str, given: &Given, reader: Reader<'_>) -> Result
     if events.is_empty() {
         faults.add(
             "",
-            "there is no event of schema.org: something with \"@type\": \"Event\" or one of its kinds",
+            "no schema.org event found: expected an object with \"@type\": \"Event\" or one of its subtypes",
         );
     }
     for ((node, kind), key) in events.into_iter().zip(keys) {
@@ -104,7 +104,7 @@ fn note_unknown(text: &str, node: &Node<'_>, intake: &mut Intake<'_>) {
     let types = node.get("@type").map_or_else(Vec::new, |types| types.each());
     let mut types = types.iter().filter_map(|node| node.value.as_str());
     if let Some(name) = types.rfind(|name| name.ends_with("Event")) {
-        note(text, node, format!("{name} is no kind of event that is known, and is left out"), intake);
+        note(text, node, format!("{name} is not a known event type and was skipped"), intake);
     }
 }
 
@@ -214,7 +214,7 @@ fn read_event(
     for part in node.get("subEvent").map_or_else(Vec::new, |parts| parts.each()) {
         let part_name = part.get("name").and_then(|name| name.value.as_str().map(str::to_owned));
         let part_name = part_name.unwrap_or_default();
-        let words = format!("{} is a part of {}, and is left out", Quoted(&part_name), Quoted(&name));
+        let words = format!("{} is a part of {} and was skipped", Quoted(&part_name), Quoted(&name));
         note(text, &part, words, intake);
     }
     let Some(starts) = node.get("startDate") else { return };
@@ -234,7 +234,7 @@ fn read_event(
         note(
             text,
             &starts,
-            format!("{} is sold out in the file, and gets all its places here", Quoted(&name)),
+            format!("{} is sold out in the file, but all its seats will be on sale here", Quoted(&name)),
             intake,
         );
     }
@@ -394,7 +394,7 @@ fn terms_of(
     let Some(offers) = node.get("offers").filter(|offers| !offers.each().is_empty()) else {
         let usual = given.terms.clone().or_else(|| intake.usual_terms(event, hall));
         if usual.is_none() {
-            faults.add(&*node.pointer, "must have \"offers\", or be given a currency and prices");
+            faults.add(&*node.pointer, "must have \"offers\" unless you specify a currency and prices");
         }
         return usual;
     };
@@ -406,7 +406,7 @@ fn terms_of(
         note(
             text,
             &offers,
-            format!("the offers are left out, and the prices that were given count: {why}"),
+            format!("the offers were ignored and the specified prices are used instead: {why}"),
             intake,
         );
         return Some(given.clone());
@@ -443,7 +443,7 @@ fn offered(
         };
         let Some(currency) = currency else {
             if said.is_none() {
-                faults.add(&*offer.pointer, "must have \"priceCurrency\", or be given a currency");
+                faults.add(&*offer.pointer, "must have \"priceCurrency\" unless you specify a currency");
             }
             continue;
         };
@@ -452,7 +452,7 @@ fn offered(
         if currencies.len() > 1 {
             faults.add(
                 said.map_or_else(|| offer.pointer.clone(), |said| said.pointer),
-                "must be the currency of the other offers: a performance is sold in one",
+                "must match the currency of the other offers: a performance has a single currency",
             );
             return None;
         }
@@ -469,7 +469,8 @@ fn offered(
             None => {
                 let keys: Vec<_> = categories.iter().map(|category| category.key.as_str()).collect();
                 let words = "must have the key of a price category as its \"category\"";
-                faults.add(&*offer.pointer, format!("{words} ({}), or be given prices", keys.join(", ")));
+                faults
+                    .add(&*offer.pointer, format!("{words} ({}) unless you specify prices", keys.join(", ")));
             }
             Some((category, concession)) => {
                 if let Some(concession) = &concession
@@ -519,7 +520,7 @@ fn price(offer: &Node<'_>, is_only: bool, faults: &mut Faults) -> Option<(String
         (Some(low), _higher) => {
             faults.add(
                 low.pointer,
-                "must be an offer for each price: from a range it is not known what costs how much",
+                "a price range cannot be mapped to price categories: add an offer for each price",
             );
             None
         }

@@ -27,7 +27,7 @@ fn vocabulary() -> Value {
 /// Returns `class` and all its ancestors.
 fn line_of<'v>(vocabulary: &'v Value, class: &'v str) -> Vec<&'v str> {
     let known = &vocabulary["classes"][class];
-    assert!(known.is_object(), "{class} is no class of schema.org that is known here");
+    assert!(known.is_object(), "{class} is not a schema.org class listed in vocabulary.json");
     let parents = known["parents"].as_array().unwrap().iter().map(|parent| parent.as_str().unwrap());
     std::iter::once(class).chain(parents.flat_map(|parent| line_of(vocabulary, parent))).collect()
 }

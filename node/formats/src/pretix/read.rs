@@ -88,7 +88,7 @@ pub fn read(plan: &Value) -> Result<Plan, Vec<Fault>> {
         list.truncate(FAULTS_MAX);
         list
     })?;
-    read.ok_or_else(|| vec![Fault { pointer: String::new(), detail: "is no seating plan".to_owned() }])
+    read.ok_or_else(|| vec![Fault { pointer: String::new(), detail: "is not a seating plan".to_owned() }])
 }
 
 fn read_all(root: &Node<'_>, faults: &mut Faults) -> Option<Plan> {
@@ -106,8 +106,8 @@ fn read_all(root: &Node<'_>, faults: &mut Faults) -> Option<Plan> {
     }
     let size = root.get("size").and_then(|size| read_size(&size, faults));
     if reader.seats.is_empty() && faults.is_empty() {
-        let words = "must have at least one seat: areas of a plan are only drawn, and nobody knows how many they admit. \
-                     Draw a hall for standing in the editor, or take it over as a drawing";
+        let words = "must have at least one seat: areas in a pretix plan are decorative and have no capacity. Create \
+         a general-admission hall in the editor, or import it as a drawing";
         faults.add("/zones", words);
     }
     reader.check_overlaps(faults);
@@ -370,7 +370,7 @@ impl Reader {
         section.name = unique(name.clone(), &mut self.names);
         if section.name != name {
             let words = format!(
-                "there is another zone {}: this one is called {}, as its tickets say",
+                "there is another zone {}: this one is renamed to {}, which will appear on its tickets",
                 Quoted(&name),
                 Quoted(&section.name)
             );
@@ -394,7 +394,7 @@ impl Reader {
         let label = called(row, "row_label", &ROW_WORDS, faults)
             .map_or_else(|| label.clone(), |(_node, words)| words.replace("%s", &label));
         if let Some((node, words)) = called(row, "seat_label", &SEAT_WORDS, faults) {
-            let detail = format!("seats are called by their numbers only, not {words:?}");
+            let detail = format!("the seat label {words:?} is ignored: seats are identified by number only");
             if self.left_out.len() < FAULTS_MAX && self.left_out.iter().all(|known| known.detail != detail) {
                 self.left_out.push(Fault { pointer: node.pointer, detail });
             }
@@ -429,8 +429,8 @@ impl Reader {
                 format!(", and {} more such seats", others.len())
             };
             let words = format!(
-                "there is another seat {number} in row {label} of this zone{more}: two tickets would say the same. \
-                 Give one of the rows another name, or a zone of its own"
+                "there is another seat {number} in row {label} of this zone{more}: two tickets would \
+                 show the same seat. Rename one of the rows, or move it to its own zone"
             );
             faults.add(&**pointer, words);
         }
@@ -460,7 +460,11 @@ impl Reader {
                 let known: Vec<_> = self.categories.keys.keys().map(String::as_str).collect();
                 faults.add(
                     node.pointer,
-                    format!("there is no category {}; there are: {}", Quoted(&name), known.join(", ")),
+                    format!(
+                        "there is no category {}; the categories are: {}",
+                        Quoted(&name),
+                        known.join(", ")
+                    ),
                 );
             }
             key
@@ -512,7 +516,7 @@ impl Reader {
                 } else {
                     format!("the area {}", Quoted(&text))
                 };
-                let detail = format!("{what} is only drawn, and is left out");
+                let detail = format!("{what} is decorative and was skipped");
                 self.left_out.push(Fault { pointer: area.pointer.clone(), detail });
             }
         }
@@ -523,17 +527,17 @@ impl Reader {
         let mut notes = std::mem::take(&mut self.renamed);
         if self.categories.are_named_by_seats {
             let names: Vec<_> = self.categories.forms.iter().map(|form| form.name.as_str()).collect();
-            let detail = format!("the plan has no categories: there is now {}", names.join(", "));
+            let detail = format!("the plan has no categories, so these were created: {}", names.join(", "));
             notes.push(Fault { pointer: "/categories".to_owned(), detail });
         }
         if let Some((pointer, count)) = self.guids_again.take() {
             let detail = format!(
-                "{count} seats have the seat_guid of another: this is no harm, since they are not kept"
+                "{count} seats have a duplicate seat_guid: this is harmless because it is not stored"
             );
             notes.push(Fault { pointer, detail });
         }
-        let detail = "a plan does not say which seats are for wheelchairs and for companions, and from which not all is seen: \
-                      mark them in the hall's editor";
+        let detail = "pretix plans do not mark spaces for wheelchairs, companion seats or restricted views: mark them \
+         in the hall editor";
         notes.push(Fault { pointer: String::new(), detail: detail.to_owned() });
         notes
     }
@@ -556,7 +560,7 @@ impl Reader {
                 told += 1;
                 faults.add(
                     format!("{}/position", seat.pointer),
-                    format!("stands on the seat at {}", other.pointer),
+                    format!("overlaps the seat at {}", other.pointer),
                 );
             }
             grid.entry((column, row)).or_default().push(index);

@@ -165,12 +165,12 @@ fn demo_halls_round_trip() {
 #[test]
 fn errors_have_json_pointers() {
     let seat = "/zones/0/rows/0/seats/1";
-    check_fault(&format!("{seat}/position"), "stands on the seat at /zones/0/rows/0/seats/0", |plan| {
+    check_fault(&format!("{seat}/position"), "overlaps the seat at /zones/0/rows/0/seats/0", |plan| {
         plan["zones"][0]["rows"][0]["seats"][1]["position"]["x"] = json!(3);
     });
     check_fault(
         &format!("{seat}/category"),
-        "there is no category \"VIP\"; there are: Reduced <view>, Stalls",
+        "there is no category \"VIP\"; the categories are: Reduced <view>, Stalls",
         |plan| {
             plan["zones"][0]["rows"][0]["seats"][1]["category"] = json!("VIP");
         },
@@ -212,7 +212,7 @@ fn errors_have_json_pointers() {
     // Two rows with the same name produce one error that explains the fix.
     check_fault(
         "/zones/0/rows/1/seats/0/seat_number",
-        "and 1 more such seats: two tickets would say",
+        "and 1 more such seats: two tickets would show",
         |plan| {
             plan["zones"][0]["rows"][1]["row_number"] = json!("A");
         },

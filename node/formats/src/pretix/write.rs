@@ -60,8 +60,8 @@ impl fmt::Display for Lost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (nth, (name, count)) in self.counts().into_iter().enumerate() {
             let words = match name {
-                "accessible" => "places for wheelchairs",
-                "companion" => "seats for companions",
+                "accessible" => "wheelchair spaces",
+                "companion" => "companion seats",
                 "restricted_view" => "seats with a restricted view",
                 _standing => "standing places",
             };

@@ -89,7 +89,7 @@ pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>
     let mut named: Vec<String> = Vec::with_capacity(header.len());
     for (nth, name) in header.iter().enumerate() {
         let why = match meant.get(nth).copied().flatten() {
-            None => "is not known".to_owned(),
+            None => "is unknown".to_owned(),
             Some((ours, naming)) => {
                 let is_in_two = has_day_and_time && fold(name) == VAGUE_START;
                 let is_outranked = is_in_two || has_better(ours, naming);
@@ -98,15 +98,13 @@ pub(super) fn columns(header: &StringRecord, above: u64, intake: &mut Intake<'_>
                     named.push(ours.to_owned());
                     continue;
                 }
-                format!("is a second one for {ours}")
+                format!("is a second column for {ours}")
             }
         };
         if !name.is_empty() {
             let name = name.to_lowercase();
-            intake.note(
-                &spot(above + 1, &name),
-                format!("the column {} {why}, and is left out", Quoted(&name)),
-            );
+            intake
+                .note(&spot(above + 1, &name), format!("the column {} {why} and was ignored", Quoted(&name)));
         }
         named.push(String::new());
     }
@@ -134,7 +132,7 @@ pub(super) fn check_header(header: &[String], above: u64, given: &Given, intake:
     for (nth, name) in header.iter().enumerate().filter(|(_nth, name)| !name.is_empty()) {
         if header[..nth].contains(name) {
             is_sound = false;
-            intake.mistake(&spot(above + 1, name), format!("the column {name} is there twice"));
+            intake.mistake(&spot(above + 1, name), format!("the column {name} occurs twice"));
         }
     }
     let has = |name: &str| header.iter().any(|column| column == name);
@@ -148,7 +146,7 @@ pub(super) fn check_header(header: &[String], above: u64, given: &Given, intake:
     if !missing.is_empty() {
         is_sound = false;
         let words = format!(
-            "the first line must name the columns {}; there are: {}",
+            "the header row must include the columns {}; supported columns: {}",
             missing.join(", "),
             COLUMNS.join(", ")
         );

@@ -77,7 +77,7 @@ pub async fn change(
     patch, path = routes::BOOKING_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
     request_body = BuyerWish,
-    responses((status = 200, description = "The order after it", body = OrderBody)),
+    responses((status = 200, description = "The updated order", body = OrderBody)),
 )]
 pub(super) async fn patch(
     State(app): State<App>,
@@ -90,8 +90,10 @@ pub(super) async fn patch(
     let asker = tokens::asker(&caller, &headers);
     let (proved, standing) = find(&app, id, &asker)?;
     if !standing.may_act_for_seller() {
-        tracing::info!(order = %id, account = ?caller.account_id(), "refused: a buyer asked for another name");
-        return Err(Problem::forbidden("only the event's organizer and support change who has an order"));
+        tracing::info!(order = %id, account = ?caller.account_id(), "buyer change rejected: the caller is not the organizer or support");
+        return Err(Problem::forbidden(
+            "only the event's organizer and support can change the buyer of an order",
+        ));
     }
     let changed = wish.read(&app, &proved.order)?;
     change(&app, (idempotency.key(), tokens::fresh(&idempotency)), id, changed, caller.account_id()).await?;

@@ -214,7 +214,7 @@ async fn buy(
     get, path = routes::BOOKING.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The order"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
     ),
     responses((status = 200, description = "The order", body = OrderBody)),
 )]
@@ -236,8 +236,8 @@ async fn read(
 #[utoipa::path(
     get, path = routes::MY_BOOKINGS.path, tag = "selling",
     params(
-        ("limit" = Option<usize>, Query, description = "At most so many items: 50 unless it is said"),
-        ("cursor" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<usize>, Query, description = "Maximum number of items. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
     responses((status = 200, description = "A page of orders", body = List<OrderBody>)),
 )]
@@ -269,10 +269,10 @@ async fn list_mine(
     post, path = routes::BOOKING_CANCELLATION.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The order"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
     ),
     request_body = Cancellation,
-    responses((status = 200, description = "The order after it", body = OrderBody)),
+    responses((status = 200, description = "The updated order", body = OrderBody)),
 )]
 async fn cancel(
     State(app): State<App>,
@@ -287,7 +287,7 @@ async fn cancel(
     let tickets = match body.tickets {
         // The ledger treats an empty list as all tickets.
         Some(none) if none.is_empty() => {
-            return Err(Problem::new(kinds::EMPTY_SELECTION).error("/tickets", "at least one"));
+            return Err(Problem::new(kinds::EMPTY_SELECTION).error("/tickets", "select at least one ticket"));
         }
         named => named.unwrap_or_default(),
     };
@@ -305,7 +305,7 @@ async fn cancel(
     post, path = routes::BOOKING_REFUNDS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),
     request_body = RefundWish,
-    responses((status = 200, description = "The order after it", body = OrderBody)),
+    responses((status = 200, description = "The updated order", body = OrderBody)),
 )]
 async fn refund(
     State(app): State<App>,
@@ -318,8 +318,8 @@ async fn refund(
     let asker = tokens::asker(&caller, &headers);
     let (_order, standing) = find(&app, id, &asker)?;
     if !standing.may_act_for_seller() {
-        tracing::info!(order = %id, account = ?caller.account_id(), "refused: a buyer asked for a refund");
-        return Err(Problem::forbidden("only the event's organizer and support pay money back"));
+        tracing::info!(order = %id, account = ?caller.account_id(), "refund rejected: the caller is not the organizer or support");
+        return Err(Problem::forbidden("only the event's organizer and support can issue refunds"));
     }
     let reason = short(&body.reason, "/reason", REASON_CHARS_MAX)?;
     app.selling.refund(idempotency.key(), id, body.amount, reason, caller.account_id()).await?;
@@ -335,7 +335,7 @@ async fn refund(
     get, path = routes::BOOKING_TICKETS.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The order"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
         PaperQuery,
     ),
     responses((status = 200, description = "The tickets", content_type = "application/pdf")),
@@ -359,7 +359,7 @@ pub(crate) fn find(app: &App, id: OrderId, asker: &Asker) -> Result<(Proved, Sta
     let unknown = || Problem::not_found("order");
     let proved = app.selling.proved(id)?.ok_or_else(unknown)?;
     let Some(standing) = app.selling.standing(&proved.order, asker) else {
-        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "refused: the order is another's");
+        tracing::info!(order = %id, account = ?asker.account.map(|known| known.0), "order access denied: the order does not belong to the caller");
         return Err(unknown());
     };
     Ok((proved, standing))
@@ -410,7 +410,7 @@ fn choice(app: &App, wish: PaymentWish, at: &Storefront) -> Result<PaymentChoice
     let gateway = app.selling.gateway();
     if wish.gateway.is_some_and(|wanted| wanted != gateway) {
         return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
-            .error("/payment/gateway", format!("this node takes payments by {gateway}"))
+            .error("/payment/gateway", format!("this node uses the payment gateway {gateway}"))
             .with("gateways", vec![gateway]));
     }
     let is_plain = wish.method.bytes().all(|byte| byte.is_ascii_graphic());
@@ -418,7 +418,7 @@ fn choice(app: &App, wish: PaymentWish, at: &Storefront) -> Result<PaymentChoice
         return Err(Problem::invalid(
             "/payment/method",
             &format!(
-                "write the gateway's token for the means of payment: up to {METHOD_BYTES_MAX} letters, digits and signs"
+                "must be the gateway's payment method token: up to {METHOD_BYTES_MAX} visible ASCII characters"
             ),
         ));
     }

@@ -33,7 +33,7 @@ pub(crate) fn write(document: &mut Value) -> Result<(), String> {
                 "" => Some(&mut *known),
                 field => known.pointer_mut(&format!("/properties/{field}")),
             };
-            merge(place.ok_or_else(|| format!("there is no {schema}/{field}"))?, bound);
+            merge(place.ok_or_else(|| format!("the OpenAPI document has no field {schema}/{field}"))?, bound);
         }
     }
     for (path, item) in document["paths"].as_object_mut().into_iter().flatten() {
@@ -182,6 +182,6 @@ mod tests {
     #[test]
     fn missing_field_is_an_error() {
         let told = write(&mut json!({"components": {"schemas": {}}})).unwrap_err();
-        assert!(told.starts_with("there is no "), "{told}");
+        assert!(told.starts_with("the OpenAPI document has no field "), "{told}");
     }
 }

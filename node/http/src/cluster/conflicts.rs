@@ -68,7 +68,7 @@ enum VerdictWord {
 /// automatically.
 #[utoipa::path(
     get, path = routes::VENUE_CONFLICTS.path, tag = "cluster",
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), ConflictsQuery),
+    params(("id" = String, Path, description = "The venue's number, id or unique name"), ConflictsQuery),
     responses((status = 200, description = "The orders", body = ConflictsBody)),
 )]
 pub(super) async fn read_conflicts(
@@ -87,7 +87,8 @@ pub(super) async fn read_conflicts(
     }
     let context = app.replica.context();
     let after = query.after.as_deref().map(str::parse).transpose();
-    let after = after.map_err(|_no_id| Problem::new(kinds::INVALID_QUERY).detail("after: name an order"))?;
+    let after =
+        after.map_err(|_no_id| Problem::new(kinds::INVALID_QUERY).detail("after: must be an order id"))?;
     let limit = query.limit.unwrap_or(LIMIT_USUAL).clamp(*CONFLICTS.start(), *CONFLICTS.end());
     let listed = context.query(seizure.from, Conflicts { venue, after, limit });
     let listed = tokio::time::timeout(HOME_MAX, listed).await.ok().and_then(Result::ok).flatten();
@@ -109,8 +110,8 @@ pub(super) async fn read_conflicts(
 /// the box office was permanently removed, its unreplicated sales are written off.
 #[utoipa::path(
     post, path = routes::VENUE_SETTLEMENT.path, tag = "cluster",
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),
-    responses((status = 204, description = "It is written down; the cluster does it by itself")),
+    params(("id" = String, Path, description = "The venue's number, id or unique name")),
+    responses((status = 204, description = "Recorded; the cluster applies it asynchronously")),
 )]
 pub(super) async fn settle(
     State(app): State<App>,
@@ -126,7 +127,7 @@ pub(super) async fn settle(
     if home.is_some_and(|home| home.status == NodeStatus::Removed) {
         // The node will never return, so its unreplicated data is lost.
         app.replica.directory(None, directory::Command::Reconcile { venue, epoch }).await??;
-        tracing::warn!(account = %office.by.account, venue, "an operator gives up what a lost box office sold");
+        tracing::warn!(account = %office.by.account, venue, "operator wrote off the unreplicated sales of a removed box office");
         return Ok(axum::http::StatusCode::NO_CONTENT);
     }
     // This step only starts the removal; the leader deletes the rows by itself.
@@ -138,7 +139,7 @@ pub(super) async fn settle(
     let answer = app.replica.context().command(from, command, true).await?;
     let Answer::Catalog(result) = answer else { return Err(Problem::unexpected(&answer)) };
     result?;
-    tracing::warn!(account = %office.by.account, venue, "an operator has seen all that a box office did");
+    tracing::warn!(account = %office.by.account, venue, "operator marked a venue's conflicts as resolved");
     Ok(axum::http::StatusCode::NO_CONTENT)
 }
 
@@ -149,7 +150,7 @@ pub(super) async fn settle(
 #[utoipa::path(
     post, path = routes::ORDER_VERDICT.path, tag = "cluster", request_body = VerdictForm,
     params(("id" = String, Path, description = "The order")),
-    responses((status = 204, description = "It is written down; the cluster does it by itself")),
+    responses((status = 204, description = "Recorded; the cluster applies it asynchronously")),
 )]
 pub(super) async fn judge(
     State(app): State<App>,
@@ -172,7 +173,7 @@ pub(super) async fn judge(
     let answer = app.replica.context().command(from, encode_command(&command), true).await?;
     let Answer::Ledger(answer) = answer else { return Err(Problem::unexpected(&answer)) };
     answer.result?;
-    tracing::warn!(account = %office.by.account, %order, ?verdict, "an operator decides about an order in conflict");
+    tracing::warn!(account = %office.by.account, %order, ?verdict, "operator resolved a conflicting order");
     Ok(axum::http::StatusCode::NO_CONTENT)
 }
 

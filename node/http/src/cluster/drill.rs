@@ -27,8 +27,8 @@ const LAST_WORDS: Duration = Duration::from_secs(3);
 /// not changed, and the box office keeps selling.
 #[utoipa::path(
     post, path = routes::VENUE_DRILL.path, tag = "cluster",
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),
-    responses((status = 200, description = "What came of it", body = DrillBody)),
+    params(("id" = String, Path, description = "The venue's number, id or unique name")),
+    responses((status = 200, description = "The result of the drill", body = DrillBody)),
 )]
 pub(super) async fn drill(
     State(app): State<App>,
@@ -53,21 +53,21 @@ pub(super) async fn drill(
     let asked = app.replica.context().home_client.ask(by, group, &request, deadline);
     let played = match tokio::time::timeout_at(deadline, asked).await.ok().flatten() {
         Some(Reply::Answer(played)) => {
-            rpc::read(&played).ok_or_else(|| "its answer cannot be read".to_owned())
+            rpc::read(&played).ok_or_else(|| "its response could not be decoded".to_owned())
         }
         Some(Reply::Failed(why)) => Err(why),
-        Some(_) | None => Err("it did not answer in time, or runs an earlier version".to_owned()),
+        Some(_) | None => Err("it timed out, or runs an older version".to_owned()),
     };
     let Played { orders, tickets, takeover_ms, conflicts, owners, violations } =
         played.unwrap_or_else(|why| Played {
-            violations: vec![format!("{by} did not play it to the end: {why}")],
+            violations: vec![format!("{by} did not complete the drill: {why}")],
             ..Played::default()
         });
     let conflicts = conflicts
         .iter()
         .zip(owners)
         .map(|((conflict, order), owners)| conflict_body(&app, conflict, order, &owners.unwrap_or_default()));
-    tracing::info!(account = %office.by.account, venue, %by, ?violations, "an operator plays the loss of a box office through");
+    tracing::info!(account = %office.by.account, venue, %by, ?violations, "operator ran a takeover drill");
     Ok(axum::Json(DrillBody {
         plan: ChangeBody::new(&plan, &office.view, false),
         entries_behind,

@@ -266,7 +266,7 @@ mod tests {
             for words in &told {
                 assert!(words.ends_with('.') && !words.contains(['{', '$']), "{words}");
                 for (_name, value) in &finding.sentence.arguments {
-                    assert!(words.contains(value), "{words} does not say {value}");
+                    assert!(words.contains(value), "{words} does not contain {value}");
                 }
             }
         }

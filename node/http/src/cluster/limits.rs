@@ -58,7 +58,7 @@ pub(super) async fn set(
     };
     let changed = limits::change(&app.replica, groups, change, query.plan).await;
     if !query.plan {
-        tracing::info!(account = %by.account, ?change, "an operator changes what the cluster allows");
+        tracing::info!(account = %by.account, ?change, "operator changed the cluster's hold limits");
     }
     let told = |(group, result): (GroupId, Result<_, Unchanged>)| {
         let (limits, why) = match result {

@@ -138,7 +138,7 @@ impl FromRequestParts<App> for Named {
 #[utoipa::path(
     operation_id = "read_cluster_status",
     get, path = routes::CLUSTER.path, tag = "cluster", params(ReadQuery),
-    responses((status = 200, description = "The cluster", body = ClusterBody)),
+    responses((status = 200, description = "The cluster status", body = ClusterBody)),
 )]
 async fn read(
     State(app): State<App>,
@@ -173,10 +173,7 @@ async fn issue_token(
     let lifetime = form.lifetime_seconds.map_or(usual, Duration::from_secs);
     if lifetime.is_zero() || lifetime > Duration::from_secs(*TOKEN_SECONDS.end()) {
         let days = TOKEN_SECONDS.end() / 86_400;
-        return Err(Problem::invalid(
-            "/lifetime_seconds",
-            &format!("must be from 1 to those of {days} days"),
-        ));
+        return Err(Problem::invalid("/lifetime_seconds", &format!("must be from 1 second to {days} days")));
     }
     let net = net(&app)?;
     let expires_ms = app.replica.now_ms() + u64::try_from(lifetime.as_millis()).unwrap_or(u64::MAX);
@@ -191,7 +188,7 @@ async fn issue_token(
             false => Command::IssueToken { hash, expires_ms },
         };
         app.replica.directory(None, command).await??;
-        tracing::info!(account = %by.account, until = body.expires_at, form.box_office, "an operator lets a node join");
+        tracing::info!(account = %by.account, until = body.expires_at, form.box_office, "operator created a join token");
         body.token = Some(token.to_string());
     }
     Ok(axum::Json(body))
@@ -204,7 +201,7 @@ async fn issue_token(
 #[utoipa::path(
     post, path = routes::NODE_DRAIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 async fn drain(
     State(app): State<App>,
@@ -217,7 +214,7 @@ async fn drain(
     let node = office.node(&name)?;
     let plan = office.plan(|situation| situation.drain(node))?;
     let command = Command::SetStatus { node, status: NodeStatus::Draining };
-    office.decide(&plan, query.plan, &key, command, "an operator drains a node").await
+    office.decide(&plan, query.plan, &key, command, "operator drained a node").await
 }
 
 /// Return a drained node to service
@@ -226,7 +223,7 @@ async fn drain(
 #[utoipa::path(
     post, path = routes::NODE_REJOIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 async fn rejoin(
     State(app): State<App>,
@@ -239,7 +236,7 @@ async fn rejoin(
     let node = office.node(&name)?;
     let plan = office.plan(|situation| situation.rejoin(node))?;
     let command = Command::SetStatus { node, status: NodeStatus::Active };
-    office.decide(&plan, query.plan, &key, command, "an operator lets a node work again").await
+    office.decide(&plan, query.plan, &key, command, "operator returned a drained node to service").await
 }
 
 /// Remove a node permanently
@@ -250,7 +247,7 @@ async fn rejoin(
     operation_id = "remove_node",
     post, path = routes::NODE_REMOVAL.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), RemovalQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 async fn remove(
     State(app): State<App>,
@@ -263,12 +260,12 @@ async fn remove(
     let node = office.node(&name)?;
     if query.stolen {
         let plan = office.plan(|situation| situation.shut_out(node))?;
-        let what = "an operator shuts a stolen box office out";
+        let what = "operator removed a stolen box office";
         return office.decide(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
     }
     let plan = office.plan(|situation| situation.remove(node, query.force))?;
     let command = Command::SetStatus { node, status: NodeStatus::Removed };
-    office.decide(&plan, query.plan, &key, command, "an operator removes a node").await
+    office.decide(&plan, query.plan, &key, command, "operator removed a node").await
 }
 
 /// Set a group's replicas
@@ -277,7 +274,7 @@ async fn remove(
 #[utoipa::path(
     put, path = routes::GROUP_REPLICAS.path, tag = "cluster", request_body = ReplicasForm,
     params(("id" = String, Path, description = "The group's number"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 async fn set_replicas(
     State(app): State<App>,
@@ -297,7 +294,7 @@ async fn set_replicas(
     }
     let plan = office.plan(|situation| situation.set_replicas(group, &replicas))?;
     let command = Command::SetReplicas { group, replicas };
-    office.decide(&plan, query.plan, &key, command, "an operator names a group's replicas").await
+    office.decide(&plan, query.plan, &key, command, "operator changed a group's replicas").await
 }
 
 /// Parses a group id written as `g2` or `2`.

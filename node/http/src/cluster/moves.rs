@@ -31,8 +31,8 @@ pub(super) struct MoveForm {
 /// resumes automatically after a failure.
 #[utoipa::path(
     post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = MoveForm,
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    params(("id" = String, Path, description = "The venue's number, id or unique name"), PlanQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 pub(super) async fn move_venue(
     State(app): State<App>,
@@ -50,7 +50,7 @@ pub(super) async fn move_venue(
         return Ok(axum::Json(ChangeBody::new(&plan, &office.view, !query.plan)));
     }
     let command = Command::BeginMove { venue, to };
-    office.decide(&plan, query.plan, &key, command, "an operator moves a venue").await
+    office.decide(&plan, query.plan, &key, command, "operator started a venue move").await
 }
 
 /// Get the progress of a venue move
@@ -58,8 +58,8 @@ pub(super) async fn move_venue(
 /// Progress comes from the leader that runs the move, and is lost if that leader fails.
 #[utoipa::path(
     get, path = routes::VENUE_MOVE.path, tag = "cluster",
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it")),
-    responses((status = 200, description = "How far it is", body = VenueMoveBody)),
+    params(("id" = String, Path, description = "The venue's number, id or unique name")),
+    responses((status = 200, description = "The progress of the move", body = VenueMoveBody)),
 )]
 pub(super) async fn read_move(
     State(app): State<App>,
@@ -99,7 +99,7 @@ pub(super) fn number_of(app: &App, called: &str) -> Result<u32, Problem> {
     match (named.next(), named.next()) {
         (Some(venue), None) => Ok(venue.id.partition()),
         (Some(_), Some(_)) => Err(Problem::new(kinds::UNKNOWN_VENUE)
-            .detail(format!("Several venues are called {}. Say which by its number or id.", Quoted(called)))),
+            .detail(format!("Several venues are called {}. Use the venue's number or id.", Quoted(called)))),
         (None, _) => Err(Problem::new(kinds::UNKNOWN_VENUE)),
     }
 }

@@ -40,8 +40,8 @@ pub(super) struct PromotionForm {
 /// move the venue instead.
 #[utoipa::path(
     post, path = routes::VENUE_PROMOTION.path, tag = "cluster", request_body = PromotionForm,
-    params(("id" = String, Path, description = "The venue's number, id, or name if no other has it"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    params(("id" = String, Path, description = "The venue's number, id or unique name"), PlanQuery),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 pub(super) async fn promote_venue(
     State(app): State<App>,
@@ -61,7 +61,7 @@ pub(super) async fn promote_venue(
 #[utoipa::path(
     post, path = routes::NODE_PROMOTION.path, tag = "cluster", request_body = PromotionForm,
     params(("id" = String, Path, description = "The box office's number or name"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 pub(super) async fn promote_node(
     State(app): State<App>,
@@ -120,7 +120,7 @@ impl Office<'_> {
         // Each command is idempotent, so an interrupted request can be repeated.
         for (venue, Succession { to, by }) in decided {
             self.app.replica.directory(None, Command::Seize { venue, to, by }).await??;
-            tracing::warn!(account = %self.by.account, venue, %to, %by, "an operator has a venue taken over");
+            tracing::warn!(account = %self.by.account, venue, %to, %by, "operator started a venue takeover");
         }
         Ok(axum::Json(ChangeBody::new(&plan, &self.view, true)))
     }

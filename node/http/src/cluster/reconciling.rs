@@ -29,7 +29,7 @@ pub(super) struct ReconciliationForm {
     operation_id = "reconcile_group",
     post, path = routes::GROUP_RECONCILIATION.path, tag = "cluster", request_body = ReconciliationForm,
     params(("id" = String, Path, description = "The group's number"), PlanQuery),
-    responses((status = 200, description = "What comes of it", body = ChangeBody)),
+    responses((status = 200, description = "The resulting steps and warnings", body = ChangeBody)),
 )]
 pub(super) async fn reconcile(
     State(app): State<App>,
@@ -45,7 +45,7 @@ pub(super) async fn reconcile(
     let plan = office.plan(|situation| situation.reconcile(group, right))?;
     if !query.plan {
         reconciling::reconcile(app.replica.context(), group, right).await?;
-        tracing::warn!(account = %office.by.account, %group, %right, "an operator says whose state is right");
+        tracing::warn!(account = %office.by.account, %group, %right, "operator chose the authoritative replica of a diverged group");
     }
     Ok(axum::Json(ChangeBody::new(&plan, &office.view, !query.plan)))
 }

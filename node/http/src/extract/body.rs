@@ -92,7 +92,7 @@ async fn collect(body: Body, limit: usize) -> Result<Bytes, Problem> {
 }
 
 fn too_large(limit: usize) -> Problem {
-    Problem::new(kinds::BODY_TOO_LARGE).detail(format!("at most {limit} bytes")).with("max", limit)
+    Problem::new(kinds::BODY_TOO_LARGE).detail(format!("the limit is {limit} bytes")).with("max", limit)
 }
 
 /// A JSON body parsed as `T`. The request types reject unknown fields.
@@ -105,7 +105,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Json<T> {
     async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         if !media_type(request.headers()).is_some_and(is_json) {
             return Err(Problem::new(kinds::UNSUPPORTED_MEDIA_TYPE)
-                .detail("this takes application/json")
+                .detail("this route requires application/json")
                 .with("accepts", "application/json"));
         }
         let RawBody(bytes) = RawBody::from_request(request, app).await?;
@@ -155,14 +155,14 @@ mod tests {
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]
-    #[allow(dead_code, reason = "only what is refused is looked at")]
+    #[allow(dead_code, reason = "the tests only inspect parse errors")]
     struct Outer {
         list: Vec<Inner>,
     }
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]
-    #[allow(dead_code, reason = "only what is refused is looked at")]
+    #[allow(dead_code, reason = "the tests only inspect parse errors")]
     struct Inner {
         #[serde(rename = "a/b~c")]
         number: u8,

@@ -60,8 +60,8 @@ impl Caller {
             return Ok(signed);
         }
         // Every denial is logged.
-        tracing::info!(account = %signed.account, %role, "refused: the account does not have the role");
-        Err(Problem::new(kinds::FORBIDDEN).detail(format!("this takes the role {role}")))
+        tracing::info!(account = %signed.account, %role, "access denied: the account lacks the required role");
+        Err(Problem::new(kinds::FORBIDDEN).detail(format!("this requires the role {role}")))
     }
 
     /// Returns the identity that hold limits are counted against. A guest without a cookie is identified by

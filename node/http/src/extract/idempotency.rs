@@ -86,7 +86,7 @@ impl FromRequestParts<App> for Idempotency {
         let name = header.as_bytes();
         if !(1..=KEY_BYTES_MAX).contains(&name.len()) || !name.iter().all(u8::is_ascii_graphic) {
             return Err(Problem::new(kinds::INVALID_HEADER).detail(format!(
-                "Idempotency-Key takes 1 to {KEY_BYTES_MAX} visible ASCII characters, such as a UUID"
+                "Idempotency-Key must have 1 to {KEY_BYTES_MAX} visible ASCII characters, such as a UUID"
             )));
         }
         let name = name.to_vec();

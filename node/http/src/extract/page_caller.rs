@@ -34,10 +34,7 @@ impl FromRequestParts<App> for PageCaller {
 
     async fn from_request_parts(parts: &mut Parts, _app: &App) -> Result<Self, Problem> {
         parts.extensions.get::<Self>().copied().ok_or_else(|| {
-            tracing::error!(
-                path = parts.uri.path(),
-                "a page does not stand behind the layer that reads cookies"
-            );
+            tracing::error!(path = parts.uri.path(), "page route is missing the session middleware");
             Problem::new(kinds::INTERNAL)
         })
     }

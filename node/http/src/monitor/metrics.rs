@@ -56,69 +56,78 @@ fn groups(app: &App, text: &mut Text) {
         text.put(name, kind, help, numbers);
     };
     let metrics = |replica: &Replica| replica.group().metrics();
-    put("group_is_home", "gauge", "Whether this node decides for the group.", &|replica| {
+    put("group_is_home", "gauge", "Whether this node is the group's leader.", &|replica| {
         Some(metrics(replica).is_home.into())
     });
-    put("group_has_home", "gauge", "Whether this node knows who decides for the group.", &|replica| {
+    put("group_has_home", "gauge", "Whether this node knows the group's leader.", &|replica| {
         Some(metrics(replica).home.is_some().into())
     });
-    put("group_elections_total", "counter", "Elections of the group's home.", &|replica| {
-        Some(metrics(replica).term)
-    });
-    put("group_commands_total", "counter", "Commands that were applied here since the start.", &|replica| {
+    put(
+        "group_elections_total",
+        "counter",
+        "The group's Raft term, which increases with every election.",
+        &|replica| Some(metrics(replica).term),
+    );
+    put("group_commands_total", "counter", "Commands applied on this node since startup.", &|replica| {
         Some(metrics(replica).commands)
     });
-    put("group_entries_total", "counter", "At home: entries of the log that were answered.", &|replica| {
-        Some(metrics(replica).entries_answered)
-    });
+    put(
+        "group_entries_total",
+        "counter",
+        "Leader only: log entries that were committed and acknowledged.",
+        &|replica| Some(metrics(replica).entries_answered),
+    );
     put(
         "group_entry_microseconds_total",
         "counter",
-        "At home: time from writing entries to answering them; divided by their number, the latency of a commit.",
+        "Leader only: total time from appending entries to acknowledging them. Divide by the number of \
+         entries for the mean commit latency.",
         &|replica| u64::try_from(metrics(replica).answering.as_micros()).ok(),
     );
-    put("group_commands_waiting", "gauge", "Commands that wait for the log.", &|replica| {
+    put("group_commands_waiting", "gauge", "Commands queued for the log.", &|replica| {
         Some(metrics(replica).commands_waiting as u64)
     });
-    put("group_entries_unapplied", "gauge", "Entries of the log that the state lacks.", &|replica| {
+    put("group_entries_unapplied", "gauge", "Log entries not yet applied to the state.", &|replica| {
         let metrics = metrics(replica);
         Some(metrics.last_index.saturating_sub(metrics.applied_index))
     });
     let counts = |replica: &Replica| replica.snapshot().ok()?.ledger().ok()?.counts().ok();
     put("group_holds", "gauge", "Open holds.", &|replica| Some(counts(replica)?.holds));
-    put("group_orders", "gauge", "Orders that were ever placed.", &|replica| Some(counts(replica)?.orders));
-    put("group_tasks", "gauge", "Payments, refunds and notes that are to be carried out.", &|replica| {
+    put("group_orders", "gauge", "Orders ever placed.", &|replica| Some(counts(replica)?.orders));
+    put("group_tasks", "gauge", "Pending outbox tasks: payments, refunds and notifications.", &|replica| {
         Some(counts(replica)?.tasks)
     });
-    put("group_task_oldest_seconds", "gauge", "For how long the first of them waits.", &|replica| {
+    put("group_task_oldest_seconds", "gauge", "Age of the oldest pending outbox task.", &|replica| {
         let since_ms = replica.snapshot().ok()?.ledger().ok()?.waiting_since_ms().ok()?;
         Some(since_ms.map_or(0, |since_ms| replica.now_ms().saturating_sub(since_ms) / 1_000))
     });
-    put("group_letters_waiting", "gauge", "People who are to be written to.", &|replica| {
+    put("group_letters_waiting", "gauge", "Outgoing messages waiting to be sent.", &|replica| {
         replica.snapshot().ok()?.messages().waiting().ok()
     });
     put(
         "group_time_ahead_seconds",
         "gauge",
-        "How far the group's time is ahead of this node's clock: sales end so much too early.",
+        "Seconds by which the group's time is ahead of this node's clock. Sales end that much too \
+         early.",
         &|replica| Some(replica.time_ahead_ms().div_ceil(1_000)),
     );
     put(
         "group_lag_entries",
         "gauge",
-        "At home: entries that the replica which is furthest behind lacks.",
+        "Leader only: log entries by which the slowest replica is behind.",
         &|replica| replica.group().lags().values().max().copied(),
     );
     put(
         "group_quorum_silent_milliseconds",
         "gauge",
-        "At home: time since more than half of the replicas were last known to follow.",
+        "Leader only: time since the last contact with a quorum.",
         &|replica| metrics(replica).quorum_silent_ms,
     );
     put(
         "group_state_differs",
         "gauge",
-        "Whether this replica's state is not the others': 1 if they have a majority, 2 if none has.",
+        "Replica divergence: 0 if in sync, 1 if this replica differs from the majority, 2 if there is no \
+         majority.",
         &|replica| {
             Some(match metrics(replica).standing {
                 Standing::Agrees { .. } => 0,
@@ -165,10 +174,10 @@ fn answers(app: &App, text: &mut Text) {
         app.answered.by_class.iter().enumerate().map(|(class, count)| (class, count.load(Ordering::Relaxed)));
     let classes = classes.filter(|(_class, count)| *count > 0);
     let classes = classes.map(|(class, count)| (format!("{{status=\"{class}xx\"}}"), count));
-    text.put("answers_total", "counter", "Requests that were answered.", classes);
+    text.put("answers_total", "counter", "HTTP responses, by status class.", classes);
     let refused = app.answered.refused.lock().clone();
     let refused = refused.iter().map(|(code, count)| (format!("{{code=\"{code}\"}}"), count));
-    text.put("refusals_total", "counter", "Requests that were refused, by the code of the problem.", refused);
+    text.put("refusals_total", "counter", "HTTP error responses, by problem code.", refused);
 }
 
 fn machine(app: &App, text: &mut Text) {
@@ -176,32 +185,32 @@ fn machine(app: &App, text: &mut Text) {
     text.put(
         "clock_unconfirmed",
         "gauge",
-        "Whether nothing is sold until an operator confirms the clock.",
+        "Whether sales are paused until an operator confirms the clock.",
         [("", doubted)],
     );
     let violations = app.violations.load(Ordering::Relaxed);
     text.put(
         "ledger_violations_total",
         "counter",
-        "Contradictions between orders, their index and their seats that were found since the start.",
+        "Inconsistencies between orders, their index and their seats found since startup.",
         [("", violations)],
     );
     let folder = &app.settings.storage.data_dir;
     if let Ok(disk) = rustix::fs::statvfs(folder) {
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-        text.put("disk_free_bytes", "gauge", "Room on the disk of the data folder.", [("", free)]);
+        text.put(
+            "disk_free_bytes",
+            "gauge",
+            "Free space on the disk that holds the data folder.",
+            [("", free)],
+        );
     }
     let sizes = ["state.redb", "log.redb", "feed.redb"].into_iter().filter_map(|file| {
         let length = std::fs::metadata(folder.join(file)).ok()?.len();
         Some((format!("{{file=\"{file}\"}}"), length))
     });
-    text.put("file_bytes", "gauge", "Sizes of the databases.", sizes);
-    text.put(
-        "uptime_seconds",
-        "gauge",
-        "Time since the start.",
-        [("", app.staleness.since_start().as_secs())],
-    );
+    text.put("file_bytes", "gauge", "Size of each database file.", sizes);
+    text.put("uptime_seconds", "gauge", "Time since startup.", [("", app.staleness.since_start().as_secs())]);
 }
 
 /// Writes the cluster metrics: peer liveness, clock offset and certificate expiry.
@@ -214,19 +223,19 @@ fn peers(app: &App, text: &mut Text) {
         let is_alive = net.liveness(node.id) == Some(Liveness::Alive);
         (format!("{{node=\"{}\"}}", node.id), u8::from(is_alive))
     });
-    text.put("peer_alive", "gauge", "Whether this node hears another one.", alive);
+    text.put("peer_alive", "gauge", "Whether this node considers the peer alive.", alive);
     let ahead = net.gossip.nodes().borrow().get(&own).and_then(|said| said.get(CLOCK_KEY)?.parse().ok());
     text.put(
         "clock_ahead_seconds",
         "gauge",
-        "How far this machine's clock is ahead of the others'.",
+        "Seconds by which this node's clock is ahead of the other nodes' clocks.",
         [("", ahead.unwrap_or(0_i64))],
     );
     let until = net.identity.expires_at().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     text.put(
         "certificate_expires_seconds",
         "gauge",
-        "When this node's certificate for its peers ends, in seconds since 1970.",
+        "Expiry of this node's cluster certificate, as Unix time in seconds.",
         [("", until.as_secs())],
     );
 }

@@ -75,14 +75,14 @@ fn told(wrong: Option<String>) -> Response {
 
 fn why_not_ready(app: &App) -> Option<String> {
     if app.stopping.is_cancelled() {
-        return Some("the node stops".to_owned());
+        return Some("the node is shutting down".to_owned());
     }
     if app.keeper.is_doubted() {
-        return Some("the clock is far beyond the last entry: see `marquee clock confirm`".to_owned());
+        return Some("the clock is far ahead of the last log entry: see `marquee clock confirm`".to_owned());
     }
     let own = app.geo.own();
     if app.geo.all().iter().any(|node| node.node == own && !node.healthy) {
-        return Some("the node is drained, or the others do not hear it".to_owned());
+        return Some("the node is drained, or other nodes cannot reach it".to_owned());
     }
     let groups: Vec<_> = app.replica.context().replicas();
     let serves = |standing| matches!(standing, Standing::Agrees { .. });
@@ -90,7 +90,5 @@ fn why_not_ready(app: &App) -> Option<String> {
         let metrics = replica.group().metrics();
         metrics.home.is_some() && app.hears_quorum(replica) && serves(metrics.standing)
     });
-    (!is_served).then(|| {
-        "no group that this node holds has a home and a quorum, or its state is not the others'".to_owned()
-    })
+    (!is_served).then(|| "every replica on this node lacks a leader or a quorum, or has diverged".to_owned())
 }

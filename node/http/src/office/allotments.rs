@@ -139,7 +139,7 @@ struct AllotmentBody {
 impl RowShare {
     fn to_share(&self) -> Result<Share, Problem> {
         if !(1..=100).contains(&self.percent) {
-            return Err(Problem::invalid("/share/percent", "from 1 to 100"));
+            return Err(Problem::invalid("/share/percent", "must be from 1 to 100"));
         }
         let rows = short(self.rows.as_deref().unwrap_or_default(), "/share/rows", TEXT_CHARS_MAX)?;
         let ranges = rows.split([',', ';']).filter(|range| !range.trim().is_empty()).map(|range| {
@@ -156,7 +156,7 @@ impl BranchRule {
     fn to_rule(&self) -> Result<StandingRule, Problem> {
         let days = Some(self.days_ahead.unwrap_or(14)).filter(|days| DAYS_AHEAD.contains(days));
         let days = days.ok_or_else(|| {
-            Problem::invalid("/rule/days_ahead", &format!("from 1 to {}", DAYS_AHEAD.end()))
+            Problem::invalid("/rule/days_ahead", &format!("must be from 1 to {}", DAYS_AHEAD.end()))
         })?;
         Ok(StandingRule {
             share: self.share.to_share()?,
@@ -243,7 +243,7 @@ fn back_ms(minutes: Option<u32>) -> Result<Option<u64>, Problem> {
 #[utoipa::path(
     get, path = routes::BRANCHES.path, tag = "box office",
     params(("id" = String, Path, description = "The venue's id")),
-    responses((status = 200, description = "All of them", body = List<BranchBody>)),
+    responses((status = 200, description = "All branches of the venue", body = List<BranchBody>)),
 )]
 async fn branches(
     State(app): State<App>,
@@ -288,7 +288,7 @@ async fn name_branch(
         view.members().find(|node| node.facts.name == name.trim()).map(|node| GroupId(node.id.0))
     });
     let group = group
-        .ok_or_else(|| Problem::not_found("node").error("/node", "the cluster has no node of this name"))?;
+        .ok_or_else(|| Problem::not_found("node").error("/node", "the cluster has no node with this name"))?;
     if group != usual && view.is_box_office(NodeId(group.0)) {
         // That machine may belong to another organizer.
         caller.require(Role::Operator)?;
@@ -308,7 +308,7 @@ async fn name_branch(
 #[utoipa::path(
     get, path = routes::ALLOTMENTS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "All that it ever had", body = List<AllotmentBody>)),
+    responses((status = 200, description = "All current and past allotments", body = List<AllotmentBody>)),
 )]
 async fn allotments(
     State(app): State<App>,
@@ -345,7 +345,7 @@ async fn allot(
         (Some(seats), None) => Block::Seats(kills::seats(shop.map.tag(), seats)?),
         (None, Some(share)) => Block::Share(share.to_share()?),
         (None, None) | (Some(_), Some(_)) => {
-            return Err(Problem::invalid("", "write exactly one of \"seats\" and \"share\""));
+            return Err(Problem::invalid("", "specify exactly one of \"seats\" and \"share\""));
         }
     };
     let allot = VenueAct::Allot {
@@ -378,7 +378,7 @@ async fn recall(
     let office = OfficeId::own(id.partition());
     manager(&app, &caller, office)?;
     if form.accept_loss {
-        tracing::warn!(%id, by = ?caller.account_id(), "an allotment is taken without its branch's word");
+        tracing::warn!(%id, by = ?caller.account_id(), "seizing an allotment without the branch's confirmation; unreported sales may conflict");
     }
     act(
         &app.replica,

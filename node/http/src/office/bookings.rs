@@ -223,8 +223,8 @@ impl OfficeBooking {
 /// Available only at a venue's own box office.
 #[utoipa::path(
     get, path = routes::OFFICE_BOOKINGS.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), Sought, Page),
-    responses((status = 200, description = "What was found", body = OfficeFinds)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), Sought, Page),
+    responses((status = 200, description = "The matching bookings and reservations", body = OfficeFinds)),
 )]
 async fn find_at_office(
     State(app): State<App>,
@@ -304,7 +304,7 @@ fn reservations(
 #[utoipa::path(
     put, path = routes::BOOKING_NOTE_PUT.path, tag = "box office", request_body = NoteForm,
     params(("id" = String, Path, description = "The booking's id")),
-    responses((status = 204, description = "The door knows")),
+    responses((status = 204, description = "The note was saved")),
 )]
 async fn put_note(
     State(app): State<App>,
@@ -325,7 +325,7 @@ async fn put_note(
 #[utoipa::path(
     post, path = routes::RESERVATIONS_POST.path, tag = "box office", request_body = ReservationForm,
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 201, description = "The places are kept", body = ReservationBody)),
+    responses((status = 201, description = "The reservation", body = ReservationBody)),
 )]
 async fn reserve(
     State(app): State<App>,
@@ -361,7 +361,7 @@ async fn reserve(
 #[utoipa::path(
     delete, path = routes::RESERVATION_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The reservation's id")),
-    responses((status = 204, description = "They are for sale")),
+    responses((status = 204, description = "The seats are back on sale")),
 )]
 async fn release_reservation(
     State(app): State<App>,

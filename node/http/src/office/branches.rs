@@ -86,8 +86,8 @@ struct VoidForm {
 /// List a branch's unsold seats
 #[utoipa::path(
     get, path = routes::BRANCH_STOCK.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), StockOf),
-    responses((status = 200, description = "By allotment: one sale takes seats of one", body = List<BranchStock>)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), StockOf),
+    responses((status = 200, description = "Stock by allotment. One sale can use seats of only one allotment", body = List<BranchStock>)),
 )]
 async fn stock(
     State(app): State<App>,
@@ -132,8 +132,8 @@ async fn stock(
 /// the branch's pending card payments are settled or voided.
 #[utoipa::path(
     post, path = routes::BRANCH_RELINQUISHMENTS.path, tag = "box office", request_body = RelinquishmentForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 204, description = "It is given up")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 204, description = "The allotment was released")),
 )]
 async fn relinquish(
     State(app): State<App>,
@@ -151,7 +151,7 @@ async fn relinquish(
 /// The reseller collects the payment and owes the venue the ticket prices. Send an `Idempotency-Key`.
 #[utoipa::path(
     post, path = routes::BRANCH_SALES.path, tag = "box office", request_body = SaleForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The booking, with its codes", body = OfficeBooking)),
 )]
 async fn resell(
@@ -176,8 +176,8 @@ async fn resell(
 /// Possible until the allotment is returned. The seats go back to the venue.
 #[utoipa::path(
     post, path = routes::BRANCH_VOIDS.path, tag = "box office", request_body = VoidForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 204, description = "Its tickets are cancelled once the venue has heard")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 204, description = "Voided; the tickets are cancelled once the venue is notified")),
 )]
 async fn void_resale(
     State(app): State<App>,

@@ -220,7 +220,7 @@ impl ScanForm {
 /// organizer.
 #[utoipa::path(
     post, path = routes::CHECKINS.path, tag = "box office", request_body = ScanForm,
-    responses((status = 200, description = "What the door says", body = Checkin)),
+    responses((status = 200, description = "The verdict", body = Checkin)),
 )]
 async fn check_in(
     State(app): State<App>,
@@ -236,7 +236,7 @@ async fn check_in(
 /// Check in several tickets or upload offline scans
 #[utoipa::path(
     post, path = routes::CHECKINS_BATCH.path, tag = "box office", request_body = ScanBatch,
-    responses((status = 200, description = "What the door says of each, in their order", body = List<Checkin>)),
+    responses((status = 200, description = "The verdict on each scan, in request order", body = List<Checkin>)),
 )]
 async fn check_in_batch(
     State(app): State<App>,
@@ -246,7 +246,7 @@ async fn check_in_batch(
     Json(batch): Json<ScanBatch>,
 ) -> Result<axum::Json<List<Checkin>>, Problem> {
     if batch.scans.len() > SCANS_MAX {
-        return Err(Problem::invalid("/scans", &format!("at most {SCANS_MAX} at a time")));
+        return Err(Problem::invalid("/scans", &format!("at most {SCANS_MAX} scans per request")));
     }
     Ok(axum::Json(List::new(decide_all(&app, who, &key, &batch.scans, texts).await?, None::<()>)))
 }
@@ -260,7 +260,7 @@ async fn decide_all(
     texts: Texts,
 ) -> Result<Vec<Checkin>, Problem> {
     if forms.iter().any(|form| form.code.is_none() && form.ticket_id.is_none()) {
-        return Err(Problem::invalid("/code", "write \"code\" or \"ticket_id\""));
+        return Err(Problem::invalid("/code", "specify \"code\" or \"ticket_id\""));
     }
     let office = match who {
         Staff::Key(key) if !key.office.is_own() => return Err(OfficeRefusal::OtherOffice.into()),
@@ -329,7 +329,7 @@ async fn decide(
     let TicketClaims { ticket, performance, serial, .. } = match claims {
         Ok(claims) => claims,
         Err(denial) => {
-            tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "refused: a code at the door");
+            tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "scan rejected: invalid ticket code");
             return Ok(Checkin::refused(denial, None));
         }
     };

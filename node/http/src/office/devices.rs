@@ -129,7 +129,7 @@ impl Station<'_> {
             if replica.sells(self.till.partition()).unwrap_or(false)
                 && let Ok(Err(problem)) = worker.round(worker.isolate(self.round())).await
             {
-                tracing::warn!(till = %self.till, problem = problem.words(), "a receipt is not printed");
+                tracing::warn!(till = %self.till, problem = problem.words(), "failed to process the till's receipts; will retry");
             }
             self.app.devices.troubles.lock().insert(self.till, self.troubles);
             let _woken = tokio::time::timeout(AGAIN, work.changed()).await;
@@ -158,7 +158,7 @@ impl Station<'_> {
                     Err(error) => {
                         self.troubles.is_signer_silent = true;
                         if !was_silent {
-                            tracing::warn!(%till, program = %program.display(), %error, "receipts are not signed");
+                            tracing::warn!(%till, program = %program.display(), %error, "failed to sign a receipt; will retry");
                         }
                     }
                 }

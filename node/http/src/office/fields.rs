@@ -34,7 +34,7 @@ pub(super) fn said(text: &str, pointer: &str, chars_max: usize) -> Result<String
 
 pub(super) fn minutes_ms(minutes: u32, pointer: &str) -> Result<u64, Problem> {
     if minutes > MINUTES_MAX {
-        return Err(Problem::invalid(pointer, &format!("at most {MINUTES_MAX}")));
+        return Err(Problem::invalid(pointer, &format!("must be at most {MINUTES_MAX}")));
     }
     Ok(u64::from(minutes) * MINUTE_MS)
 }

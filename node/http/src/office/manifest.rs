@@ -234,7 +234,7 @@ fn revoked(
 #[utoipa::path(
     get, path = routes::DOOR_NAMES.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id"), Page),
-    responses((status = 200, description = "In the order of the bookings", body = List<SealedBearer>)),
+    responses((status = 200, description = "Encrypted entries, in booking order", body = List<SealedBearer>)),
 )]
 async fn door_names(
     State(app): State<App>,
@@ -280,7 +280,7 @@ async fn door_names(
 #[utoipa::path(
     get, path = routes::DOOR_COUNT.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "Over all gates", body = DoorTally)),
+    responses((status = 200, description = "Totals across all gates", body = DoorTally)),
 )]
 async fn door_count(
     State(app): State<App>,
@@ -302,7 +302,7 @@ async fn door_count(
 #[utoipa::path(
     get, path = routes::DOOR_OBJECTIONS.path, tag = "box office",
     params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "Each with all its times and gates", body = List<DoorObjection>)),
+    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = List<DoorObjection>)),
 )]
 async fn door_objections(
     State(app): State<App>,

@@ -129,8 +129,8 @@ pub(super) fn duty_words(duty: Duty) -> (&'static str, Option<String>, bool) {
 /// List a box office's members
 #[utoipa::path(
     get, path = routes::OFFICE_MEMBERS.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 200, description = "All of them", body = List<MemberBody>)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 200, description = "All members", body = List<MemberBody>)),
 )]
 async fn members(
     State(app): State<App>,
@@ -158,8 +158,8 @@ async fn members(
 /// Scanners belong to a venue's own box office, and resellers to a branch.
 #[utoipa::path(
     post, path = routes::OFFICE_MEMBERS_POST.path, tag = "box office", request_body = MemberForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 201, description = "The member; a device with its set-up code", body = MemberBody)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 201, description = "The member; for a device, with its setup code", body = MemberBody)),
 )]
 async fn enrol(
     State(app): State<App>,
@@ -194,7 +194,8 @@ async fn clerk(app: &App, form: &MemberForm) -> Result<Duty, Problem> {
             EmailAddress::known_as(email).map_err(|wrong| Problem::invalid("/email", &wrong.to_string()))?;
         let known = app.replica.context().account_known_as(app.replica.id(), &forms).await?;
         let known = known.filter(|known| known.roles.contains(Role::BoxOffice));
-        let words = "no account with the role box_office has this address: ask an operator, or give a password instead";
+        let words = "no account with the role box_office has this e-mail address: ask an operator, or set a password \
+         instead";
         account = Some(known.ok_or_else(|| Problem::not_found("account").error("/email", words))?.id);
     }
     if let Some(chosen) = form.password.as_deref().map(Password::new) {
@@ -202,7 +203,10 @@ async fn clerk(app: &App, form: &MemberForm) -> Result<Duty, Problem> {
         password = staff::kept(&app.passwords.hash(chosen).await.map_err(accounts::Error::from)?);
     }
     if account.is_none() && password.is_none() {
-        return Err(Problem::invalid("/password", "a clerk needs a password, or the address of an account"));
+        return Err(Problem::invalid(
+            "/password",
+            "a clerk needs a password or the e-mail address of an account",
+        ));
     }
     Ok(Duty::Clerk { account, password })
 }
@@ -220,8 +224,8 @@ fn setup(app: &App, invitation: MemberKey) -> Result<Setup, Problem> {
 /// The member's keys are revoked immediately.
 #[utoipa::path(
     delete, path = routes::OFFICE_MEMBER_DELETE.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), ("number" = u64, Path, description = "The member's number")),
-    responses((status = 204, description = "It works here no more")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), ("number" = u64, Path, description = "The member's number")),
+    responses((status = 204, description = "The member was removed")),
 )]
 async fn dismiss(
     State(app): State<App>,
@@ -239,7 +243,7 @@ async fn dismiss(
 /// one day.
 #[utoipa::path(
     post, path = routes::OFFICE_SHIFTS_POST.path, tag = "box office", request_body = ShiftForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The clerk's key", body = KeyBody)),
 )]
 async fn begin_shift(
@@ -262,7 +266,7 @@ async fn begin_shift(
 /// Exchanges a setup code for a key that is valid until the member is removed.
 #[utoipa::path(
     post, path = routes::OFFICE_KEYS_POST.path, tag = "box office", request_body = SetupForm,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
     responses((status = 201, description = "The device's key", body = KeyBody)),
 )]
 async fn set_up(
@@ -301,8 +305,8 @@ async fn give_key(
 /// Revoke the current member key
 #[utoipa::path(
     delete, path = routes::OFFICE_KEY_DELETE.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 204, description = "It proves nothing any more")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 204, description = "The key was revoked")),
 )]
 async fn end_key(
     State(app): State<App>,

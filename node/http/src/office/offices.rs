@@ -109,7 +109,7 @@ struct OfficePrice {
 #[utoipa::path(
     get, path = routes::OFFICES.path, tag = "box office",
     params(Page),
-    responses((status = 200, description = "In the order in which the venues were made", body = List<ListedOffice>)),
+    responses((status = 200, description = "The box offices, sorted by venue creation time", body = List<ListedOffice>)),
 )]
 async fn offices(
     State(app): State<App>,
@@ -144,8 +144,8 @@ async fn offices(
 /// Get a box office
 #[utoipa::path(
     get, path = routes::OFFICE.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's")),
-    responses((status = 200, description = "The office, and who you are there", body = OfficeBody)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office")),
+    responses((status = 200, description = "The box office and your role there", body = OfficeBody)),
 )]
 async fn office(
     State(app): State<App>,
@@ -188,8 +188,8 @@ async fn office(
 /// Lists the venue's performances, starting 24 hours ago.
 #[utoipa::path(
     get, path = routes::OFFICE_PERFORMANCES.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), Page),
-    responses((status = 200, description = "By their start", body = List<OfficePerformance>)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), Page),
+    responses((status = 200, description = "The performances, sorted by start time", body = List<OfficePerformance>)),
 )]
 async fn office_performances(
     State(app): State<App>,

@@ -305,7 +305,7 @@ pub(super) fn card_due(app: &App, till: TillId, number: u64) -> Result<Option<i6
 #[utoipa::path(
     get, path = routes::TILL_RECEIPTS.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), Page),
-    responses((status = 200, description = "The latest first", body = List<ReceiptBody>)),
+    responses((status = 200, description = "The receipts, newest first", body = List<ReceiptBody>)),
 )]
 async fn receipts(
     State(app): State<App>,
@@ -327,7 +327,7 @@ async fn receipts(
 #[utoipa::path(
     get, path = routes::RECEIPT_PDF.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
-    responses((status = 200, description = "For a roll of 80 mm", content_type = "application/pdf")),
+    responses((status = 200, description = "A PDF for an 80 mm roll", content_type = "application/pdf")),
 )]
 async fn receipt_pdf(
     State(app): State<App>,
@@ -347,7 +347,7 @@ async fn receipt_pdf(
 #[utoipa::path(
     get, path = routes::RECEIPT_SESSION.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
-    responses((status = 200, description = "A line for each receipt", content_type = "text/csv")),
+    responses((status = 200, description = "One row per receipt", content_type = "text/csv")),
 )]
 async fn session_table(
     State(app): State<App>,
@@ -386,7 +386,7 @@ async fn session_table(
 #[utoipa::path(
     post, path = routes::RECEIPT_CARD.path, tag = "box office", request_body = CardForm,
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
-    responses((status = 200, description = "What became of it", body = CardPayment)),
+    responses((status = 200, description = "The result of the payment", body = CardPayment)),
 )]
 async fn settle_card(
     State(app): State<App>,
@@ -439,7 +439,7 @@ async fn settle_card(
 #[utoipa::path(
     delete, path = routes::RECEIPT_PRINT_DELETE.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
-    responses((status = 204, description = "The node does not print it")),
+    responses((status = 204, description = "The receipt was removed from the queue")),
 )]
 async fn skip_print(
     State(app): State<App>,

@@ -83,8 +83,8 @@ impl From<Rules> for DoorRules {
 /// Get the door rules
 #[utoipa::path(
     get, path = routes::DOOR_RULES.path, tag = "box office",
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), RulesOf),
-    responses((status = 200, description = "Those that count", body = DoorRules)),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), RulesOf),
+    responses((status = 200, description = "The rules in effect", body = DoorRules)),
 )]
 async fn door_rules(
     State(app): State<App>,
@@ -102,8 +102,8 @@ async fn door_rules(
 /// Set the door rules
 #[utoipa::path(
     put, path = routes::DOOR_RULES_PUT.path, tag = "box office", request_body = DoorRules,
-    params(("id" = String, Path, description = "The office's id; for a venue's own office also the venue's"), RulesOf),
-    responses((status = 204, description = "They count from the next scan on")),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), RulesOf),
+    responses((status = 204, description = "The rules apply from the next scan")),
 )]
 async fn put_door_rules(
     State(app): State<App>,
@@ -116,7 +116,7 @@ async fn put_door_rules(
     if form.gates.len() > GATES_MAX || form.gates.iter().any(|gate| gate.price_categories.len() > GATES_MAX) {
         return Err(Problem::invalid(
             "/gates",
-            &format!("at most {GATES_MAX} gates, and as many price categories of each"),
+            &format!("at most {GATES_MAX} gates, and the same number of price categories per gate"),
         ));
     }
     let gates = form.gates.into_iter().enumerate().map(|(nth, gate)| {

@@ -83,9 +83,9 @@ impl Staff {
             Duty::Reseller => matches!(work, Work::Look | Work::Reselling),
         };
         let Some(member) = member.filter(may) else {
-            tracing::info!(%office, ?work, "refused: not the work of who asks, or not their box office");
+            tracing::info!(%office, ?work, "box office access denied: the caller is not a member or lacks the required duty");
             return Err(Problem::forbidden(
-                "you do not do this work at this box office; its organizer says who does",
+                "you are not allowed to do this at this box office; ask the venue's organizer for access",
             ));
         };
         Ok(Worker { name: member.name, duty: Some(member.duty) })
@@ -123,7 +123,7 @@ pub(super) fn venue(app: &App, office: OfficeId) -> Result<Arc<Venue>, Problem> 
 pub(super) fn manager(app: &App, caller: &Caller, office: OfficeId) -> Result<(), Problem> {
     match staff::manages(caller.account()?, &*venue(app, office)?) {
         true => Ok(()),
-        false => Err(Problem::forbidden("the venue is somebody else's")),
+        false => Err(Problem::forbidden("the venue belongs to another organizer")),
     }
 }
 

@@ -161,7 +161,7 @@ impl SaleForm {
             (None, None) | (Some(_), Some(_)) => {
                 return Err(Problem::invalid(
                     "",
-                    "write exactly one of \"selection\" and \"reservation_id\"",
+                    "specify exactly one of \"selection\" and \"reservation_id\"",
                 ));
             }
         };
@@ -236,7 +236,7 @@ impl AtTill {
 #[utoipa::path(
     get, path = routes::TILL.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 200, description = "Its session, and how its devices do", body = TillBody)),
+    responses((status = 200, description = "The till's session and device status", body = TillBody)),
 )]
 async fn read_till(at: AtTill) -> Result<axum::Json<TillBody>, Problem> {
     let AtTill { app, till: id, texts, .. } = at;
@@ -325,7 +325,7 @@ async fn hand_out(at: AtTill, Json(form): Json<HandoutForm>) -> Rung {
 #[utoipa::path(
     post, path = routes::TILL_CLOSING.path, tag = "box office", request_body = ClosingForm,
     params(("id" = String, Path, description = "The till's id")),
-    responses((status = 201, description = "The receipt, with the session's sums and the difference", body = ReceiptBody)),
+    responses((status = 201, description = "The receipt, with the session's totals and the cash difference", body = ReceiptBody)),
 )]
 async fn close_till(at: AtTill, Json(form): Json<ClosingForm>) -> Rung {
     at.ring(Operation::Close(form.counted), None).await

@@ -134,7 +134,7 @@ impl PicturePatch {
             (Some("hero"), None) => Some(PictureRole::Hero),
             (Some("gallery"), None) => Some(PictureRole::Gallery),
             (Some(_), Some(_)) => {
-                return Err(Problem::invalid("/role", "must be portrait where a performer is named"));
+                return Err(Problem::invalid("/role", "must be portrait if a performer is given"));
             }
             (Some(_), None) => {
                 return Err(Problem::invalid("/role", &format!("must be one of: {}", ROLES.join(", "))));

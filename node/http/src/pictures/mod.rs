@@ -75,8 +75,8 @@ impl FromRequestParts<App> for Own {
 /// venue.
 #[utoipa::path(
     get, path = routes::EVENT_PICTURES.path, tag = "organizing",
-    params(("id" = String, Path, description = "Whose pictures")),
-    responses((status = 200, description = "All, in the order of the gallery", body = List<PictureBody>)),
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 200, description = "All images, in gallery order", body = List<PictureBody>)),
 )]
 async fn list_pictures(Own(album): Own) -> Response {
     listed(&album)
@@ -88,9 +88,9 @@ async fn list_pictures(Own(album): Own) -> Response {
 /// removed. Uploading the same file twice adds it once.
 #[utoipa::path(
     post, path = routes::EVENT_PICTURES_POST.path, tag = "organizing",
-    params(("id" = String, Path, description = "Whose picture"), UploadQuery),
-    request_body(description = "The file", content(("image/*"))),
-    responses((status = 201, description = "It is there", body = PictureBody)),
+    params(("id" = String, Path, description = "The event's or venue's id"), UploadQuery),
+    request_body(description = "The image file", content(("image/*"))),
+    responses((status = 201, description = "The stored image", body = PictureBody)),
 )]
 async fn upload_picture(
     State(app): State<App>,
@@ -110,8 +110,8 @@ async fn upload_picture(
 /// The node downloads the image once and stores it like an upload.
 #[utoipa::path(
     post, path = routes::EVENT_PICTURES_IMPORT.path, tag = "organizing", request_body = PictureImport,
-    params(("id" = String, Path, description = "Whose picture")),
-    responses((status = 201, description = "It is there", body = PictureBody)),
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 201, description = "The stored image", body = PictureBody)),
 )]
 async fn import_picture(
     State(app): State<App>,
@@ -127,8 +127,8 @@ async fn import_picture(
 /// Reorder images
 #[utoipa::path(
     put, path = routes::EVENT_PICTURES_ORDER.path, tag = "organizing", request_body = PictureOrder,
-    params(("id" = String, Path, description = "Whose pictures")),
-    responses((status = 200, description = "All, in their order", body = List<PictureBody>)),
+    params(("id" = String, Path, description = "The event's or venue's id")),
+    responses((status = 200, description = "All images, in their new order", body = List<PictureBody>)),
 )]
 async fn order_pictures(
     Own(mut album): Own,
@@ -143,8 +143,8 @@ async fn order_pictures(
 /// Update an image's role, alt text or focal point
 #[utoipa::path(
     patch, path = routes::EVENT_PICTURE_PATCH.path, tag = "organizing", request_body = PicturePatch,
-    params(("id" = String, Path, description = "Whose picture"), ("hash" = String, Path, description = "Its hash")),
-    responses((status = 200, description = "It is changed", body = PictureBody)),
+    params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
+    responses((status = 200, description = "The updated image", body = PictureBody)),
 )]
 async fn describe_picture(
     Own(mut album): Own,
@@ -162,8 +162,8 @@ async fn describe_picture(
 /// Delete an image
 #[utoipa::path(
     delete, path = routes::EVENT_PICTURE_DELETE.path, tag = "organizing",
-    params(("id" = String, Path, description = "Whose picture"), ("hash" = String, Path, description = "Its hash")),
-    responses((status = 204, description = "It is gone")),
+    params(("id" = String, Path, description = "The event's or venue's id"), ("hash" = String, Path, description = "The image's hash")),
+    responses((status = 204, description = "The image was deleted")),
 )]
 async fn remove_picture(
     Own(mut album): Own,

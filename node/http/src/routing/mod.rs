@@ -157,7 +157,7 @@ fn by_path() -> matchit::Router<Vec<&'static Route>> {
     for same in routes.chunk_by(|one, other| one.path == other.path) {
         if let Err(conflict) = paths.insert(same[0].path, same.to_vec()) {
             // A test looks up every route, so it would catch this.
-            tracing::error!(path = same[0].path, %conflict, "two paths cannot be told apart");
+            tracing::error!(path = same[0].path, %conflict, "route conflicts with another path and was not added to the lookup table");
         }
     }
     paths
@@ -172,7 +172,7 @@ mod tests {
         for route in routes::ALL {
             let path = route.path.replace("{*name}", "a/b.js").replace(['{', '}'], "");
             let found = find(&route.method, &path).unwrap_or_else(|| panic!("{route:?}"));
-            assert!(found.is(route), "{path} leads to {:?}", found.route);
+            assert!(found.is(route), "{path} matched {:?}", found.route);
             assert_eq!(found.id.is_some(), route.path.contains("{id}"), "{path}");
         }
         assert!(find(&Method::HEAD, "/v1/events").is_some_and(|found| found.is(&routes::EVENTS)));

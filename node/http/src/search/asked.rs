@@ -142,8 +142,8 @@ impl Sought {
         query.cursor = said(&asked.cursor).map(str::to_owned);
 
         let radius_km = said(&asked.radius_km).map(str::parse::<f64>).transpose();
-        let radius_km =
-            radius_km.map_err(|_no_number| strange("radius_km", "write kilometres, such as 40"))?;
+        let radius_km = radius_km
+            .map_err(|_no_number| strange("radius_km", "enter a distance in kilometers, such as 40"))?;
         let (place, located) = place(app, asked, asker, radius_km)?;
         let country = match located.as_ref().filter(|_| said(&asked.place).is_some()) {
             Some(located) => Some(located.place.country),
@@ -157,7 +157,7 @@ impl Sought {
         for word in listed(&asked.kind) {
             let kind = Kind::from_word(word);
             let words: Vec<_> = Kind::ALL.iter().map(|kind| kind.word()).collect();
-            let kind = kind.ok_or_else(|| strange("kind", &format!("write one of: {}", words.join(" "))))?;
+            let kind = kind.ok_or_else(|| strange("kind", &format!("use one of: {}", words.join(" "))))?;
             filters.kinds.insert(kind);
         }
         filters.genres = listed(&asked.genre).map(str::to_owned).collect();
@@ -194,7 +194,7 @@ impl Sought {
         if !typed.trim().is_empty() {
             let most = read_amount(typed, self.query.currency);
             self.query.filters.price_max =
-                Some(most.ok_or_else(|| strange("price_max", "write an amount such as 50 or 49.50"))?);
+                Some(most.ok_or_else(|| strange("price_max", "enter an amount such as 50 or 49.50"))?);
         }
         Ok(self)
     }
@@ -217,12 +217,12 @@ fn place(
                 return Ok((Some(Where::City(city.to_owned())), reader.city(city, listed)));
             }
             (None, Some(zip), None, None) if !zip.contains(char::is_numeric) => {
-                return Err(strange("zip", "write a postal code, such as 94612 or SW7 2AP"));
+                return Err(strange("zip", "enter a postal code, such as 94612 or SW7 2AP"));
             }
             (None, Some(zip), None, None) => ("zip", reader.code(zip, listed)),
             (Some(place), None, None, None) => ("place", reader.read(place, listed)),
             _several => {
-                return Err(strange("near", "say a place, a zip code, a city or a point, not several"));
+                return Err(strange("near", "use only one of place, zip, city and near"));
             }
         };
     let located = located.map_err(|unknown| places::refused(&unknown))?;
@@ -231,7 +231,7 @@ fn place(
         Some(point) => Where::Point { point, radius_km },
         None if found.source == Source::Venues => Where::City(format!("{}, {}", found.city, found.country)),
         None => {
-            return Err(strange(parameter, &format!("the zip code {} has no place on the map", found.code)));
+            return Err(strange(parameter, &format!("the postal code {} has no known location", found.code)));
         }
     };
     Ok((Some(place), Some(located)))
@@ -255,7 +255,7 @@ fn accessibility(word: &str) -> Result<Accessibility, Problem> {
     }
     let words = Aid::ALL.iter().map(|aid| aid.word()).collect::<Vec<_>>().join(" ");
     let aid = word.parse().map_err(|_unknown| {
-        strange("accessibility", &format!("write some of: wheelchair {words}; with commas between"))
+        strange("accessibility", &format!("use a comma-separated list of: wheelchair {words}"))
     })?;
     Ok(searched(aid))
 }
@@ -264,14 +264,14 @@ fn flag(parameter: &str, text: &Option<String>) -> Result<bool, Problem> {
     match said(text) {
         None | Some("false" | "0") => Ok(false),
         Some("true" | "1" | "on") => Ok(true),
-        Some(_other) => Err(strange(parameter, "write true or false")),
+        Some(_other) => Err(strange(parameter, "use true or false")),
     }
 }
 
 fn limit(asked: &Asked) -> Result<usize, Problem> {
     let Some(text) = said(&asked.limit) else { return Ok(LIMIT_USUAL) };
     let limit = text.parse().ok().filter(|limit| (1..=LIMIT_MAX).contains(limit));
-    limit.ok_or_else(|| strange("limit", &format!("write a number from 1 to {LIMIT_MAX}")))
+    limit.ok_or_else(|| strange("limit", &format!("enter a number from 1 to {LIMIT_MAX}")))
 }
 
 fn sort(asked: &Asked) -> Result<Sort, Problem> {
@@ -281,7 +281,7 @@ fn sort(asked: &Asked) -> Result<Sort, Problem> {
         Some("distance") => Sort::Distance,
         Some("price") => Sort::Price,
         Some("rating") => Sort::Rating,
-        Some(_other) => return Err(strange("sort", "write relevance, date, distance, price or rating")),
+        Some(_other) => return Err(strange("sort", "use relevance, date, distance, price or rating")),
     })
 }
 
@@ -289,7 +289,7 @@ fn currency(asked: &Asked, country: Option<Country>) -> Result<Currency, Problem
     let Some(code) = said(&asked.currency) else {
         return Ok(country.and_then(Country::currency).unwrap_or(Currency::USD));
     };
-    Currency::new(code).ok_or_else(|| strange("currency", "write a code of three letters, such as USD"))
+    Currency::new(code).ok_or_else(|| strange("currency", "enter a three-letter currency code, such as USD"))
 }
 
 /// Parses `price_max`, an amount in major units such as `50`, `49.50`, `19,50` or `$25`.
@@ -311,7 +311,7 @@ fn moment(
         return Ok(Some(at));
     }
     let wrong =
-        || strange(parameter, "write a day such as 2026-12-01, or an instant such as 2026-12-01T19:30:00Z");
+        || strange(parameter, "enter a date such as 2026-12-01, or a timestamp such as 2026-12-01T19:30:00Z");
     let day = match moments::read_day(text, None) {
         Ok(day) => day,
         // This includes a timestamp without an offset.

@@ -191,15 +191,14 @@ pub async fn feed_of(
             .parse()
             .ok()
             .filter(|limit| FEED_ITEMS.contains(limit))
-            .ok_or_else(|| strange("limit", &format!("write a number from 1 to {}", FEED_ITEMS.end())))?,
+            .ok_or_else(|| strange("limit", &format!("enter a number from 1 to {}", FEED_ITEMS.end())))?,
     };
-    let radius_km =
-        match said(&request.radius_km) {
-            None => RADIUS_KM,
-            Some(text) => text.parse().ok().filter(|radius| FEED_KM.contains(radius)).ok_or_else(|| {
-                strange("radius_km", &format!("write kilometres from 1 to {}", FEED_KM.end()))
-            })?,
-        };
+    let radius_km = match said(&request.radius_km) {
+        None => RADIUS_KM,
+        Some(text) => text.parse().ok().filter(|radius| FEED_KM.contains(radius)).ok_or_else(|| {
+            strange("radius_km", &format!("enter a distance from 1 to {} kilometers", FEED_KM.end()))
+        })?,
+    };
     let near = match (near_of(&request.near)?, said(&request.zip)) {
         (Some(point), _) => Some((point, "point")),
         // Military postal codes have no location, so fall back to the IP address.

@@ -63,7 +63,7 @@ impl IndexBody {
 /// For operators. Reports the index of the responding node.
 #[utoipa::path(
     get, path = routes::SEARCH_INDEX.path, tag = "cluster",
-    responses((status = 200, description = "Where it stands", body = IndexBody)),
+    responses((status = 200, description = "The index status", body = IndexBody)),
 )]
 async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<IndexBody>, Problem> {
     caller.require(Role::Operator)?;
@@ -76,7 +76,7 @@ async fn standing(State(app): State<App>, caller: Caller) -> Result<axum::Json<I
 /// until the rebuild is done.
 #[utoipa::path(
     post, path = routes::SEARCH_REBUILD.path, tag = "cluster",
-    responses((status = 202, description = "It is under way", body = IndexBody)),
+    responses((status = 202, description = "The rebuild has started", body = IndexBody)),
 )]
 async fn rebuild(
     State(app): State<App>,

@@ -98,7 +98,7 @@ pub(crate) struct Typed {
 /// allowing for typos.
 #[utoipa::path(
     get, path = routes::SUGGEST.path, tag = "catalog", params(Typed),
-    responses((status = 200, description = "What may be meant", body = SuggestBody)),
+    responses((status = 200, description = "The suggestions", body = SuggestBody)),
 )]
 async fn suggest(
     State(app): State<App>,

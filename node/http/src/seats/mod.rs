@@ -33,7 +33,7 @@ pub(crate) fn router(app: &App) -> Routes {
 /// A performance's seats with their status and prices.
 #[derive(ToSchema)]
 #[schema(as = Seats)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct SeatsBody {
     /// The performance.
     performance_id: String,
@@ -63,7 +63,7 @@ struct SeatsBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsMap)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct MapBody {
     width: u32,
     height: u32,
@@ -75,7 +75,7 @@ struct MapBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsStage)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct StageBody {
     #[schema(example = "stage")]
     shape: String,
@@ -85,7 +85,7 @@ struct StageBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsSection)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct SectionBody {
     name: String,
     key: String,
@@ -97,7 +97,7 @@ struct SectionBody {
 /// A row with its first seat and its rank. A row label that spans two blocks appears as two rows.
 #[derive(ToSchema)]
 #[schema(as = SeatsRow)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct RowBody {
     /// Index of the row's first seat: the number after the dash in the seat's id.
     first: u32,
@@ -110,7 +110,7 @@ struct RowBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsCategory)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct CategoryBody {
     key: String,
     name: String,
@@ -120,7 +120,7 @@ struct CategoryBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsSeat)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct SeatBody {
     /// Seat id, valid only for this hall and seat map.
     #[schema(example = "k7m2-118")]
@@ -148,7 +148,7 @@ struct SeatBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsArea)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct AreaBody {
     #[schema(example = "k7m2-a0")]
     id: String,
@@ -164,7 +164,7 @@ struct AreaBody {
 
 #[derive(ToSchema)]
 #[schema(as = SeatsPrice)]
-#[allow(dead_code, reason = "describes what is written elsewhere")]
+#[allow(dead_code, reason = "schema only; the JSON is written by hand")]
 struct PriceBody {
     /// The category's key.
     category: String,
@@ -205,7 +205,7 @@ struct SummaryBody {
     operation_id = "read_performance_seats",
     get, path = routes::PERFORMANCE_SEATS.path, tag = "selling",
     params(("id" = String, Path, description = "The performance")),
-    responses((status = 200, description = "The seats", body = SeatsBody), (status = 304, description = "Nothing changed")),
+    responses((status = 200, description = "The seats", body = SeatsBody), (status = 304, description = "Not modified")),
 )]
 async fn read(
     State(app): State<App>,
@@ -229,8 +229,8 @@ async fn read(
     get, path = routes::EVENT_SEATS.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The event"),
-        ("limit" = Option<usize>, Query, description = "1 to 200, usually 50"),
-        ("cursor" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<usize>, Query, description = "1 to 200. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
     responses((status = 200, description = "A page of performances", body = List<SummaryBody>)),
 )]
@@ -249,8 +249,8 @@ async fn of_event(
     get, path = routes::MOVIE_SEATS.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The movie"),
-        ("limit" = Option<usize>, Query, description = "1 to 200, usually 50"),
-        ("cursor" = Option<String>, Query, description = "`next` of the page before"),
+        ("limit" = Option<usize>, Query, description = "1 to 200. Defaults to 50"),
+        ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
     responses((status = 200, description = "A page of performances", body = List<SummaryBody>)),
 )]

@@ -46,7 +46,7 @@ pub(crate) struct StreamQuery {
     params(
         ("id" = String, Path, description = "The performance"),
         ("last-event-id" = Option<u64>, Header, description = "The `seq` of the last event received"),
-        ("after" = Option<u64>, Query, description = "As Last-Event-ID, for a client that has the map of that `seq`"),
+        ("after" = Option<u64>, Query, description = "Like Last-Event-ID, for a client that has loaded the map at this `seq`"),
     ),
     responses((status = 200, description = "Events", content_type = "text/event-stream", body = String)),
 )]
@@ -92,7 +92,7 @@ async fn begin(
     let unknown = || Problem::not_found("performance");
     let busy = || {
         Problem::new(kinds::OVERLOADED)
-            .detail("too many people watch seats just now")
+            .detail("too many seat streams are open")
             .retry_after(Duration::from_secs(5))
     };
     let (selling, mirror, max) = (&app.selling, &app.mirror, app.settings.limits.streams as usize);

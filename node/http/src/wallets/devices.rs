@@ -121,7 +121,7 @@ async fn log(State(app): State<App>, Json(complaints): Json<Complaints>) -> Resu
     app.wallets.apple.as_ref().ok_or_else(not_offered)?;
     for complaint in complaints.logs.iter().take(COMPLAINTS_MAX) {
         let words: String = complaint.chars().take(COMPLAINT_CHARS_MAX).collect();
-        tracing::debug!(?words, "a device complains about a pass");
+        tracing::debug!(?words, "device reported an Apple Wallet pass error");
     }
     Ok(StatusCode::OK)
 }
@@ -133,7 +133,7 @@ async fn key(
 ) -> Result<RegistrationKey, Problem> {
     let (pass, order) = proved(app, &pass_type, &pass, headers).await?;
     if !is_name(&device, u8::is_ascii_graphic) {
-        return Err(Problem::new(kinds::INVALID).detail("this is no identifier of a device"));
+        return Err(Problem::new(kinds::INVALID).detail("invalid device identifier"));
     }
     Ok(RegistrationKey { performance: order.performance, pass, device: Device::Apple(device) })
 }
@@ -151,7 +151,7 @@ async fn proved(
     let is_proved =
         |id: &PassId| token(&app.request_secret, id).as_bytes().ct_eq(shown.unwrap_or_default()).into();
     let Some(id) = PassId::read(pass).filter(is_proved) else {
-        return Err(Problem::new(kinds::TOKEN_INVALID).detail("this is not the token of the pass"));
+        return Err(Problem::new(kinds::TOKEN_INVALID).detail("the token does not match the pass"));
     };
     let order = orders(&app.replica, vec![id.ticket.order()]).await?.pop().ok_or_else(unknown)?;
     Ok((id, order))

@@ -63,7 +63,7 @@ pub async fn google_link(
     let (performance, id, pass) = issued(app, ticket, asker, language).await?;
     let now = timestamp(app.now_ms());
     let failed = |error: WalletError| {
-        tracing::warn!(%ticket, %error, "Google Wallet did not take a pass");
+        tracing::warn!(%ticket, %error, "failed to upload a pass to Google Wallet");
         Problem::new(kinds::WALLET_FAILED)
     };
     google.write_class(&pass.occasion, now).await.map_err(failed)?;
@@ -83,8 +83,8 @@ pub async fn google_link(
     get, path = routes::TICKET_APPLE.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
     ),
     responses((status = 200, description = "The pass", content_type = "application/vnd.apple.pkpass")),
 )]
@@ -112,8 +112,8 @@ struct WalletLink {
     post, path = routes::TICKET_GOOGLE.path, tag = "selling",
     params(
         ("id" = String, Path, description = "The ticket"),
-        ("x-order-token" = Option<String>, Header, description = "A guest's token of the order"),
-        ("x-ticket-token" = Option<String>, Header, description = "A guest's token of the ticket"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+        ("x-ticket-token" = Option<String>, Header, description = "A guest's ticket token"),
     ),
     responses((status = 200, description = "The link", body = WalletLink)),
 )]

@@ -13,15 +13,15 @@ use tokio::net::TcpListener;
 use super::{Caught, CaughtMessage};
 
 const HEAD: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" \
-content=\"width=device-width\"><meta http-equiv=\"refresh\" content=\"5\"><title>Mail of the demo</title><style>\
+content=\"width=device-width\"><meta http-equiv=\"refresh\" content=\"5\"><title>Demo inbox</title><style>\
 :root{color-scheme:light dark}body{font:16px/1.5 system-ui,sans-serif;max-width:46rem;margin:2rem auto;padding:0 1rem}\
 article{overflow-wrap:anywhere;border:1px solid #8886;border-radius:.5rem;padding:0 1rem;margin:1rem 0}pre{white-space:pre-wrap;font:inherit}\
-small{opacity:.7}</style><h1>Mail of the demo</h1><p>Nothing of this was delivered.</p>";
+small{opacity:.7}</style><h1>Demo inbox</h1><p>These e-mails were not delivered.</p>";
 
 pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {
     let router = Router::new().route("/", get(page)).route("/messages", get(messages)).with_state(caught);
     if let Err(error) = axum::serve(listener, router).await {
-        tracing::error!(%error, "the mail catcher's page ended");
+        tracing::error!(%error, "the mail catcher's web server stopped");
     }
 }
 

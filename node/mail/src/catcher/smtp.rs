@@ -25,7 +25,7 @@ pub(super) async fn serve(listener: TcpListener, caught: Arc<Caught>) {
         let caught = Arc::clone(&caught);
         tokio::spawn(async move {
             if let Ok(Err(error)) = tokio::time::timeout(PATIENCE, talk(stream, &caught)).await {
-                tracing::debug!(%error, "a client of the mail catcher is gone");
+                tracing::debug!(%error, "mail catcher connection failed");
             }
         });
     }

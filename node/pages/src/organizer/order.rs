@@ -126,7 +126,7 @@ pub(super) async fn send_again(
     let wanted = letters.iter().find(|letter| letter.draft.id.to_string() == posted.form.letter);
     let wanted = wanted.ok_or_else(|| Problem::not_found("order"))?;
     if posted.form.what == "stop" {
-        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.writer.by().account, "a letter is stopped");
+        tracing::info!(order = %id, letter = %wanted.draft.id, by = %desk.writer.by().account, "stopping a queued e-mail");
         posting::stop(replica, wanted).await?;
     } else {
         posting::write_again(replica, wanted).await?;

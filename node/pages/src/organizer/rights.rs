@@ -87,7 +87,7 @@ impl Desk {
         if self.is_shown(owner) {
             return Ok(());
         }
-        tracing::info!(account = %self.writer.by().account, %owner, "refused: a page of another organizer");
+        tracing::info!(account = %self.writer.by().account, %owner, "access denied: the page belongs to another organizer");
         Err(Problem::forbidden("this belongs to another organizer"))
     }
 

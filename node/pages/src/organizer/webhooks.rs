@@ -174,7 +174,7 @@ async fn done(
         let unknown = |_no_id| Problem::not_found("delivery");
         webhooks.replay(id, delivery.parse::<DeliveryId>().map_err(unknown)?).await?;
     } else if let Some(hours) = form.some("hours") {
-        let hours: u64 = hours.parse().map_err(|_garbage| Problem::invalid("/hours", "takes a number"))?;
+        let hours: u64 = hours.parse().map_err(|_garbage| Problem::invalid("/hours", "must be a number"))?;
         let since_ms = desk.visit.app.now_ms().saturating_sub(hours.saturating_mul(HOUR_MS));
         webhooks.replay_since(id, since_ms).await?;
     } else {

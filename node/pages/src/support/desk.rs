@@ -214,7 +214,7 @@ async fn bookings(
         orders
     };
     let (about, others) = tokio::join!(about, others);
-    tracing::debug!(%by, conversation = %known.id, "bookings are shown to who helps");
+    tracing::debug!(%by, conversation = %known.id, "showing the requester's bookings to an agent");
     let others = others.iter().filter(|order| Some(order.id) != known.order).take(OTHERS);
     (about, others.filter_map(|order| OrderView::new(visit, order, known, root)).collect())
 }
@@ -261,7 +261,7 @@ pub(super) async fn act(
     let replica = &visit.app.replica;
     if what == "remove" {
         support::remove(replica, id, &by).await?;
-        tracing::info!(account = %by.account, conversation = %id, "a conversation is removed");
+        tracing::info!(account = %by.account, conversation = %id, "deleted a support conversation");
         return Ok(go_to("/support"));
     }
     let done = match what.as_str() {
@@ -275,7 +275,7 @@ pub(super) async fn act(
     };
     match done {
         Ok(()) => {
-            tracing::info!(account = %by.account, conversation = %id, what, "somebody helps");
+            tracing::info!(account = %by.account, conversation = %id, what, "an agent updated a support conversation");
             Ok(go_to(&format!("/support/{id}#last")))
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),

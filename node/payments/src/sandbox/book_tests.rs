@@ -113,7 +113,7 @@ fn canceled_intent_stays_canceled_when_its_timer_fires() {
     book.advance(10_000);
     assert_eq!(news(&mut book), ["canceled"]);
     assert_eq!(book.cancel(11, &slow.id).unwrap().status, Status::Canceled);
-    assert_eq!(news(&mut book), [""; 0], "nothing changed, nothing to tell");
+    assert_eq!(news(&mut book), [""; 0], "an unchanged intent emits no event");
     assert_eq!(book.complete(12, &slow.id, true), Err(Rejection::NotOpen));
 }
 
@@ -178,7 +178,7 @@ fn oldest_intent_is_evicted_and_canceled_if_open() {
     assert_eq!(book.intent(&open.id), Err(Rejection::NoSuchIntent));
     assert_eq!(book.intents_of("o1"), []);
     let again = charge(&mut book, 3, "o1", "card_ok");
-    assert_ne!(again.id, open.id, "the key was forgotten with its intent, and numbers are not used again");
+    assert_ne!(again.id, open.id, "the key is evicted with its intent, and numbers are not reused");
 }
 
 #[test]

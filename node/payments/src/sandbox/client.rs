@@ -73,7 +73,7 @@ impl Client {
         body: &impl Serialize,
     ) -> Result<T, GatewayError> {
         // The bodies contain only strings and numbers.
-        let body = serde_json::to_vec(body).expect("a struct of text and numbers is JSON");
+        let body = serde_json::to_vec(body).expect("a struct of strings and numbers serializes to JSON");
         self.call(Method::POST, path, key, body.into()).await
     }
 

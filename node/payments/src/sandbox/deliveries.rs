@@ -49,11 +49,13 @@ impl Sender {
             }
             match self.client.send(self.request(id, body)).await {
                 Ok(answer) if answer.status.is_success() => return true,
-                Ok(answer) => tracing::debug!(id, attempt, status = %answer.status, "webhook not taken"),
-                Err(error) => tracing::debug!(id, attempt, %error, "webhook not delivered"),
+                Ok(answer) => {
+                    tracing::debug!(id, attempt, status = %answer.status, "webhook endpoint rejected a delivery")
+                }
+                Err(error) => tracing::debug!(id, attempt, %error, "webhook delivery failed"),
             }
         }
-        tracing::warn!(id, url = %self.url, "webhook given up");
+        tracing::warn!(id, url = %self.url, "giving up on a webhook delivery after the last retry");
         false
     }
 
@@ -93,7 +95,7 @@ async fn carry(shared: Arc<Shared>, sender: Arc<Sender>, batch: Vec<Arc<EventVie
     let id = format!("msg_{}", first.id);
     let delivery = Delivery { kind: DeliveryKind::Events, timestamp: Timestamp::now(), data };
     // The views contain only strings and numbers.
-    let body = serde_json::to_vec(&delivery).expect("a struct of text and numbers is JSON");
+    let body = serde_json::to_vec(&delivery).expect("a struct of strings and numbers serializes to JSON");
     drop(batch);
     let taken = sender.deliver(&id, &body.into()).await;
     shared.with_book(|book, _| {

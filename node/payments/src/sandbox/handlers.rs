@@ -217,7 +217,7 @@ fn error(status: StatusCode, code: &str, message: impl Into<String>) -> Response
     (status, Json(ErrorBody { error })).into_response()
 }
 
-#[expect(clippy::result_large_err, reason = "the error is the response, on its way out")]
+#[expect(clippy::result_large_err, reason = "the error is the HTTP response and is returned immediately")]
 fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Response> {
     serde_json::from_slice(body)
         .map_err(|problem| error(StatusCode::BAD_REQUEST, "malformed", problem.to_string()))

@@ -248,7 +248,7 @@ pub(super) fn origin(url: &str) -> Option<String> {
 fn fingerprint(body: &impl serde::Serialize) -> Fingerprint {
     let mut hasher = blake3::Hasher::new();
     // Writing to a hasher cannot fail, and the bodies contain only strings and numbers.
-    serde_json::to_writer(&mut hasher, body).expect("a struct of text and numbers is JSON");
+    serde_json::to_writer(&mut hasher, body).expect("a struct of strings and numbers serializes to JSON");
     hasher.finalize()
 }
 

@@ -61,13 +61,13 @@ impl SandboxOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The listener's local address could not be read.
-    #[error("the sandbox's listener has no address")]
+    #[error("failed to read the address of the sandbox's listener")]
     Listener(#[source] io::Error),
     /// The system's random number generator failed.
-    #[error("no randomness for the sandbox's ids")]
+    #[error("failed to generate random ids for the sandbox")]
     Randomness(#[source] getrandom::Error),
     /// The webhook URL is invalid.
-    #[error("{0:?} is no address for webhooks")]
+    #[error("invalid webhook URL {0:?}")]
     WebhookUrl(String),
     /// The webhook secret is invalid.
     #[error(transparent)]
@@ -197,7 +197,7 @@ async fn serve(listener: TcpListener, shared: Arc<Shared>) {
     });
     let server = axum::serve(listener, handlers::router(shared));
     if let Err(error) = server.with_graceful_shutdown(stopping.cancelled_owned()).await {
-        tracing::error!(%error, "the sandbox gateway's server ended");
+        tracing::error!(%error, "the sandbox gateway's server stopped unexpectedly");
     }
 }
 

@@ -53,8 +53,8 @@ impl<T> Shelf<T> {
 
     /// Adds a record. The caller must have made room and checked that the key is unused.
     pub(super) fn push(&mut self, key: Arc<str>, record: T) -> u64 {
-        assert!(self.crowded_out().is_none(), "no room was made");
-        debug_assert!(!self.by_key.contains_key(&key), "the key is taken");
+        assert!(self.crowded_out().is_none(), "the caller must evict a record first");
+        debug_assert!(!self.by_key.contains_key(&key), "the key is already in use");
         let number = self.next();
         self.by_key.insert(Arc::clone(&key), number);
         self.records.push_back((key, record));

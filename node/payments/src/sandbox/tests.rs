@@ -79,7 +79,7 @@ impl Rig {
 
     async fn delivery(&self) -> Delivered {
         let wait = async { self.delivered.lock().await.recv().await.unwrap() };
-        tokio::time::timeout(PATIENCE, wait).await.expect("a delivery comes")
+        tokio::time::timeout(PATIENCE, wait).await.expect("a webhook should be delivered")
     }
 
     async fn events(&self) -> Vec<GatewayEvent> {
@@ -261,8 +261,8 @@ async fn injected_faults_map_to_expected_outcomes() {
         assert_eq!(charge_it().await.unwrap_err().fate(), fate, "{fault}");
     }
     let found = rig.client.find("o".into()).await.unwrap().unwrap();
-    assert_eq!(charge_it().await, Ok(found), "the repeat finds the charge whose answer was lost");
-    assert_eq!(rig.events().await.len(), 1, "and it was charged once");
+    assert_eq!(charge_it().await, Ok(found), "the retry should return the charge whose response was lost");
+    assert_eq!(rig.events().await.len(), 1, "the order should be charged once");
     assert_eq!(rig.post("/control/faults", json!({"nonsense": 1})).await.status, StatusCode::BAD_REQUEST);
 }
 
@@ -310,7 +310,11 @@ async fn invalid_bodies_are_rejected_with_specific_codes() {
     }
     let huge = json!({"order": "o".repeat(70_000)});
     assert_eq!(rig.post("/v1/intents", huge).await.status, StatusCode::PAYLOAD_TOO_LARGE);
-    assert_eq!(rig.post("/v1/intents", good).await.status, StatusCode::OK, "none of them used the key up");
+    assert_eq!(
+        rig.post("/v1/intents", good).await.status,
+        StatusCode::OK,
+        "a rejected request must not consume the key"
+    );
 }
 
 /// A browser's visit to the approval page of a `card_two_step` payment.
@@ -360,7 +364,7 @@ async fn approval_page_settles_payment_and_redirects() {
         let rig = Rig::start(|_| {}).await;
         let visit = Visit::open(&rig).await;
         assert!(visit.html.contains("EUR 25.00") && visit.html.contains("shop.example"), "{}", visit.html);
-        assert!(!visit.html.contains("o<1>"), "what others wrote is escaped");
+        assert!(!visit.html.contains("o<1>"), "the order id should be escaped");
         let policy = visit.headers[header::CONTENT_SECURITY_POLICY].to_str().unwrap();
         assert!(policy.contains("form-action 'self' https://shop.example;"), "{policy}");
 
@@ -411,7 +415,10 @@ async fn stop_does_not_wait_for_hanging_calls() {
     });
     assert!(stopped.is_ok(), "the server stops");
     assert_eq!(hung.unwrap_err().fate(), Fate::Unknown);
-    assert!(tokio::net::TcpStream::connect(address).await.is_err(), "and listens no more");
+    assert!(
+        tokio::net::TcpStream::connect(address).await.is_err(),
+        "the server should no longer be listening"
+    );
 }
 
 #[tokio::test]

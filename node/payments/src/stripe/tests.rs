@@ -344,7 +344,7 @@ fn form_amount_matches_charge_amount() {
     let told = |form: PaymentForm| (form.key, form.amount, form.currency);
     assert_eq!(form(2_500, "EUR").map(told), Some(("pk_test_1".into(), 2_500, "eur".into())));
     assert_eq!(form(500, "ISK").map(told), Some(("pk_test_1".into(), 50_000, "isk".into())));
-    assert_eq!(form(5_124, "KWD"), None, "what cannot be charged has no form");
+    assert_eq!(form(5_124, "KWD"), None, "an amount that cannot be charged has no form");
 }
 
 #[tokio::test]

@@ -104,5 +104,5 @@ pub(super) fn read(body: &[u8]) -> serde_json::Result<Option<GatewayEvent>> {
 }
 
 fn followed<T>(object: Result<T, GatewayError>) -> Option<T> {
-    object.inspect_err(|error| tracing::debug!(%error, "Stripe's event is left out")).ok()
+    object.inspect_err(|error| tracing::debug!(%error, "ignoring a Stripe event")).ok()
 }

@@ -136,7 +136,7 @@ impl Job {
         // Printers execute real-time commands even inside QR code data.
         if !(1..=CODE_BYTES_MAX).contains(&text.len()) || text.contains(char::is_control) {
             return Err(PrintError::Escpos(format!(
-                "a code has 1 to {CODE_BYTES_MAX} bytes, and no control character"
+                "a QR code must have 1 to {CODE_BYTES_MAX} bytes and no control characters"
             )));
         }
         // Size for the worst case: a printer that encodes everything in byte mode.

@@ -28,7 +28,10 @@ pub(crate) struct Printer {
 
 impl Printer {
     pub(crate) fn given(job: &[u8]) -> Self {
-        assert!(!job.windows(2).any(|two| matches!(two, [0x10, 0x04 | 0x05 | 0x14])), "a real-time command");
+        assert!(
+            !job.windows(2).any(|two| matches!(two, [0x10, 0x04 | 0x05 | 0x14])),
+            "the job contains a real-time command"
+        );
         let mut rest = job.strip_prefix(b"\x1b@").expect("a job begins with ESC @");
         let mut printer = Self { area: PAPER_DOTS, letter_dots: 12, module_dots: 3, ..Self::default() };
         while !rest.is_empty() {
@@ -78,7 +81,10 @@ impl Printer {
             }
             [0x1d, b'v', b'0', 0, x_low, x_high, y_low, y_high @ 0..=8, ..] if begins_line => {
                 let (width, height) = (number(x_low, x_high), number(y_low, y_high));
-                assert!(width * 8 <= self.area && width * height > 0, "a picture of {width} by {height}");
+                assert!(
+                    width * 8 <= self.area && width * height > 0,
+                    "invalid image size: {width} by {height}"
+                );
                 self.piece.rows.extend(bytes[8..][..width * height].chunks(width).map(<[u8]>::to_vec));
                 8 + width * height
             }
@@ -106,7 +112,7 @@ impl Printer {
                 );
                 self.piece.codes.push(String::from_utf8_lossy(&self.symbol).into_owned());
             }
-            _ => panic!("no function of QR codes: {function:?}"),
+            _ => panic!("unknown QR code function: {function:?}"),
         }
     }
 }

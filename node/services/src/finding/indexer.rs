@@ -74,7 +74,7 @@ async fn keep_indexed(
         let outcome = supervisor.record(outcome);
         drop(busy);
         if let Err(error) = outcome {
-            tracing::error!(%error, "the search index failed, and is compared again");
+            tracing::error!(%error, "search indexing failed; will retry with a full comparison against the catalog");
             wanted = Wanted::Heal;
             tokio::select! {
                 () = tokio::time::sleep(HEAL_AFTER) => continue,
@@ -227,7 +227,7 @@ impl Worker {
         }
         if changed + gone > 0 {
             self.commit()?;
-            tracing::info!(changed, gone, "the search index was brought to the catalog");
+            tracing::info!(changed, gone, "search index synchronized with the catalog");
         }
         Ok(())
     }
@@ -245,7 +245,7 @@ impl Worker {
         self.writer = Some(rebuild.finish(&[])?);
         self.tell_of_commit();
         let documents = self.finder.index.documents();
-        tracing::info!(documents, took = ?began.elapsed(), "the search index was made anew");
+        tracing::info!(documents, took = ?began.elapsed(), "search index rebuilt");
         Ok(())
     }
 

@@ -78,7 +78,7 @@ pub struct Finder {
 #[derive(Debug, thiserror::Error)]
 pub enum Unfound {
     /// The node is shutting down. Another node can serve the request.
-    #[error("the node stops")]
+    #[error("the node is shutting down")]
     Stopping,
     /// The index query failed.
     #[error(transparent)]
@@ -118,7 +118,7 @@ impl Finder {
         let options = Options { writer_heap_bytes: WRITER_HEAP_BYTES };
         let (index, opened) = Index::open(folder, options)?;
         if let marquee_search::index::Opened::Empty { why } = opened {
-            tracing::info!(%why, "the search index is filled from the catalog");
+            tracing::info!(%why, "the search index is empty; building it from the catalog");
         }
         let searches = std::thread::available_parallelism().map_or(2, std::num::NonZero::get) * 2;
         Ok(Arc::new(Self {

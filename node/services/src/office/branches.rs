@@ -81,10 +81,10 @@ impl Keeper<'_> {
             if let Some(round) = worker.leader_round(self.round()).await {
                 match (&round, was_in_step) {
                     (Err(why), true) => {
-                        tracing::warn!(branch = %self.branch, %why, "a branch is not in step with its venue; it sells on")
+                        tracing::warn!(branch = %self.branch, %why, "failed to synchronize a branch with its venue; it keeps selling and will retry")
                     }
                     (Ok(()), false) => {
-                        tracing::info!(branch = %self.branch, "a branch is in step with its venue again")
+                        tracing::info!(branch = %self.branch, "branch is synchronized with its venue again")
                     }
                     (Ok(()), true) | (Err(_), false) => {}
                 }
@@ -132,7 +132,8 @@ impl Keeper<'_> {
         };
         let has_forgotten = reported > held.entries;
         if has_forgotten && !held.is_relinquished {
-            tracing::error!(branch = %self.branch, %id, "a branch has lost sales that it had reported, and stops: recall the allotment with accept_loss");
+            tracing::error!(branch = %self.branch, %id, "a branch has lost sales that it had already reported and stops selling the allotment; \
+             recall it with accept_loss");
         }
         if !held.is_relinquished && (has_forgotten || self.is_to_give_back(&held, is_wanted)?) {
             // A later round reads the final entries together with this mark, and reports them.
@@ -184,7 +185,7 @@ impl Keeper<'_> {
         for performance in &due - &self.asked {
             match self.claim(performance, Claim::ByRule).await {
                 Err(NotDone::Refused(why)) => {
-                    tracing::info!(branch = %self.branch, %performance, %why, "a standing rule gives nothing")
+                    tracing::info!(branch = %self.branch, %performance, %why, "the venue rejected an allotment request under a standing rule")
                 }
                 claimed => drop(claimed?),
             }

@@ -40,7 +40,8 @@ pub async fn sign(program: &Path, receipt: &[u8]) -> io::Result<String> {
             return Ok(said.to_owned());
         }
         Err(io::Error::other(format!(
-            "it ended with {status}; it must write one line of at most {SIGNATURE_BYTES_MAX} bytes"
+            "the signer ended with {status}; it must succeed and write one line of at most \
+             {SIGNATURE_BYTES_MAX} bytes"
         )))
     };
     tokio::time::timeout(ANSWER_MAX, asked).await?

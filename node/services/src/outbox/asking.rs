@@ -78,6 +78,6 @@ mod tests {
         assert!(asking.passes_over(one) && call.passed_over());
         drop(call);
         assert!(!asking.passes_over(one));
-        assert!(!asking.begin(one).passed_over(), "another call");
+        assert!(!asking.begin(one).passed_over(), "a new call starts unflagged");
     }
 }

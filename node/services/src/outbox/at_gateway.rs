@@ -60,17 +60,18 @@ impl Outbox {
         };
         let Ok(order) = intent.order.parse::<OrderId>() else { return true };
         if amount.currency != intent.amount.currency {
-            tracing::error!(%order, gateway, name, ?amount, "money moved in another currency than was paid: look at it at the gateway");
+            tracing::error!(%order, gateway, name, ?amount, "refund or dispute not recorded: its currency differs from the payment's; check it at the \
+             gateway");
             return true;
         }
         if intent.status == IntentStatus::Succeeded {
             self.settle(order, result_of(&intent)).await;
         }
-        tracing::info!(%order, gateway, name, ?amount, ?act, "money moved at the gateway");
+        tracing::info!(%order, gateway, name, ?amount, ?act, "recording a refund or dispute from the gateway");
         let (intent, told) = (intent.id.to_string(), name.to_owned());
         let news = News::AtGateway { intent, name: told, amount: amount.minor, act };
         if let Err(refusal) = self.tell_of(order, news).await {
-            tracing::error!(%order, %refusal, "the ledger refuses what was done at the gateway");
+            tracing::error!(%order, %refusal, "the ledger rejected a refund or dispute from the gateway");
             return true;
         }
         self.tell_organizer(order, name, act).await
@@ -89,6 +90,6 @@ impl Outbox {
 
 /// Returns whether a retry is pointless. An object that the gateway refuses to return is not Marquee's.
 fn is_in_vain(error: &GatewayError, what: &str) -> bool {
-    tracing::debug!(%error, "{what} cannot be read at the gateway");
+    tracing::debug!(%error, "failed to fetch {what} from the gateway");
     error.fate() == Fate::Refused
 }

@@ -80,15 +80,15 @@ impl Outbox {
             match self.0.replica.ledger(Request { key: None, command }).await {
                 Ok(answer) => {
                     if let Err(refusal) = answer.result {
-                        tracing::debug!(%order, %refusal, "what a gateway said is not kept");
+                        tracing::debug!(%order, %refusal, "the ledger rejected a gateway call log entry");
                     }
                     return;
                 }
                 // The order's group is at an older feature level, or is broken.
                 Err(failure @ (Failure::TooNew { .. } | Failure::Broken(_))) => {
-                    return tracing::debug!(%order, %failure, "what a gateway said is not kept");
+                    return tracing::debug!(%order, %failure, "failed to log a gateway call; dropping the entry");
                 }
-                Err(failure) => tracing::debug!(%order, %failure, "what a gateway said is kept later"),
+                Err(failure) => tracing::debug!(%order, %failure, "failed to log a gateway call; will retry"),
             }
             self.pause_in_task(&mut pause).await;
         }

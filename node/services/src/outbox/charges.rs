@@ -63,7 +63,7 @@ impl Outbox {
     ) -> Option<PaymentResult> {
         let Some(gateway) = self.0.gateways.get(&task.choice.gateway).cloned() else {
             let gateway = &task.choice.gateway;
-            tracing::error!(order = %task.order, gateway, "an order is to be paid through a gateway that is not configured");
+            tracing::error!(order = %task.order, gateway, "declining an order: its payment gateway is not configured");
             return Some(declined("gateway_unknown", "This way to pay is not offered any more."));
         };
         let request = self.charge_request(task);
@@ -131,13 +131,13 @@ impl Outbox {
                             }
                             Ok(None) => return Some(refused(&error)),
                             Err(error) => {
-                                tracing::debug!(order = %task.order, %error, "a charge is looked for later")
+                                tracing::debug!(order = %task.order, %error, "failed to search for a charge; will retry")
                             }
                         }
                     }
                     Fate::Unknown if standing == Standing::Wanted => in_doubt = Some(Instant::now()),
                     Fate::Refused | Fate::Unknown | Fate::NotDone => {
-                        tracing::debug!(order = %task.order, %error, "a charge is repeated later")
+                        tracing::debug!(order = %task.order, %error, "charge failed; will retry")
                     }
                 },
             }
@@ -205,7 +205,7 @@ impl Outbox {
         if matches!(intent.status, IntentStatus::RequiresAction { .. })
             && let Err(error) = gateway.cancel_intent(intent.id.clone()).await
         {
-            tracing::debug!(intent = %intent.id, %error, "an intent is called off later");
+            tracing::debug!(intent = %intent.id, %error, "failed to cancel a payment intent; will retry");
         }
     }
 
@@ -222,7 +222,7 @@ impl Outbox {
             Ok(Some(read)) => read,
             Ok(None) => return Some(Standing::Decided),
             Err(error) => {
-                tracing::error!(%order, %error, "an order cannot be read");
+                tracing::error!(%order, %error, "failed to read an order");
                 return None;
             }
         };
@@ -256,7 +256,9 @@ impl Outbox {
                     self.0.settled.insert(order, end);
                 }
             }
-            Err(refusal) => tracing::error!(%order, %refusal, "the ledger refuses what the gateway says"),
+            Err(refusal) => {
+                tracing::error!(%order, %refusal, "the ledger rejected a payment result from the gateway")
+            }
         }
     }
 

@@ -40,7 +40,7 @@ impl Outbox {
         match self.write_to_organizer(order, name, act, is_decided).await {
             Ok(()) => true,
             Err(failure) => {
-                tracing::warn!(%order, %failure, "an organizer does not hear of a dispute yet");
+                tracing::warn!(%order, %failure, "failed to queue a dispute e-mail to the organizer");
                 // Do not retry if the organizer's group is at an older feature level. The dispute is still
                 // visible in the ledger.
                 is_too_early(&failure)

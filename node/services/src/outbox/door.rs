@@ -140,7 +140,7 @@ mod tests {
     async fn overflow_is_reported_as_in_table() {
         let door = Door::default();
         let (mut tasks, expiries) = door.attach().split();
-        assert!(matches!(tasks.next().await, Next::InTable), "what was there before");
+        assert!(matches!(tasks.next().await, Next::InTable), "existing tasks come first");
         let many: Vec<_> = (1..=WAITING_MAX as u64 + 5).map(task).collect();
         door.ledger_changed(&many);
         assert!(matches!(tasks.next().await, Next::InTable));

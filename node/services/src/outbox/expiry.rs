@@ -50,7 +50,7 @@ impl Outbox {
                 Ok(Outcome::Treated { count: EXPIRED_AT_ONCE }) => {}
                 Ok(_none_left) => return,
                 Err(refusal) => {
-                    tracing::error!(%refusal, "lapsed holds remain");
+                    tracing::error!(%refusal, "the ledger rejected the command to release expired holds");
                     return;
                 }
             }

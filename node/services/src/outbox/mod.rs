@@ -275,7 +275,7 @@ impl Outbox {
             let tasks = match self.0.worker.record(read) {
                 Ok(tasks) => tasks,
                 Err(error) => {
-                    tracing::error!(%error, "the outbox cannot be read");
+                    tracing::error!(%error, "failed to read the outbox's task table; will retry");
                     self.pause(&mut pause).await?;
                     continue;
                 }
@@ -349,7 +349,7 @@ impl Outbox {
                 Ok(Outcome::Treated { count }) if count < CANCELLED_AT_ONCE => return,
                 Ok(_more) => {}
                 Err(refusal) => {
-                    tracing::error!(%performance, %refusal, "orders of a cancelled performance remain");
+                    tracing::error!(%performance, %refusal, "the ledger rejected canceling the orders of a canceled performance");
                     return;
                 }
             }
@@ -368,9 +368,9 @@ impl Outbox {
                 }
                 Err(failure @ (Failure::Broken(_) | Failure::Store(_))) => {
                     self.0.worker.failed();
-                    tracing::error!(%failure, "the outbox cannot report");
+                    tracing::error!(%failure, "the outbox cannot write to the ledger; will retry");
                 }
-                Err(failure) => tracing::debug!(%failure, "the outbox reports again"),
+                Err(failure) => tracing::debug!(%failure, "an outbox command failed; will retry"),
             }
             self.pause_in_task(&mut pause).await;
         }
@@ -402,7 +402,7 @@ impl Outbox {
                 }
                 (Err(failure), _) => {
                     self.0.worker.failed();
-                    tracing::error!(%order, %failure, "it is not known whose an order is");
+                    tracing::error!(%order, %failure, "failed to determine which group owns an order; will retry");
                     self.pause_in_task(&mut pause).await;
                     continue;
                 }

@@ -151,7 +151,7 @@ impl Outbox {
                 tasks.iter().filter_map(|(number, task)| Noticed::of((*number, task))).collect()
             }
             Err(error) => {
-                tracing::error!(%error, "notices cannot be read");
+                tracing::error!(%error, "failed to read notification tasks; will retry");
                 self.0.notices_left.store(true, Ordering::Release);
                 Vec::new()
             }
@@ -167,7 +167,7 @@ impl Outbox {
             match read.and_then(|state| Ok(state.ledger()?.orders(&ids)?)) {
                 Ok(orders) => orders.into_iter().map(|order| (order.id, order)).collect(),
                 Err(error) => {
-                    tracing::error!(%error, "the orders of notices cannot be read");
+                    tracing::error!(%error, "failed to read the orders for notifications; will retry");
                     return self.0.notices_left.store(true, Ordering::Release);
                 }
             };
@@ -216,7 +216,9 @@ impl Outbox {
             }
             match telling.finish() {
                 Ok(()) => return self.finish(vec![number]).await,
-                Err(failure) => tracing::warn!(%performance, %failure, "who has tickets is told later"),
+                Err(failure) => {
+                    tracing::warn!(%performance, %failure, "failed to notify ticket holders of a rescheduled performance; will retry")
+                }
             }
             self.pause_in_task(&mut pause).await;
         }
@@ -227,7 +229,7 @@ impl Outbox {
             return;
         }
         if let Err(refusal) = self.tell(Command::FinishTasks { tasks }).await {
-            tracing::error!(%refusal, "notices that were brought remain");
+            tracing::error!(%refusal, "the ledger rejected removing finished notification tasks");
         }
     }
 }

@@ -37,7 +37,7 @@ impl Outbox {
             match found {
                 Ok(found) => orders.extend(found.into_iter().map(|(order, _receipt)| order)),
                 Err(failure) => {
-                    tracing::warn!(%failure, "orders of a group are not compared with the gateway");
+                    tracing::warn!(%failure, "failed to read a group's orders; reconciliation skips them");
                     unread += 1;
                 }
             }
@@ -93,7 +93,7 @@ async fn compare(gateway: Arc<dyn PaymentGateway>, order: Order) -> Result<Vec<D
 }
 
 fn unread(order: &Order, error: &GatewayError) -> Unread {
-    tracing::debug!(order = %order.id, %error, "an order cannot be compared with the gateway");
+    tracing::debug!(order = %order.id, %error, "failed to compare an order with the gateway");
     Unread
 }
 

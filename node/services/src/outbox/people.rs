@@ -18,17 +18,19 @@ impl Outbox {
             match self.0.replica.accounts(None, command).await {
                 Ok(Ok(_noted)) => break,
                 Ok(Err(refusal)) => {
-                    tracing::error!(%account, %order, %refusal, "an order is not among its account's");
+                    tracing::error!(%account, %order, %refusal, "adding an order to its account's index was rejected");
                     break;
                 }
-                Err(failure) => tracing::debug!(%failure, "an order is told of again"),
+                Err(failure) => {
+                    tracing::debug!(%failure, "failed to add an order to its account's index; will retry")
+                }
             }
             if self.pause(&mut pause).await.is_none() {
                 return;
             }
         }
         if let Err(refusal) = self.tell(Command::FinishTasks { tasks: vec![number] }).await {
-            tracing::error!(%order, %refusal, "a finished task remains");
+            tracing::error!(%order, %refusal, "the ledger rejected removing a finished task");
         }
         if self.is_gone(account) {
             self.anonymise_soon();
@@ -46,7 +48,7 @@ impl Outbox {
         loop {
             let done = worker.try_round(finish_deletions(&self.0.replica)).await;
             if let Err(failure) = done {
-                tracing::warn!(%failure, "orders of deleted accounts are made anonymous later");
+                tracing::warn!(%failure, "failed to anonymize the orders of deleted accounts; will retry");
                 if self.pause(&mut pause).await.is_none() {
                     return;
                 }

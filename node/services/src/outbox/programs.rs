@@ -83,7 +83,7 @@ impl Outbox {
             return Ok(());
         }
         if let Err(refusal) = self.0.replica.webhooks(Command::Tell { account, told }).await? {
-            tracing::error!(%account, %refusal, "an organizer's programs are not told");
+            tracing::error!(%account, %refusal, "queuing an organizer's webhook events was rejected; dropping them");
         }
         Ok(())
     }

@@ -127,7 +127,7 @@ impl Outbox {
         let has_it = async || match self.order_at_its_home(order).await {
             Ok(known) => Ok(known.is_some_and(|known| is_in_books(&known, &event))),
             Err(error) => {
-                tracing::debug!(%order, %error, "an order cannot be compared");
+                tracing::debug!(%order, %error, "failed to read an order for reconciliation");
                 Err(Unread)
             }
         };

@@ -45,7 +45,7 @@ impl Outbox {
         busy: &mut Option<Busy<'o>>,
     ) -> Option<Result<(), String>> {
         let Some(gateway) = self.0.gateways.get(&task.gateway).cloned() else {
-            tracing::error!(order = %task.order, gateway = task.gateway, "a refund is due at a gateway that is not configured");
+            tracing::error!(order = %task.order, gateway = task.gateway, "refund failed: its payment gateway is not configured");
             return Some(Err(format!("the gateway {} is not configured", task.gateway)));
         };
         let request = RefundRequest {
@@ -78,7 +78,7 @@ impl Outbox {
                     Fate::Refused => return Some(Err(error.to_string())),
                     fate @ (Fate::Unknown | Fate::NotDone) => {
                         in_doubt |= fate == Fate::Unknown;
-                        tracing::debug!(order = %task.order, %error, "a refund is repeated later");
+                        tracing::debug!(order = %task.order, %error, "refund request failed; will retry");
                     }
                 },
             }
@@ -100,7 +100,7 @@ impl Outbox {
             }
             Ok(None) => true,
             Err(error) => {
-                tracing::error!(%order, %error, "an order cannot be read");
+                tracing::error!(%order, %error, "failed to read an order");
                 false
             }
         }
@@ -109,7 +109,7 @@ impl Outbox {
     /// Reports a refund's result to the ledger.
     pub(super) async fn refunded(&self, order: OrderId, refund: RefundId, result: Result<(), String>) {
         if let Err(refusal) = self.tell_of(order, News::Refund { refund, result }).await {
-            tracing::error!(%order, %refusal, "the ledger refuses what the gateway says of a refund");
+            tracing::error!(%order, %refusal, "the ledger rejected a refund result from the gateway");
         }
     }
 }

@@ -301,7 +301,7 @@ async fn refund_pending_for_a_day_is_not_paid_twice() {
     stage.gateway.0.lock().is_solvent = true;
     let order = stage.await_order(order, |order| order.refunds[0].status == Returned::Settled).await;
     assert_eq!(order.refunds.len(), 1);
-    assert_eq!(stage.gateway.0.lock().refunds.len(), 1, "the money went back once");
+    assert_eq!(stage.gateway.0.lock().refunds.len(), 1, "the refund should be paid once");
 }
 
 #[tokio::test(start_paused = true)]
@@ -370,13 +370,13 @@ async fn expired_order_is_not_charged_late() {
     let order_now = stage.await_order(order, |_order| !said().is_empty()).await;
     assert_eq!(order_now.status, OrderStatus::AwaitingPayment);
     assert_eq!((said()[0].tries, said()[0].said.contains("status 500")), (8, true), "{:?}", said());
-    assert!(said()[0].next_ms > START_MS, "it is asked again");
+    assert!(said()[0].next_ms > START_MS, "a retry should be scheduled");
 
     stage.gateway.0.lock().is_broken = false;
     stage.rest_until(START_MS + 25 * 3_600_000).await;
     let is_over = |order: &Order| matches!(order.payment, PaymentStatus::Declined { .. });
     stage.await_order(order, is_over).await;
-    assert_eq!(stage.gateway.0.lock().charges.len(), 0, "nothing was taken for seats that were let go");
+    assert_eq!(stage.gateway.0.lock().charges.len(), 0, "released seats must not be charged");
 }
 
 #[tokio::test(start_paused = true)]

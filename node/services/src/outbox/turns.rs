@@ -48,7 +48,7 @@ impl Outbox {
             && let Err(failure) =
                 replica.ledger(Request { key: None, command: Command::AwaitTurn { order } }).await
         {
-            tracing::debug!(%order, %failure, "a hold is prolonged later");
+            tracing::debug!(%order, %failure, "failed to extend a hold; will retry");
         }
     }
 

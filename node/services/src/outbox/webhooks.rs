@@ -22,7 +22,7 @@ pub enum WebhookRefused {
     #[error(transparent)]
     NotBelieved(#[from] WebhookError),
     /// The webhook is valid, but an event could not be processed yet. The gateway must redeliver it.
-    #[error("what became of a payment is not known yet")]
+    #[error("the payment's result is not known yet")]
     NotYet,
 }
 
@@ -50,7 +50,7 @@ impl Outbox {
         match event.kind {
             EventKind::Intent(as_it_was) => {
                 let Some(order) = order else {
-                    tracing::warn!(gateway, event = %event.id, "an event names no order of ours");
+                    tracing::warn!(gateway, event = %event.id, "ignoring a gateway event without a Marquee order id");
                     return true;
                 };
                 // A call in flight for this order gets the same result and reports it to the ledger.
@@ -74,7 +74,7 @@ impl Outbox {
                     }
                     // If the charge task is still running, it polls again.
                     Err(error) => {
-                        tracing::debug!(%order, %error, "an event's intent cannot be read");
+                        tracing::debug!(%order, %error, "failed to fetch the payment intent of a gateway event");
                         return !self.is_left_alone(order);
                     }
                 }

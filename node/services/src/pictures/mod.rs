@@ -46,7 +46,7 @@ pub enum AddError {
     #[error(transparent)]
     Download(#[from] DownloadError),
     /// Downloads are disabled in the settings.
-    #[error("this node fetches nothing from addresses")]
+    #[error("downloading images from URLs is disabled on this node")]
     NoDownloads,
     /// The file could not be replicated to enough nodes.
     #[error(transparent)]
@@ -103,5 +103,5 @@ async fn compute<T: Send + 'static>(
 
 async fn place(places: &Arc<Semaphore>) -> OwnedSemaphorePermit {
     // Acquiring fails only on a closed semaphore.
-    Arc::clone(places).acquire_owned().await.expect("nobody closes the places")
+    Arc::clone(places).acquire_owned().await.expect("the semaphore is never closed")
 }

@@ -55,7 +55,9 @@ impl Renditions {
         let render = move || {
             let file = marquee_pictures::render(&master, width, encoding);
             let file = file
-                .inspect_err(|error| tracing::error!(%hash, %error, "a master cannot be rendered"))
+                .inspect_err(
+                    |error| tracing::error!(%hash, %error, "failed to render an image from its master"),
+                )
                 .ok()?;
             store.cache().write(&name, &file);
             Some(Bytes::from(file.into_boxed_slice()))

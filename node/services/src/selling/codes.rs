@@ -63,10 +63,10 @@ pub enum CodeError {
     #[error("this is not one of our tickets")]
     Invalid,
     /// The code was signed with an unknown key. Fetch the keys again.
-    #[error("this ticket was signed with a key that is not known here")]
+    #[error("this ticket was signed with an unknown key")]
     UnknownKey,
     /// The performance started more than a day ago.
-    #[error("the performance of this ticket is over")]
+    #[error("the performance for this ticket is over")]
     Over,
 }
 
@@ -295,7 +295,7 @@ mod tests {
             let mut forged = code.clone().into_bytes();
             forged[letter] ^= 1;
             let forged = String::from_utf8(forged).unwrap();
-            assert!(keys.verify(&forged, 0).is_err(), "letter {letter}");
+            assert!(keys.verify(&forged, 0).is_err(), "character {letter}");
         }
         for end in 0..code.len() {
             assert_eq!(keys.verify(&code[..end], 0), Err(CodeError::Invalid));

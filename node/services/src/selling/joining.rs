@@ -30,7 +30,7 @@ impl Selling {
         }
         let joined = tokio::time::timeout(JOINING_MAX, self.join(account)).await;
         if let Err(failure) = joined.unwrap_or(Err(Failure::OutcomeUnknown)) {
-            tracing::debug!(%account, %failure, "guest bookings join their account later");
+            tracing::debug!(%account, %failure, "failed to link guest bookings to an account; will retry on the next request");
         }
     }
 
@@ -59,14 +59,14 @@ impl Selling {
             let email = email.as_str().to_owned();
             let command = Command::JoinAccount { orders: orders.clone(), email, account: id };
             if let Err(refusal) = self.0.replica.ledger(Request { key: None, command }).await?.result {
-                tracing::warn!(account = %id, %refusal, "guest bookings do not join their account");
+                tracing::warn!(account = %id, %refusal, "the ledger rejected linking guest bookings to an account");
                 continue;
             }
             // The venue's outbox also indexes these orders, but the caller needs them in the list now.
             for order in orders {
                 let command = accounts::Command::IndexOrder { account: id, order };
                 if let Err(refusal) = self.0.replica.accounts(None, command).await? {
-                    tracing::warn!(account = %id, %order, %refusal, "a booking is not among its account's");
+                    tracing::warn!(account = %id, %order, %refusal, "adding a guest booking to its account's index was rejected");
                 }
             }
         }

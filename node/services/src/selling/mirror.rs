@@ -151,9 +151,11 @@ impl Mirror {
                     return;
                 }
                 Ok(RpcResponse { reply, .. }) => {
-                    tracing::debug!(%performance, ?reply, "a home does not tell of its seats");
+                    tracing::debug!(%performance, ?reply, "unexpected reply to a seat subscription; will retry");
                 }
-                Err(lost) => tracing::debug!(%performance, %lost, "a home is asked for its seats later"),
+                Err(lost) => {
+                    tracing::debug!(%performance, %lost, "failed to subscribe to a leader's seat changes; will retry")
+                }
             }
             tokio::time::sleep(delays.advance()).await;
         }

@@ -335,6 +335,6 @@ pub fn free_of(sold: &read::Performance) -> Free {
 
 /// Returns the error for an outcome that does not match its command, which is a bug.
 pub(crate) fn misplaced(outcome: &impl std::fmt::Debug) -> NotDone {
-    let what = format!("an outcome of another command: {outcome:?}");
+    let what = format!("a ledger command returned an unexpected outcome: {outcome:?}");
     Failure::Broken(marquee_ledger::Broken::Contradiction { what }).into()
 }

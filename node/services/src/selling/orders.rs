@@ -211,7 +211,7 @@ impl Selling {
     /// # Errors
     /// If the ledger rejects the command or does not respond.
     pub async fn change_buyer(&self, key: Option<Key>, change: BuyerChange) -> Result<(), NotDone> {
-        tracing::info!(order = %change.order, by = ?change.by, "an order gets another name or address");
+        tracing::info!(order = %change.order, by = ?change.by, "changing an order's buyer name or e-mail address");
         let outcome = self.ask(key, Command::ChangeBuyer(change)).await?;
         let Outcome::Done = outcome else { return Err(misplaced(&outcome)) };
         Ok(())
@@ -241,7 +241,7 @@ impl Selling {
     /// level can record it.
     fn told_to_the_ledger(&self, order: OrderId, by: Option<AccountId>) -> Option<AccountId> {
         let by = by?;
-        tracing::info!(%order, %by, "tickets or money of somebody else's order are given back");
+        tracing::info!(%order, %by, "canceling or refunding an order on the buyer's behalf");
         (self.0.replica.group().level() >= levels::ACTORS).then_some(by)
     }
 }

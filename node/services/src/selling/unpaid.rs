@@ -67,7 +67,7 @@ impl Network {
 
 /// The client's network has reached its unpaid-seat limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("at most {max} places of this performance can be kept by one network without being paid")]
+#[error("one network can hold at most {max} unpaid seats for this performance")]
 pub struct TooMuchUnpaid {
     /// The limit, in seats.
     pub max: u32,
@@ -408,7 +408,7 @@ mod tests {
         let asked = hall.unpaid.ask(wish, key, 0).unwrap().unwrap();
         hall.unpaid.granted(&asked, 1 << 101, 10 * MINUTE, 0);
         hall.unpaid.paid(1 << 101);
-        assert_eq!(hall.all("192.0.2.1", 0), 10, "others of the network keep what they may");
+        assert_eq!(hall.all("192.0.2.1", 0), 10, "others in the network use up the limit");
         assert!(hall.unpaid.ask(wish, key, MINUTE).is_ok());
         assert!(hall.unpaid.ask(wish, None, MINUTE).is_err());
     }
@@ -442,7 +442,7 @@ mod tests {
         assert!(hall.hold("192.0.2.1", 1, 59 * MINUTE).is_err());
         told(OrderStatus::Booked);
         assert!(hall.hold("192.0.2.1", 1, 0).is_ok());
-        assert!(hall.unpaid.performance_of(hold).is_some(), "whoever asks again is known");
+        assert!(hall.unpaid.performance_of(hold).is_some(), "a retry should still be recognized");
     }
 
     #[test]
@@ -476,7 +476,10 @@ mod tests {
         assert!(unpaid.ask(wish, None, 0).is_err());
         let other = unpaid.ask(wish, key, 0).unwrap().unwrap();
         unpaid.refused(&other);
-        assert!(unpaid.ask(wish, None, 0).is_err(), "another wish with the same key takes nothing back");
+        assert!(
+            unpaid.ask(wish, None, 0).is_err(),
+            "a rejected request with the same key must not remove the grant"
+        );
     }
 
     #[test]

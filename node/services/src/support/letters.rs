@@ -71,7 +71,7 @@ async fn bring(replica: &Replica) -> Result<usize, Failure> {
     }
     for (shard, letters) in posted {
         if let Err(refusal) = replica.support(None, Command::Post { shard, letters }).await? {
-            tracing::error!(%refusal, "letters that were written remain");
+            tracing::error!(%refusal, "marking support e-mails as queued was rejected");
         }
     }
     failed.map_or(Ok(count), Err)

@@ -40,7 +40,7 @@ pub enum Error {
     #[error("there is no such order")]
     UnknownOrder,
     /// The caller lacks the required role.
-    #[error("this takes the role support, or an event of one's own")]
+    #[error("this requires the support role or an event of your own")]
     Forbidden,
     /// The state machine rejected the command.
     #[error(transparent)]
@@ -117,7 +117,9 @@ pub async fn open(
                 opening.event = Some(order.event);
             }
             // Support must stay available while the venue's group is unreachable.
-            Err(failure) => tracing::warn!(%failure, "it is not known of which event an order is"),
+            Err(failure) => {
+                tracing::warn!(%failure, "failed to look up an order's event; opening the conversation without it")
+            }
         }
     }
     match replica.support(key, Command::Open(Box::new(opening))).await?? {
@@ -158,7 +160,7 @@ pub async fn read_to_help(replica: &Replica, id: ConversationId, by: &Claims) ->
     let reach = Reach::of(by.account, by.roles).ok_or(Error::Forbidden)?;
     let mut said = read(replica, id).await?;
     if !reach.includes(replica, &said.conversation) {
-        tracing::info!(account = %by.account, conversation = %id, "refused: a conversation about another organizer's event");
+        tracing::info!(account = %by.account, conversation = %id, "conversation access denied: it is about another organizer's event");
         return Err(Error::Unknown);
     }
     said.lines.retain(|line| reach.reads(line));
@@ -286,7 +288,7 @@ pub async fn list_to_help(
         match answer {
             Ok(some) => found.push(some),
             Err(failure) => {
-                tracing::warn!(%failure, "conversations of a group are missing");
+                tracing::warn!(%failure, "the support queue is incomplete: a group did not respond");
                 silent += 1;
             }
         }

@@ -59,7 +59,7 @@ async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers
             && warned_ms + DAY_MS < now_ms
         {
             warned_ms = now_ms;
-            tracing::warn!(end = %apple.expires_at(), "renew the certificate: Apple Wallet is not offered after its end");
+            tracing::warn!(end = %apple.expires_at(), "renew the Apple Wallet certificate: passes are not offered after it expires");
         }
         let [apple, google] = [(); 2].map(|()| Outage(AtomicBool::new(false), worker));
         let round = Round { worker, replica, providers, composer, apple, google };
@@ -73,7 +73,7 @@ async fn update_passes(worker: &Worker, replica: &Replica, providers: &Providers
             false => worker.succeeded(),
         }
         if let Err(failure) = done {
-            tracing::warn!(%failure, "it cannot be read which passes are in wallets");
+            tracing::warn!(%failure, "failed to read wallet pass registrations; will retry");
         }
     }
 }
@@ -166,7 +166,7 @@ impl Round<'_> {
             match self.performance(*listing).await {
                 Ok(done) => *is_done = done,
                 Err(failure) => {
-                    tracing::warn!(performance = %listing.id, %failure, "passes are updated later");
+                    tracing::warn!(performance = %listing.id, %failure, "failed to update a performance's wallet passes; will retry");
                     break;
                 }
             }
@@ -287,7 +287,7 @@ impl Outage<'_> {
         }
         let answer = call.await;
         if let Err(error) = &answer {
-            tracing::warn!(provider, %error, "a pass is updated later");
+            tracing::warn!(provider, %error, "failed to update a wallet pass; will retry");
             self.0.fetch_or(error.is_outage(), Ordering::Relaxed);
         }
         answer.ok()

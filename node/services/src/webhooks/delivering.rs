@@ -168,7 +168,7 @@ impl Round {
         }
         for (shard, results) in by_shard {
             if let Err(refusal) = self.replica.webhooks(Command::Settle { shard, results }).await? {
-                tracing::error!(%refusal, "it cannot be noted what programs answered");
+                tracing::error!(%refusal, "recording webhook delivery results was rejected");
             }
         }
         for result in results {
@@ -202,7 +202,7 @@ async fn attempt(
         Ok(_) | Err(_) => later(delivery, now_ms + u64::from(took_ms)),
     };
     if state == State::GivenUp {
-        tracing::warn!(endpoint = %endpoint.id, delivery = %delivery.id, "an organizer's program is not told any more");
+        tracing::warn!(endpoint = %endpoint.id, delivery = %delivery.id, "giving up on a webhook delivery after the last retry");
     }
     let (status, said) = words(answer);
     Settled {

@@ -91,7 +91,7 @@ impl<'r> Webhooks<'r> {
     ) -> Result<Endpoint, Error> {
         let added = self.ask(Command::Add { account: self.account, id, url, kinds, secret }).await?;
         let endpoint = endpoint(added)?;
-        tracing::info!(account = %self.account, endpoint = %id, "an organizer's program hears of sales");
+        tracing::info!(account = %self.account, endpoint = %id, "webhook endpoint added");
         Ok(endpoint)
     }
 
@@ -176,7 +176,7 @@ fn endpoint(outcome: Outcome) -> Result<Endpoint, Error> {
 }
 
 fn unexpected() -> Error {
-    let what = "the webhooks answered something else".to_owned();
+    let what = "a webhook command returned an unexpected outcome".to_owned();
     Error::Replica(Failure::Broken(Broken::Contradiction { what }))
 }
 

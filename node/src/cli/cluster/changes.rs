@@ -34,9 +34,9 @@ pub(super) async fn token(
 fn token_words(made: &TokenBody) -> String {
     let TokenBody { token, expires_at, address } = made;
     match token {
-        None => format!("A token would let one node join, until {expires_at}. None was made.\n"),
+        None => format!("The token would let one node join until {expires_at}. No token was created.\n"),
         Some(token) => format!(
-            "{token}\n\nIt lets one node join, until {expires_at}. On the new node:\n  \
+            "{token}\n\nThis token lets one node join until {expires_at}. On the new node, run:\n  \
              marquee cluster join {address} --token {token} --config node.toml\n"
         ),
     }
@@ -65,9 +65,9 @@ pub(super) fn change_words(told: &ChangeBody) -> String {
     let mut text = String::new();
     if !told.steps.is_empty() {
         text.push_str(if told.decided {
-            "Decided. The cluster does this by itself:\n"
+            "Accepted. The cluster will make these changes:\n"
         } else {
-            "This would happen:\n"
+            "Planned changes:\n"
         });
     }
     for step in &told.steps {
@@ -77,8 +77,8 @@ pub(super) fn change_words(told: &ChangeBody) -> String {
         text.push_str(&format!("! {}\n", warning.words));
     }
     text.push_str(match (told.decided, told.steps.is_empty()) {
-        (true, false) => "Follow it with: marquee cluster watch\n",
-        (false, false) => "Nothing was done. Leave --plan out to do it.\n",
+        (true, false) => "Follow the progress with: marquee cluster watch\n",
+        (false, false) => "Nothing was changed. Run without --plan to apply.\n",
         (_, true) => "",
     });
     text
@@ -98,19 +98,19 @@ mod tests {
     fn output_distinguishes_planned_from_accepted_changes() {
         let mut told = ChangeBody {
             decided: false,
-            steps: vec![step("The home of g2 goes from n2 to n3.")],
+            steps: vec![step("Leadership of g2 moves from n2 to n3.")],
             warnings: vec![step("g4 stays on n2.")],
         };
         assert_eq!(
             change_words(&told),
-            "This would happen:\n  The home of g2 goes from n2 to n3.\n! g4 stays on n2.\n\
-             Nothing was done. Leave --plan out to do it.\n"
+            "Planned changes:\n  Leadership of g2 moves from n2 to n3.\n! g4 stays on n2.\n\
+             Nothing was changed. Run without --plan to apply.\n"
         );
         told.decided = true;
         assert_eq!(
             change_words(&told),
-            "Decided. The cluster does this by itself:\n  The home of g2 goes from n2 to n3.\n! g4 stays on n2.\n\
-             Follow it with: marquee cluster watch\n"
+            "Accepted. The cluster will make these changes:\n  Leadership of g2 moves from n2 to n3.\n\
+             ! g4 stays on n2.\nFollow the progress with: marquee cluster watch\n"
         );
         told.steps.clear();
         assert_eq!(change_words(&told), "! g4 stays on n2.\n");
@@ -126,6 +126,6 @@ mod tests {
         let words = token_words(&made);
         assert!(words.starts_with("mqt1abc\n"), "the first line is the token: {words}");
         assert!(words.contains("marquee cluster join 10.0.0.1:7400 --token mqt1abc --config"), "{words}");
-        assert!(token_words(&TokenBody { token: None, ..made }).contains("None was made"));
+        assert!(token_words(&TokenBody { token: None, ..made }).contains("No token was created"));
     }
 }

@@ -61,11 +61,15 @@ struct Refused {
 fn own_token(config: &Path) -> Result<Zeroizing<String>, Failed> {
     let folder = load(config)?.storage.data_dir;
     if !folder.join("keys").is_dir() {
-        let words = format!("{} has no keys: the node of these settings was never started", folder.display());
+        let words = format!(
+            "{} has no keys: the node with this configuration has never been started",
+            folder.display()
+        );
         return Err(Failed::usage(words));
     }
     if Belonging::read(&folder).ok().flatten().is_some_and(|belonging| belonging.is_confined()) {
-        let words = "the keys of a confined box office prove no operator: say --email, and name another node with --node";
+        let words = "a confined box office's keys cannot authenticate an operator; use --email, and specify another \
+         node with --node";
         return Err(Failed::usage(words.to_owned()));
     }
     let tokens = Tokens::open(&KeyFolder::open(&folder)?, OWN_TOKEN_LIFETIME, Arc::default())?;
@@ -87,7 +91,7 @@ impl Client {
                 && uri.query().is_none()
         });
         if !is_base {
-            let words = format!("--node {node:?} is no address such as https://london-1.example.com");
+            let words = format!("--node {node:?} is not a URL such as https://london-1.example.com");
             return Err(Failed::usage(words));
         }
         let access_token = match &asking.config {
@@ -104,8 +108,8 @@ impl Client {
                 Some(Credentials { email: email.clone(), password: Zeroizing::new(password) })
             }
             (None, None) => {
-                let words = "say who asks: --email (and a password), or --access-token, of an operator's account; \
-                             or, on a node's own machine, --config with its settings";
+                let words = "operator credentials required: use --email (with a password) or --access-token; on a \
+                 node's own machine, you can use --config instead";
                 return Err(Failed::usage(words.to_owned()));
             }
         };
@@ -212,29 +216,30 @@ impl Client {
             Ok((head.status, body.to_bytes()))
         };
         let answered = tokio::time::timeout(ANSWER_MAX, exchange).await;
-        answered.unwrap_or_else(|_elapsed| Err(self.silent("no answer in time")))
+        answered.unwrap_or_else(|_elapsed| Err(self.silent("the request timed out")))
     }
 
     fn silent(&self, why: &str) -> Failed {
-        Failed::new(format!("{} cannot be asked: {why}; name another node with --node", self.node))
+        Failed::new(format!("cannot reach {}: {why}; specify another node with --node", self.node))
     }
 
     fn read<T: DeserializeOwned>(&self, status: StatusCode, answer: &[u8]) -> Result<T, Failed> {
         if status.is_success() {
             return serde_json::from_slice(answer).map_err(|error| {
-                Failed::new(format!("{} answers something else than a node would: {error}", self.node))
+                Failed::new(format!("unexpected response from {}; is it a Marquee node? {error}", self.node))
             });
         }
         match serde_json::from_slice::<Refused>(answer) {
             Ok(Refused { title, detail, code }) => {
                 let hint = if code == "not-home" && self.credentials.is_some() {
-                    " On a node's own machine, --config instead of --email works also while nobody can sign in."
+                    " On a node's own machine, use --config instead of --email; it works even while \
+                     sign-in is unavailable."
                 } else {
                     ""
                 };
                 Err(Failed::new(format!("refused ({code}): {title}. {detail}{hint}")))
             }
-            Err(_no_problem) => Err(Failed::new(format!("{} answers with status {status}", self.node))),
+            Err(_no_problem) => Err(Failed::new(format!("{} responded with status {status}", self.node))),
         }
     }
 }

@@ -26,7 +26,7 @@ pub(super) async fn box_office_lost(
 ) -> Result<ExitCode, Failed> {
     let venues = venues(&client.cluster(show::VENUES_ALL).await?, of);
     if venues.is_empty() {
-        return Err(Failed::new("there is nothing to play: no such box office has a venue".to_owned()));
+        return Err(Failed::new("nothing to simulate: no matching box office has a venue".to_owned()));
     }
     let mut all = Vec::new();
     for (called, venue) in venues {
@@ -78,15 +78,19 @@ fn words(venue: &str, drill: &DrillBody) -> String {
         return words + "\n";
     }
     let behind = entries_behind
-        .map_or_else(|| "unknown, it does not answer".to_owned(), |entries| entries.to_string());
+        .map_or_else(|| "unknown (it is unreachable)".to_owned(), |entries| entries.to_string());
     words.push_str(&format!(
-        "Taken over on a copy in {takeover_ms} ms. Orders: {orders}. Valid tickets: {tickets}. Entries behind the box office: {behind}.\n"
+        "Simulated the takeover in {takeover_ms} ms. Orders: {orders}. Valid tickets: {tickets}. Entries \
+         behind the box office: {behind}.\n"
     ));
     if conflicts.is_empty() {
-        words.push_str("Nothing is on sale there, so no conflict was played.\n");
+        words.push_str("Nothing is on sale there, so no conflict was simulated.\n");
     } else {
-        words.push_str("Both sides sold to made-up buyers. `marquee cluster conflicts` would list, for --keep or --refund:\n");
+        words.push_str(
+            "Both sides sold to test buyers. `marquee cluster conflicts` would list these for --keep or \
+         --refund:\n",
+        );
         words.push_str(&conflicts_table(conflicts));
     }
-    words + "Passed: both ledgers are whole, and no seat is sold twice.\n\n"
+    words + "Passed: both ledgers are consistent, and no seat is sold twice.\n\n"
 }

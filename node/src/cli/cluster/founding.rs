@@ -39,8 +39,8 @@ pub(super) fn init(config: &Path, name: &str, json: bool) -> Result<ExitCode, Fa
     let settings = load(config)?;
     network(&settings, config)?;
     if settings.node.group == NodeGroup::Solo {
-        let words = "the first node of a cluster keeps its directory, which others must be able to take over: let a box \
-                     office join later, and leave group = \"solo\" out here";
+        let words = "the first node holds the cluster's directory, which must be able to fail over; remove group = \
+         \"solo\" here, and join the box office later";
         return Err(Failed::usage(words.to_owned()));
     }
     let folder = &settings.storage.data_dir;
@@ -53,11 +53,11 @@ pub(super) fn init(config: &Path, name: &str, json: bool) -> Result<ExitCode, Fa
     let url = public_url(&settings, settings.http.listen.socket_addr());
     let config = config.display();
     output::text(&format!(
-        "The cluster {name:?} has its first node, {node}.\n\nWhat comes next:\n  \
-         marquee account create --config {config} --email YOU --name NAME --role operator   (unless there is one)\n  \
+        "Created the cluster {name:?} with {node} as its first node.\n\nNext steps:\n  \
+         marquee account create --config {config} --email YOU --name NAME --role operator   (if there is none yet)\n  \
          marquee serve --config {config}\n  \
-         marquee cluster token --node {url} --email YOU   (for each node that is to join)\n\n\
-         {folder}/cluster has the key of the cluster's certificates: keep the folder, and a copy, safe.\n",
+         marquee cluster token --node {url} --email YOU   (for each additional node)\n\n\
+         {folder}/cluster contains the key of the cluster's certificate authority. Protect it and keep a copy.\n",
         node = told.node,
         folder = folder.display(),
     ));
@@ -89,10 +89,10 @@ pub(super) fn join(
         output::json(&told);
     } else {
         output::text(&format!(
-            "This is {} of the cluster {:?}{}.\n\nWhat comes next:\n  marquee serve --config {}\n",
+            "Joined as {} of the cluster {:?}{}.\n\nNext step:\n  marquee serve --config {}\n",
             told.node,
             told.cluster,
-            if told.confined { ", a box office that is confined to its venues" } else { "" },
+            if told.confined { ", as a confined box office" } else { "" },
             config.display()
         ));
     }
@@ -102,7 +102,8 @@ pub(super) fn join(
 fn network<'s>(settings: &'s Settings, config: &Path) -> Result<&'s NodeNetwork, Failed> {
     settings.network.as_ref().ok_or_else(|| {
         Failed::usage(format!(
-            "{} has no [network]; say where peers reach this node, such as\n  [network]\n  listen = \"0.0.0.0:7400\"",
+            "{} has no [network] section; add one so that peers can reach this node, such as\n  \
+             [network]\n  listen = \"0.0.0.0:7400\"",
             config.display()
         ))
     })
@@ -111,7 +112,7 @@ fn network<'s>(settings: &'s Settings, config: &Path) -> Result<&'s NodeNetwork,
 fn resolve(address: &str) -> Result<SocketAddr, Failed> {
     net::resolve(address).map_err(|source| {
         Failed::usage(format!(
-            "{address:?} is no address of a node: {source}; write host and port, such as london-1.example.com:7400"
+            "cannot resolve {address:?}: {source}; write host and port, such as london-1.example.com:7400"
         ))
     })
 }
@@ -120,8 +121,9 @@ fn resolve(address: &str) -> Result<SocketAddr, Failed> {
 fn explained(error: &JoinError) -> Failed {
     match error {
         JoinError::Transport { address, source } => Failed::new(format!(
-            "no node of the token's cluster answers at {address}: {source}; check the address (the port of [network], \
-             by UDP), that the node runs, and that the token is of this cluster"
+            "no node of the token's cluster responded at {address}: {source}; check the host and port \
+             (the UDP port in [network]), that the node is running, and that the token is for this \
+             cluster"
         )),
         JoinError::Refused(_) | JoinError::Unreadable | JoinError::Belonging(_) | JoinError::Keys(_) => {
             Failed::because(error)

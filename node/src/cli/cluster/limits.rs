@@ -14,9 +14,9 @@ const KNOWN: [&str; 2] = ["places_per_hold", "holds_per_buyer"];
 
 /// Parses `NAME=NUMBER`.
 pub(super) fn setting(text: &str) -> Result<(String, u32), String> {
-    let (name, number) = text.split_once('=').ok_or("write it as NAME=NUMBER")?;
+    let (name, number) = text.split_once('=').ok_or("expected NAME=NUMBER")?;
     if !KNOWN.contains(&name) {
-        return Err(format!("there is no such setting; known are: {}", KNOWN.join(", ")));
+        return Err(format!("unknown setting; expected one of: {}", KNOWN.join(", ")));
     }
     let number = number.parse().map_err(|_garbage| format!("{number:?} is not a whole number"))?;
     Ok((name.to_owned(), number))
@@ -54,9 +54,12 @@ fn words(told: &LimitsChangeBody) -> String {
     }
     let mut text = table.text();
     if !told.decided {
-        text.push_str("Nothing was done. Leave --plan out to do it.\n");
+        text.push_str("Nothing was changed. Run without --plan to apply.\n");
     } else if told.groups.iter().any(|group| group.limits.is_none()) {
-        text.push_str("Say it again when those groups have a home: all should allow the same.\n");
+        text.push_str(
+            "Run this command again once those groups have a leader, so that all groups have the same \
+         limits.\n",
+        );
     }
     text
 }
@@ -71,12 +74,15 @@ mod tests {
     fn unreachable_group_is_reported_with_advice() {
         let limits = Some(LimitsBody { places_per_hold: 20, holds_per_buyer: 5 });
         let one = GroupLimitsBody { group: "g1".to_owned(), limits, unchanged_because: None };
-        let because = Some("it has no home".to_owned());
+        let because = Some("it has no leader".to_owned());
         let other = GroupLimitsBody { group: "g2".to_owned(), limits: None, unchanged_because: because };
         let told = LimitsChangeBody { decided: true, groups: vec![one.clone(), other] };
         let text = words(&told);
-        assert!(text.contains("unchanged: it has no home") && text.contains("Say it again"), "{text}");
+        assert!(
+            text.contains("unchanged: it has no leader") && text.contains("Run this command again"),
+            "{text}"
+        );
         let planned = words(&LimitsChangeBody { decided: false, groups: vec![one] });
-        assert!(planned.contains("20") && planned.ends_with("Leave --plan out to do it.\n"), "{planned}");
+        assert!(planned.contains("20") && planned.ends_with("Run without --plan to apply.\n"), "{planned}");
     }
 }

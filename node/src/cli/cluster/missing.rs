@@ -61,8 +61,8 @@ pub(super) async fn missing(client: &mut Client, config: &Path, json: bool) -> R
     }
     if unseen > 0 {
         output::error(&format!(
-            "the node crashed: {unseen} entries of its last moments are in its log alone, and were not looked at. The payment gateway \
-             knows who paid then"
+            "the node crashed, and its last {unseen} log entries were never applied and were not \
+             checked; see the payment gateway's records for payments from that time"
         ));
     }
     Ok(if missing.is_empty() && unseen == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -115,7 +115,7 @@ fn told(order: &Order, there: Option<String>) -> Missing {
 
 fn words(missing: &[Missing]) -> String {
     if missing.is_empty() {
-        return "The cluster knows everything that this node sold.\n".to_owned();
+        return "The cluster has every order that this node sold.\n".to_owned();
     }
     let line = |missing: &Missing| {
         let Missing { order, placed_at, email, tickets, there, .. } = missing;
@@ -123,5 +123,5 @@ fn words(missing: &[Missing]) -> String {
         format!("{order}  {placed_at}  {tickets} tickets  {email:?}  in the cluster: {there}\n")
     };
     let lines: String = missing.iter().map(line).collect();
-    format!("{lines}{} orders were sold by this node alone: settle them with their buyers.\n", missing.len())
+    format!("{lines}{} orders were sold only by this node; resolve them with their buyers.\n", missing.len())
 }

@@ -181,9 +181,9 @@ pub(super) enum Command {
         change: Change,
     },
     /// Change cluster-wide limits. The values in the configuration file apply only when a cluster is created.
-    #[command(after_help = "Settings:\n  places_per_hold  the most places in one hold, from 1 to 1000\n  \
-    holds_per_buyer  the most holds a buyer may have at a time, 0 for no limit\n\n\
-    Examples:\n  marquee cluster set places_per_hold=20 --plan\n  marquee cluster set places_per_hold=20 holds_per_buyer=3")]
+    #[command(after_help = "Settings:\n  places_per_hold  maximum seats in one hold, from 1 to 1000\n  \
+        holds_per_buyer  maximum concurrent holds per buyer, 0 for no limit\n\n\
+        Examples:\n  marquee cluster set places_per_hold=20 --plan\n  marquee cluster set places_per_hold=20 holds_per_buyer=3")]
     Set {
         /// Settings to change, each as NAME=NUMBER.
         #[arg(required = true, value_name = "NAME=NUMBER", value_parser = limits::setting)]
@@ -262,7 +262,7 @@ pub(super) enum Command {
     /// Data that only the other nodes had is lost. They are permanently locked out and stop if restarted;
     /// join new nodes to replace them.
     #[command(
-        after_help = "Examples:\n  marquee cluster recover --config node.toml                 # says what would happen\n  marquee cluster recover --config node.toml --accept-loss"
+        after_help = "Examples:\n  marquee cluster recover --config node.toml                 # shows what would happen\n  marquee cluster recover --config node.toml --accept-loss"
     )]
     Recover {
         /// The node's configuration file.
@@ -407,7 +407,8 @@ pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
         Command::Missing { asking } => {
             let config = asking.config.clone().ok_or_else(|| {
                 Failed::usage(
-                    "say --config with the settings of the node whose sales are looked for".to_owned(),
+                    "--config is required: specify the configuration file of the node whose sales to check"
+                        .to_owned(),
                 )
             })?;
             ask(&asking, async |client| missing::missing(client, &config, asking.json).await)
@@ -480,7 +481,7 @@ mod tests {
             (to.as_deref(), accept_loss, change.plan, change.asking.json),
             (Some("n2"), false, true, true)
         );
-        assert!(parsed("promote").is_err(), "nothing is taken over by default");
+        assert!(parsed("promote").is_err(), "the venue or node is required");
     }
 
     #[test]
@@ -493,7 +494,7 @@ mod tests {
         let Ok(Command::Conflicts { venue, keep, refund, leave, .. }) = parsed(line) else { panic!() };
         assert_eq!((venue.as_deref(), keep.len(), refund.len(), leave.len()), (Some("7"), 1, 2, 1));
         assert!(matches!(parsed("conflicts 7 --settle"), Ok(Command::Conflicts { settle: true, .. })));
-        assert!(parsed("conflicts --settle").is_err(), "it says of which venue");
+        assert!(parsed("conflicts --settle").is_err(), "--settle requires a venue");
     }
 
     #[test]

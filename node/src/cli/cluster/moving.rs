@@ -54,19 +54,22 @@ pub(super) async fn move_venue(
 fn words(look: &VenueMoveBody) -> String {
     let VenueMoveBody { group, moving_to, phase, rows_sent, frozen_ms, halted, .. } = look;
     let doing = match (moving_to, phase.as_deref()) {
-        (None, Some("frozen")) => format!("It has come to {group}."),
-        (None, Some("called-off")) => format!("It stays with {group}: it was not whole where it was to go."),
+        (None, Some("frozen")) => format!("The venue has arrived at {group}."),
+        (None, Some("called-off")) => format!(
+            "The move was cancelled because the destination could not take over; the venue stays in \
+         {group}."
+        ),
         (None, _) => {
-            let pause = frozen_ms.map(|ms| format!(" Buyers waited for {ms} ms.")).unwrap_or_default();
-            format!("It sells with {group} now.{pause}")
+            let pause = frozen_ms.map(|ms| format!(" Sales were paused for {ms} ms.")).unwrap_or_default();
+            format!("The venue now sells in {group}.{pause}")
         }
-        (Some(to), None) => format!("It waits to go to {to}."),
-        (Some(to), Some("copying")) => format!("It is being copied to {to}: {rows_sent} rows so far."),
-        (Some(to), Some("frozen")) => format!("It changes hands: {to} gets the rest."),
-        (Some(to), Some(_other)) => format!("It goes to {to}."),
+        (Some(to), None) => format!("Waiting to move the venue to {to}."),
+        (Some(to), Some("copying")) => format!("Copying the venue to {to}: {rows_sent} rows so far."),
+        (Some(to), Some("frozen")) => format!("Sales are paused while {to} receives the last changes."),
+        (Some(to), Some(_other)) => format!("Moving the venue to {to}."),
     };
     match halted.as_ref().filter(|_why| moving_to.is_some()) {
-        Some(why) => format!("{doing} It stopped and goes on by itself: {why}.\n"),
+        Some(why) => format!("{doing} The move was interrupted and resumes automatically: {why}.\n"),
         None => format!("{doing}\n"),
     }
 }
@@ -82,14 +85,16 @@ mod tests {
             moving_to: Some("g2".to_owned()),
             ..VenueMoveBody::default()
         };
-        assert_eq!(words(&look), "It waits to go to g2.\n");
+        assert_eq!(words(&look), "Waiting to move the venue to g2.\n");
         (look.phase, look.rows_sent) = (Some("copying".to_owned()), 1_200);
-        assert_eq!(words(&look), "It is being copied to g2: 1200 rows so far.\n");
-        look.halted = Some("nobody is home".to_owned());
-        assert!(words(&look).ends_with("It stopped and goes on by itself: nobody is home.\n"));
+        assert_eq!(words(&look), "Copying the venue to g2: 1200 rows so far.\n");
+        look.halted = Some("no leader".to_owned());
+        assert!(words(&look).ends_with("The move was interrupted and resumes automatically: no leader.\n"));
         (look.group, look.moving_to, look.frozen_ms) = ("g2".to_owned(), None, Some(41));
-        assert_eq!(words(&look), "It sells with g2 now. Buyers waited for 41 ms.\n");
+        assert_eq!(words(&look), "The venue now sells in g2. Sales were paused for 41 ms.\n");
         (look.group, look.phase) = ("g1".to_owned(), Some("called-off".to_owned()));
-        assert!(words(&look).starts_with("It stays with g1"));
+        assert!(words(&look).starts_with(
+            "The move was cancelled because the destination could not take over; the venue stays in g1"
+        ));
     }
 }

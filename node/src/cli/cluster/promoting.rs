@@ -110,7 +110,7 @@ fn print(json: bool, words: &str, value: &Value) {
 
 fn takeovers_words(takeovers: &[TakeoverBody]) -> String {
     if takeovers.is_empty() {
-        return "No venue is taken over from a box office, and nothing is in conflict.\n".to_owned();
+        return "No venue has been taken over from a box office, and there are no conflicts.\n".to_owned();
     }
     let mut table =
         Table::new(&["venue#", "name", "from", "to", "copy of", "as of", "state", "in conflict#"]);
@@ -131,39 +131,44 @@ fn takeovers_words(takeovers: &[TakeoverBody]) -> String {
 
 fn conflicts_words(told: &ConflictsBody) -> String {
     let Some(takeover) = &told.takeover else {
-        return "The venue was not taken over from a box office, or all of that is settled.\n".to_owned();
+        return "The venue was not taken over from a box office, or all of its conflicts are resolved.\n"
+            .to_owned();
     };
     let TakeoverBody { name, from, to, base_at, state, .. } = takeover;
     let since = base_at.as_deref().unwrap_or("–");
     let mut words = match state.as_str() {
         "under-way" => return format!("{name} is being taken over from {from} by {to}.\n"),
         "unheard" => {
-            return format!("{from} has not told yet what it sold of {name} since {since}.\n");
+            return format!("{from} has not yet reported its sales for {name} since {since}.\n");
         }
         _listed if told.conflicts.is_empty() && told.changes.is_empty() => {
-            return format!("{from} sold nothing of {name} after {since}.\n");
+            return format!("{from} made no sales for {name} after {since}.\n");
         }
-        _listed => format!("What {from} sold of {name} after {since}:\n"),
+        _listed => format!("Sales by {from} for {name} after {since}:\n"),
     };
     words.push_str(&conflicts_table(&told.conflicts));
     if told.conflicts.iter().any(|conflict| conflict.end.is_none() && conflict.verdict.is_none()) {
         let how =
-            "Decide each with --keep ORDER, --refund ORDER or --leave ORDER. Money is in minor units.\n";
+            "Resolve each with --keep ORDER, --refund ORDER or --leave ORDER. Amounts are in minor units.\n";
         words.push_str(how);
     }
     for change in &told.changes {
         let CatalogChange { kind, id, name, updated_at } = change;
-        words.push_str(&format!("Written there at {updated_at}, and not by {to}: {kind} {id} {name}\n"));
+        words.push_str(&format!(
+            "Changed at the box office at {updated_at}, but not in {to}: {kind} {id} {name}\n"
+        ));
     }
     if !told.changes.is_empty() {
-        words.push_str("Write them anew if need be; --settle says that this was seen, and they go.\n");
+        words.push_str(
+            "Repeat these changes if needed, then use --settle to mark them as reviewed and discard them.\n",
+        );
     }
     words
 }
 
 pub(super) fn conflicts_table(conflicts: &[ConflictBody]) -> String {
     let mut table =
-        Table::new(&["order", "placed", "buyer", "money#", "status", "places there", "what becomes of it"]);
+        Table::new(&["order", "placed", "buyer", "money#", "status", "seats at new owner", "resolution"]);
     for conflict in conflicts {
         table.row([
             conflict.order.clone(),
@@ -180,7 +185,7 @@ pub(super) fn conflicts_table(conflicts: &[ConflictBody]) -> String {
 
 fn buyer(conflict: &ConflictBody) -> String {
     match (conflict.name.as_str(), conflict.email.as_str()) {
-        ("", "") => "nobody any more".to_owned(),
+        ("", "") => "(details erased)".to_owned(),
         ("", email) => email.to_owned(),
         (name, email) => format!("{name} <{email}>"),
     }
@@ -198,9 +203,11 @@ fn places(conflict: &ConflictBody) -> String {
 fn becomes(conflict: &ConflictBody) -> String {
     match (&conflict.end, &conflict.verdict, &conflict.objection) {
         (Some(end), _, _) => end.clone(),
-        (None, Some(verdict), _) => format!("{verdict}, under way"),
+        (None, Some(verdict), _) => format!("{verdict}, in progress"),
         (None, None, Some(objection)) => format!("cannot be kept: {objection}"),
-        (None, None, None) if conflict.origin == "changed" => "undecided; known there as it was".to_owned(),
+        (None, None, None) if conflict.origin == "changed" => {
+            "undecided; the new owner has an earlier version".to_owned()
+        }
         (None, None, None) => "undecided".to_owned(),
     }
 }
@@ -249,7 +256,7 @@ mod tests {
         let unheard = ConflictsBody { takeover: Some(takeover("unheard", None)), ..ConflictsBody::default() };
         assert_eq!(
             conflicts_words(&unheard),
-            "g3 has not told yet what it sold of Globe since 2026-12-05T19:30:00Z.\n"
+            "g3 has not yet reported its sales for Globe since 2026-12-05T19:30:00Z.\n"
         );
         let place = ConflictPlace {
             place: "Stalls, row C, seat 12".to_owned(),
@@ -275,7 +282,7 @@ mod tests {
             ..ConflictsBody::default()
         };
         let words = conflicts_words(&told);
-        assert!(words.starts_with("What g3 sold of Globe after 2026-12-05T19:30:00Z:\nORDER"), "{words}");
+        assert!(words.starts_with("Sales by g3 for Globe after 2026-12-05T19:30:00Z:\nORDER"), "{words}");
         assert!(words.contains("Ada <ada@example.com>  4500 USD  booked"), "{words}");
         assert!(words.contains("Stalls, row C, seat 12: booked by ord_2  undecided\n"), "{words}");
         assert!(words.contains("–                                        kept\n"), "{words}");
@@ -283,7 +290,7 @@ mod tests {
         told.conflicts.remove(0);
         assert!(!conflicts_words(&told).contains("--keep"));
         told.conflicts.clear();
-        assert!(conflicts_words(&told).starts_with("g3 sold nothing of Globe"));
+        assert!(conflicts_words(&told).starts_with("g3 made no sales for Globe"));
         told.changes.push(CatalogChange {
             kind: "hall".to_owned(),
             id: "hal_1".to_owned(),
@@ -291,7 +298,7 @@ mod tests {
             updated_at: "2026-12-05T19:31:00Z".to_owned(),
         });
         let words = conflicts_words(&told);
-        assert!(words.contains("at 2026-12-05T19:31:00Z, and not by g2: hall hal_1 Main\n"), "{words}");
-        assert!(words.ends_with("--settle says that this was seen, and they go.\n"), "{words}");
+        assert!(words.contains("at 2026-12-05T19:31:00Z, but not in g2: hall hal_1 Main\n"), "{words}");
+        assert!(words.ends_with("use --settle to mark them as reviewed and discard them.\n"), "{words}");
     }
 }

@@ -33,7 +33,7 @@ pub(super) fn recover(config: &Path, accepts_loss: bool, json: bool) -> Result<E
     let folder = &settings.storage.data_dir;
     let belonging = Belonging::read(folder)?.ok_or_else(|| {
         Failed::usage(format!(
-            "{} belongs to no cluster: a node that stands alone needs nobody",
+            "{} belongs to no cluster; a standalone node needs no recovery",
             folder.display()
         ))
     })?;
@@ -53,7 +53,7 @@ pub(super) fn recover(config: &Path, accepts_loss: bool, json: bool) -> Result<E
         missing: list(&elsewhere),
     };
     if widowed.is_empty() && lost.iter().all(|node| belonging.lost().contains(node)) {
-        let words = format!("{node} needs no other node for the groups that it holds: start it");
+        let words = format!("{node} needs no other node for the groups that it holds; start it normally");
         return Err(Failed::new(words));
     }
     if accepts_loss {
@@ -89,8 +89,8 @@ fn words(told: &Told, widowed: &[Widowed], config: &Path) -> String {
     let missing = match missing.is_empty() {
         true => String::new(),
         false => format!(
-            " It does not hold {}: their venues stay shut. If another node that is left holds them, back up both instead, and restore \
-             one out of both.",
+            " It has no replica of {}, so the venues there cannot sell. If another surviving node has \
+             them, back up both nodes instead, and restore one node from both backups.",
             missing.join(", ")
         ),
     };
@@ -100,13 +100,14 @@ fn words(told: &Told, widowed: &[Widowed], config: &Path) -> String {
     let config = config.display();
     if *recovered {
         return format!(
-            "{node} goes on alone with {groups}. {lost} are shut out for good.{missing}\n\nWhat comes next:\n  \
-             marquee serve --config {config}\n  marquee cluster token …   (for each node that is to join in their place)\n\n\
-             Should the disk of a lost node turn up, `marquee cluster missing` lists what it alone had sold.\n"
+            "{node} continues alone with {groups}. Permanently locked out: {lost}.{missing}\n\nNext steps:\n  \
+             marquee serve --config {config}\n  marquee cluster token …   (for each replacement node)\n\n\
+             If you recover a lost node's disk, `marquee cluster missing` lists the sales that only it has.\n"
         );
     }
     format!(
-        "Nothing was changed. With --accept-loss, {node} goes on alone with {entries}; what only {lost} had is lost, and they \
-         are shut out for good.{missing} Do this only if none of them comes back, and only at the node that has the most.\n"
+        "Nothing was changed. With --accept-loss, {node} continues alone with {entries}. Data held only \
+         by {lost} is lost, and those nodes are permanently locked out.{missing} Do this only if none of \
+         them will return, and only on the node with the most recent data.\n"
     )
 }

@@ -47,12 +47,13 @@ fn heading(cluster: &Cluster) -> String {
     let by = name_of(cluster, &cluster.answered_by);
     let name = match &cluster.cluster {
         Some(name) => format!("Cluster {name:?}"),
-        None => "A node alone".to_owned(),
+        None => "Standalone node".to_owned(),
     };
     let alive = cluster.nodes.iter().filter(|node| node.liveness == "alive").count();
     let homes = cluster.groups.iter().filter(|group| group.home.is_some()).count();
     format!(
-        "{name}, as {by} sees it at {}\n{alive} of {} nodes alive, {homes} of {} groups at home, {} venues.\n",
+        "{name}, as reported by {by} at {}\n{alive} of {} nodes alive, {homes} of {} groups with a \
+         leader, {} venues.\n",
         cluster.at,
         cluster.nodes.len(),
         cluster.groups.len(),
@@ -62,7 +63,7 @@ fn heading(cluster: &Cluster) -> String {
 
 fn findings(cluster: &Cluster) -> String {
     if cluster.findings.is_empty() {
-        return "All is well.\n".to_owned();
+        return "The cluster is healthy.\n".to_owned();
     }
     let lines = cluster.findings.iter().map(|finding| format!("  {:<17} {}\n", finding.code, finding.words));
     std::iter::once("DEGRADED:\n".to_owned()).chain(lines).collect()
@@ -82,7 +83,7 @@ fn nodes_table(cluster: &Cluster) -> Table {
         "state",
         "rtt#",
         "load#",
-        "home of",
+        "leader of",
         "replicas#",
         "version",
         "address",
@@ -128,19 +129,19 @@ pub(super) fn groups(cluster: &Cluster) -> Shown {
 fn groups_table(cluster: &Cluster) -> Table {
     let mut table = Table::new(&[
         "group",
-        "home",
+        "leader",
         "term#",
         "replicas (entries behind)",
         "log#",
         "applied#",
         "waiting#",
         "venues#",
-        "news here",
+        "feed lag",
     ]);
     for group in &cluster.groups {
-        let mut home = group.home.as_ref().map_or_else(|| "NOBODY".to_owned(), |home| name_of(cluster, home));
+        let mut home = group.home.as_ref().map_or_else(|| "NONE".to_owned(), |home| name_of(cluster, home));
         if group.home.as_ref().is_some_and(|home| *home != group.preferred) {
-            home.push_str(&format!(" (for {})", group.preferred));
+            home.push_str(&format!(" (preferred: {})", group.preferred));
         }
         if group.kind == "solo" {
             home.push_str(" (solo)");
@@ -179,7 +180,7 @@ fn replica(replica: &ReplicaBody, group: &GroupBody) -> String {
 fn news(group: &GroupBody) -> String {
     match group.feed.as_ref().map(|feed| feed.silent_ms) {
         None => "–".to_owned(),
-        Some(None) => "never heard".to_owned(),
+        Some(None) => "never received".to_owned(),
         Some(Some(silent)) if silent < 1_000 => "current".to_owned(),
         Some(Some(silent)) => format!("{} s old", silent / 1_000),
     }
@@ -187,7 +188,7 @@ fn news(group: &GroupBody) -> String {
 
 /// Renders the venue table, optionally for one group.
 pub(super) fn venues(cluster: &Cluster, group: Option<&str>) -> Shown {
-    let mut table = Table::new(&["venue", "name", "city", "group", "home", "epoch#", "moving to"]);
+    let mut table = Table::new(&["venue", "name", "city", "group", "leader", "epoch#", "moving to"]);
     let venues = cluster.venues.iter();
     let venues: Vec<_> = venues.filter(|venue| group.is_none_or(|group| venue.group == group)).collect();
     for venue in &venues {
@@ -201,13 +202,13 @@ pub(super) fn venues(cluster: &Cluster, group: Option<&str>) -> Shown {
             venue.moving_to.clone().unwrap_or_default(),
         ]);
     }
-    let words = if venues.is_empty() { "There are none.\n".to_owned() } else { table.text() };
+    let words = if venues.is_empty() { "No venues found.\n".to_owned() } else { table.text() };
     shown(words, json!(venues))
 }
 
 /// Renders the venues and account shards of each group.
 pub(super) fn placements(cluster: &Cluster) -> Shown {
-    let mut table = Table::new(&["group", "home", "venues#", "shards#", "account shards", "moving away"]);
+    let mut table = Table::new(&["group", "leader", "venues#", "shards#", "account shards", "moving away"]);
     let mut values = Vec::with_capacity(cluster.groups.len());
     for group in &cluster.groups {
         let moving =
@@ -250,7 +251,7 @@ fn name_of(cluster: &Cluster, id: &str) -> String {
 fn home_of(cluster: &Cluster, id: &str) -> String {
     let group = cluster.groups.iter().find(|group| group.id == id);
     let home = group.and_then(|group| group.home.as_ref());
-    home.map_or_else(|| "NOBODY".to_owned(), |home| name_of(cluster, home))
+    home.map_or_else(|| "NONE".to_owned(), |home| name_of(cluster, home))
 }
 
 fn or_none(text: String) -> String {
@@ -359,23 +360,23 @@ mod tests {
         assert!(!told.is_well);
         assert_eq!(
             told.words,
-            "Cluster \"stage\", as n1 us-east sees it at 2026-12-05T19:30:00Z\n\
-             2 of 3 nodes alive, 1 of 2 groups at home, 2 venues.\n\
+            "Cluster \"stage\", as reported by n1 us-east at 2026-12-05T19:30:00Z\n\
+             2 of 3 nodes alive, 1 of 2 groups with a leader, 2 venues.\n\
              DEGRADED:\n  node-down         n3 is away.\n"
         );
         cluster.findings.clear();
         cluster.healthy = true;
-        assert!(status(&cluster).is_well && status(&cluster).words.ends_with("All is well.\n"));
+        assert!(status(&cluster).is_well && status(&cluster).words.ends_with("The cluster is healthy.\n"));
     }
 
     #[test]
     fn nodes_render_as_a_table() {
         assert_eq!(
             nodes(&cluster()).words,
-            "NODE  NAME      REGION    ZONE  STATE         RTT  LOAD  HOME OF  REPLICAS  VERSION  ADDRESS\n\
-             n1    us-east   us-east   a     alive        here  12 %  g1              2  0.1.0    http://us-east.test\n\
-             n2    eu-west   eu-west   a     draining  76.2 ms     –  –               2  0.1.0    http://eu-west.test\n\
-             n3    ap-south  ap-south  a     DOWN            –     –  –               2  0.1.0    http://ap-south.test\n"
+            "NODE  NAME      REGION    ZONE  STATE         RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
+             n1    us-east   us-east   a     alive        here  12 %  g1                2  0.1.0    http://us-east.test\n\
+             n2    eu-west   eu-west   a     draining  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
+             n3    ap-south  ap-south  a     DOWN            –     –  –                 2  0.1.0    http://ap-south.test\n"
         );
     }
 
@@ -383,9 +384,9 @@ mod tests {
     fn groups_render_as_a_table() {
         assert_eq!(
             groups(&cluster()).words,
-            "GROUP  HOME        TERM  REPLICAS (ENTRIES BEHIND)   LOG  APPLIED  WAITING  VENUES  NEWS HERE\n\
+            "GROUP  LEADER      TERM  REPLICAS (ENTRIES BEHIND)   LOG  APPLIED  WAITING  VENUES  FEED LAG\n\
              g1     n1 us-east     4  n1* n2(-3) n3(?)           1200     1199        1       1  current\n\
-             g2     NOBODY         4  n2(?)                      1200     1199        1       1  7 s old\n"
+             g2     NONE           4  n2(?)                      1200     1199        1       1  7 s old\n"
         );
     }
 
@@ -394,17 +395,17 @@ mod tests {
         let cluster = cluster();
         assert_eq!(
             venues(&cluster, None).words,
-            "VENUE  NAME     CITY     GROUP  HOME        EPOCH  MOVING TO\n\
+            "VENUE  NAME     CITY     GROUP  LEADER      EPOCH  MOVING TO\n\
              v1     Hall v1  Oakland  g1     n1 us-east      1  g2\n\
-             v2     Hall v2  Oakland  g2     NOBODY          1\n"
+             v2     Hall v2  Oakland  g2     NONE            1\n"
         );
         assert_eq!(venues(&cluster, Some("g1")).value.as_array().unwrap().len(), 1);
-        assert_eq!(venues(&cluster, Some("g9")).words, "There are none.\n");
+        assert_eq!(venues(&cluster, Some("g9")).words, "No venues found.\n");
         assert_eq!(
             placements(&cluster).words,
-            "GROUP  HOME        VENUES  SHARDS  ACCOUNT SHARDS  MOVING AWAY\n\
+            "GROUP  LEADER      VENUES  SHARDS  ACCOUNT SHARDS  MOVING AWAY\n\
              g1     n1 us-east       1       5  0-2 5 63        v1\n\
-             g2     NOBODY           1       5  0-2 5 63        –\n"
+             g2     NONE             1       5  0-2 5 63        –\n"
         );
     }
 }

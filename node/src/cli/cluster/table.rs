@@ -65,7 +65,7 @@ mod tests {
     #[test]
     fn columns_are_aligned_and_numbers_are_right_aligned() {
         let mut table = Table::new(&["node", "lag#", "home of"]);
-        assert_eq!(table.text(), "", "nothing to tell");
+        assert_eq!(table.text(), "", "a table without rows prints nothing");
         table.row(["n1".to_owned(), "7".to_owned(), "g1, g4".to_owned()]);
         table.row(["zürich-1".to_owned(), "1200".to_owned()]);
         assert_eq!(

@@ -49,11 +49,11 @@ fn behind(words: &str, why: &str) -> String {
 }
 
 const MARK: &str = "! ";
-const MARK_END: &str = "\n! This was seen last:\n\n";
+const MARK_END: &str = "\n! Last known status:\n\n";
 
 /// Redraws the screen without flicker, by clearing the rest of each line and then everything below.
 fn screen(words: &str) -> String {
-    format!("\x1b[H{}\n\x1b[K\nCtrl-C ends this.\x1b[K\x1b[J", words.trim_end().replace('\n', "\x1b[K\n"))
+    format!("\x1b[H{}\n\x1b[K\nPress Ctrl-C to exit.\x1b[K\x1b[J", words.trim_end().replace('\n', "\x1b[K\n"))
 }
 
 #[cfg(test)]
@@ -63,12 +63,12 @@ mod tests {
     #[test]
     fn error_is_shown_above_the_last_known_status() {
         let once = behind("seen\n", "gone");
-        assert_eq!(once, "! gone\n! This was seen last:\n\nseen\n");
-        assert_eq!(behind(&once, "still gone"), "! still gone\n! This was seen last:\n\nseen\n");
+        assert_eq!(once, "! gone\n! Last known status:\n\nseen\n");
+        assert_eq!(behind(&once, "still gone"), "! still gone\n! Last known status:\n\nseen\n");
     }
 
     #[test]
     fn a_screen_is_drawn_over_the_last_one() {
-        assert_eq!(screen("a\nb\n"), "\x1b[Ha\x1b[K\nb\n\x1b[K\nCtrl-C ends this.\x1b[K\x1b[J");
+        assert_eq!(screen("a\nb\n"), "\x1b[Ha\x1b[K\nb\n\x1b[K\nPress Ctrl-C to exit.\x1b[K\x1b[J");
     }
 }

@@ -59,8 +59,8 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, Failed> {
     let address = arguments.listen.ip();
     if !address.is_loopback() {
         output::notice(&format!(
-            "Whoever reaches {address} can sign in to this demo as its operator: the passwords are public. Without --listen, only \
-             this machine can."
+            "Warning: anyone who can reach {address} can sign in to this demo as its operator, because \
+             the passwords are public. Without --listen, only this machine can connect."
         ));
     }
     if arguments.single { single::run(arguments) } else { trio::run(arguments) }
@@ -86,7 +86,7 @@ async fn catch_mail(address: IpAddr) -> Result<Catcher, Failed> {
     let page = TcpListener::bind((address, 0)).await?;
     Catcher::start_at(page)
         .await
-        .map_err(|error| Failed::new(format!("the demo's mail cannot be caught: {error}")))
+        .map_err(|error| Failed::new(format!("cannot start the demo's mail catcher: {error}")))
 }
 
 /// Creates the demo accounts that do not exist yet.
@@ -132,7 +132,7 @@ impl Told {
             text.push('\n');
         }
         text.push_str(&format!("  Gateway   {}/ (test cards; no money moves)\n", self.gateway));
-        text.push_str(&format!("  Mail      {}/ (what was sent; nothing is delivered)\n", self.mail));
+        text.push_str(&format!("  Mail      {}/ (captured e-mails; nothing is delivered)\n", self.mail));
         text.push_str(&format!("  Data      {}\n\n", arguments.data.display()));
         text.push_str(&format!("Sign in with the password {PASSWORD}:\n"));
         for account in &self.accounts {
@@ -140,13 +140,13 @@ impl Told {
         }
         if self.nodes.len() > 1 {
             text.push_str(
-                "\nEvery node answers everything. Kill one, and its venues sell on at the others:\n",
+                "\nAny node can serve any request. Kill one, and the others keep selling its venues:\n",
             );
             if let Some(node) = self.nodes.first() {
                 text.push_str(&format!("  kill -9 {}\n", node.pid));
             }
         }
-        text.push_str("\nPress Ctrl-C to stop; the next start goes on from here.\n");
+        text.push_str("\nPress Ctrl-C to stop. The data is kept for the next start.\n");
         output::text(&text);
     }
 }

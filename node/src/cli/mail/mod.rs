@@ -89,9 +89,9 @@ pub(super) fn run(command: Command) -> Result<ExitCode, Failed> {
 }
 
 fn table(findings: &[Finding]) -> String {
-    let mut table = Table::new(&["what", "", "found"]);
+    let mut table = Table::new(&["check", "", "details"]);
     for Finding { what, right, words } in findings {
-        let right = if *right { "right" } else { "to do" };
+        let right = if *right { "ok" } else { "to do" };
         table.row([what.clone(), right.to_owned(), words.clone()]);
     }
     table.text()
@@ -100,7 +100,7 @@ fn table(findings: &[Finding]) -> String {
 fn key(mail: &Mail, ed25519: bool) -> Result<ExitCode, Failed> {
     let dkim = mail.dkim.as_ref().ok_or_else(|| {
         Failed::usage(
-            "the settings name no key: write dkim = { selector = \"marquee\", key = { file = \"/etc/marquee/dkim.pem\" } } \
+            "no DKIM key is configured; add dkim = { selector = \"marquee\", key = { file = \"/etc/marquee/dkim.pem\" } } \
              under [cluster.mail]"
                 .to_owned(),
         )
@@ -110,7 +110,7 @@ fn key(mail: &Mail, ed25519: bool) -> Result<ExitCode, Failed> {
     {
         let kind = if ed25519 { KeyKind::Ed25519 } else { KeyKind::Rsa };
         write_key(file, kind)?;
-        output::notice(&format!("{} is made. Copy it to the other nodes of the cluster.", file.display()));
+        output::notice(&format!("Generated {}. Copy it to the other nodes of the cluster.", file.display()));
     }
     let signer = signer(mail, dkim)?;
     output::text(&format!("{}\n", record(&signer)));
@@ -137,7 +137,7 @@ fn record(signer: &Signer) -> String {
 fn signer(mail: &Mail, dkim: &Dkim) -> Result<Signer, Failed> {
     let secret = dkim.key.read().map_err(|error| Failed::usage(super::words(&error)))?;
     Signer::new(&domain_of(&mail.from)?, &dkim.selector, secret.expose())
-        .map_err(|error| Failed::usage(format!("the key of cluster.mail.dkim {error}")))
+        .map_err(|error| Failed::usage(format!("the key in cluster.mail.dkim {error}")))
 }
 
 /// Returns the domain of an e-mail address, which may include a display name.
@@ -148,7 +148,8 @@ fn domain_of(mailbox: &str) -> Result<String, Failed> {
         .map(|(_name, domain)| domain.trim().to_ascii_lowercase());
     domain.filter(|domain| !domain.is_empty()).ok_or_else(|| {
         Failed::usage(
-            "the settings name no sender: write from = \"Marquee <tickets@example.com>\" under [cluster.mail]".to_owned(),
+            "no sender is configured; add from = \"Marquee <tickets@example.com>\" under [cluster.mail]"
+                .to_owned(),
         )
     })
 }
@@ -165,16 +166,12 @@ async fn check(mail: &Mail, to: Option<String>, dns: Option<SocketAddr>) -> Resu
         findings.push(records.mx(&back).await);
     }
     let Some(post) = post else {
-        findings.push(Finding::new(
-            "server",
-            false,
-            "the settings name no mail server: nobody is written to",
-        ));
+        findings.push(Finding::new("server", false, "no SMTP server is configured, so no e-mail is sent"));
         return Ok(findings);
     };
     for (server, said) in post.check().await {
         findings.push(match said {
-            Ok(()) => Finding::new(&server, true, "lets us in"),
+            Ok(()) => Finding::new(&server, true, "accepted the connection"),
             Err(because) => Finding::new(&server, false, because),
         });
     }
@@ -188,19 +185,19 @@ async fn check(mail: &Mail, to: Option<String>, dns: Option<SocketAddr>) -> Resu
 
 async fn send(post: &Post, to: String, returns_to: Option<String>) -> Finding {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let text =
-        "This letter was sent by `marquee mail check`. Its head says whether SPF, DKIM and DMARC passed.\n";
+    let text = "This e-mail was sent by `marquee mail check`. Its headers show whether SPF, DKIM and DMARC \
+         passed.\n";
     let letter = Letter {
         to: to.clone(),
         id: format!("check.{}", now.as_nanos()),
-        subject: "Mail from Marquee arrives".to_owned(),
+        subject: "Test e-mail from Marquee".to_owned(),
         text: text.to_owned(),
         html: format!("<p>{text}</p>"),
         returns_to,
         ..Letter::default()
     };
     match post.send(&letter).await {
-        Ok(()) => Finding::new(&to, true, "a letter is on its way: look at its head for spf, dkim and dmarc"),
+        Ok(()) => Finding::new(&to, true, "test e-mail sent; check its headers for spf, dkim and dmarc"),
         Err(unsent) => Finding::new(&to, false, unsent.to_string()),
     }
 }

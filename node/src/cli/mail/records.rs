@@ -36,7 +36,7 @@ impl Records {
         match self.0.lookup(format!("{name}."), kind).await {
             Ok(found) => Ok(found.answers().iter().map(|record| record.data.clone()).collect()),
             Err(error) if error.is_no_records_found() || error.is_nx_domain() => Ok(Vec::new()),
-            Err(error) => Err(Silent(format!("the DNS gives no answer about {name}: {error}"))),
+            Err(error) => Err(Silent(format!("DNS lookup of {name} failed: {error}"))),
         }
     }
 
@@ -61,16 +61,20 @@ impl Records {
             [] => finding(
                 false,
                 format!(
-                    "set a TXT record at {domain}: \"v=spf1 include:YOUR-MAIL-SERVERS -all\", as their provider says"
+                    "add a TXT record at {domain}: \"v=spf1 include:YOUR-MAIL-SERVERS -all\", as your \
+                     mail provider instructs"
                 ),
             ),
             [one] if one.split(' ').any(|word| matches!(word, "+all" | "all")) => {
-                finding(false, format!("{domain} lets everybody send: end its record with -all ({one})"))
+                finding(false, format!("{domain} allows anyone to send; end its record with -all ({one})"))
             }
             [one] => finding(true, format!("{domain}: {one}")),
             _ => finding(
                 false,
-                format!("{domain} has {} SPF records, which count as none: leave one", found.len()),
+                format!(
+                    "{domain} has {} SPF records, which makes all of them invalid; keep only one",
+                    found.len()
+                ),
             ),
         }
     }
@@ -79,7 +83,8 @@ impl Records {
     pub(super) async fn dkim(&self, signer: Option<&Signer>) -> Finding {
         let finding = |right, words: String| Finding::new("DKIM", right, words);
         let Some(signer) = signer else {
-            let words = "the node does not sign: set cluster.mail.dkim, unless your mail server signs for this domain";
+            let words = "the node does not sign e-mails; set cluster.mail.dkim, unless your mail server signs for \
+             this domain";
             return finding(true, words.to_owned());
         };
         let name = signer.record_name();
@@ -97,14 +102,17 @@ impl Records {
             key.unwrap_or_default().replace([' ', '\t'], "")
         };
         match &*found {
-            [] => finding(false, format!("set this record: {}", super::record(signer))),
+            [] => finding(false, format!("add this record: {}", super::record(signer))),
             [one] if key(one) == key(&signer.record()) => {
                 finding(true, format!("{name} has this node's key"))
             }
-            [_other] => finding(false, format!("{name} has another key: set {}", super::record(signer))),
+            [_other] => finding(
+                false,
+                format!("{name} has a different key; replace it with {}", super::record(signer)),
+            ),
             _ => finding(
                 false,
-                format!("{name} has {} records: leave the one of `marquee mail key`", found.len()),
+                format!("{name} has {} records; keep only the one from `marquee mail key`", found.len()),
             ),
         }
     }
@@ -120,7 +128,10 @@ impl Records {
                 Ok(found) if found.len() > 1 => {
                     return finding(
                         false,
-                        format!("{name} has {} records, which count as none: leave one", found.len()),
+                        format!(
+                            "{name} has {} records, which makes all of them invalid; keep only one",
+                            found.len()
+                        ),
                     );
                 }
                 Ok(found) => {
@@ -134,7 +145,9 @@ impl Records {
         let record = format!("\"v=DMARC1; p=none; rua=mailto:postmaster@{domain}\"");
         finding(
             false,
-            format!("set a TXT record at _dmarc.{domain}: {record}, and p=reject once all letters pass"),
+            format!(
+                "add a TXT record at _dmarc.{domain}: {record}, and switch to p=reject once all e-mails pass"
+            ),
         )
     }
 
@@ -142,10 +155,12 @@ impl Records {
     pub(super) async fn mx(&self, domain: &str) -> Finding {
         match self.look_up(domain, RecordType::MX).await {
             Err(Silent(because)) => Finding::new("returns", false, because),
-            Ok(found) if found.is_empty() => {
-                Finding::new("returns", false, format!("{domain} has no MX record: nothing comes back to it"))
-            }
-            Ok(_servers) => Finding::new("returns", true, format!("{domain} takes what comes back")),
+            Ok(found) if found.is_empty() => Finding::new(
+                "returns",
+                false,
+                format!("{domain} has no MX record, so it cannot receive bounces"),
+            ),
+            Ok(_servers) => Finding::new("returns", true, format!("{domain} can receive bounces")),
         }
     }
 }

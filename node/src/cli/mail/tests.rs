@@ -50,7 +50,7 @@ async fn check_compares_dns_records_with_the_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("dkim.pem");
     write_key(&file, KeyKind::Ed25519).unwrap();
-    assert!(write_key(&file, KeyKind::Ed25519).is_err(), "no key is written over");
+    assert!(write_key(&file, KeyKind::Ed25519).is_err(), "an existing key must not be overwritten");
     let catcher = Catcher::start().await.unwrap();
     let mail = Mail {
         from: "Marquee <tickets@shop.example.com>".to_owned(),
@@ -90,8 +90,12 @@ async fn check_compares_dns_records_with_the_configuration() {
         ("smtp://127.0.0.1:1", false),
     ];
     assert_eq!(right(&findings), wrong, "{}", table(&findings));
-    assert!(findings[1].words.contains(&record), "it says what to set: {}", findings[1].words);
-    assert_eq!(catcher.messages().len(), 1, "nothing is sent unless it is asked for");
+    assert!(
+        findings[1].words.contains(&record),
+        "the finding should include the expected record: {}",
+        findings[1].words
+    );
+    assert_eq!(catcher.messages().len(), 1, "no e-mail is sent without a recipient");
 }
 
 #[test]

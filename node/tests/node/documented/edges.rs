@@ -164,7 +164,7 @@ impl<'d> Maker<'d> {
                 (allowed, [below, most.map(|most| most + 1)].into_iter().flatten().map(many).collect())
             }
             "object" => (Vec::new(), Vec::new()),
-            other => panic!("nothing is known of {of} of type {other:?}: {schema}"),
+            other => panic!("no boundary values for {of} of type {other:?}: {schema}"),
         }
     }
 

@@ -32,51 +32,51 @@ const WRONG_INPUT: [&str; 8] = [
 /// entry names a field, a whole schema or a parameter, prefixed with an HTTP method if it applies to that
 /// method only.
 const RULES: &[(&str, &str)] = &[
-    ("cursor", "a cursor is what the page before named"),
-    ("sort", "distances are from somewhere"),
-    ("radius_km", "distances are from somewhere"),
-    ("zip", "a postal code is one of some country"),
-    ("Selection/seats", "each is another seat"),
-    ("Purchase/seats", "each is another seat"),
-    ("x-order-token", "what proves nothing is as good as no token"),
-    ("x-ticket-token", "what proves nothing is as good as no token"),
-    ("x-hold-token", "what proves nothing is as good as no token"),
-    ("put VenueForm/key", "a key names a thing for good"),
-    ("put EventForm/key", "a key names a thing for good"),
-    ("put PerformanceForm/key", "a key names a thing for good"),
-    ("put PerformanceForm/event_id", "a performance stays what it is"),
-    ("put PerformanceForm/hall_id", "a performance stays where it is"),
-    ("EventForm/kind", "a movie is of the kind movie"),
-    ("VenueForm/country", "a country is one that there is"),
-    ("VenueForm/city", "it is left out only where the postal code names it"),
-    ("VenueForm/time_zone", "a zone is one of the database of time zones"),
-    ("PerformanceForm/currency", "a currency is one that people pay with"),
-    ("PerformanceForm/starts_at", "a month has its days, and a sale ends after it begins"),
-    ("PerformanceForm/doors_at", "a month has its days, and doors open before the start"),
-    ("PerformanceForm/on_sale_from", "a month has its days, and a sale ends after it begins"),
-    ("PerformanceForm/on_sale_until", "a month has its days, and a sale ends after it begins"),
-    ("PublicationForm/at", "it is still to come"),
-    ("TimesForm", "a month has its days, and everything has its order"),
-    ("BestWish/concessions", "there is one for each place"),
-    ("Drawing/size", "everything stands on the page"),
-    ("Drawing/bowls", "nothing stands on another"),
+    ("cursor", "a cursor must come from the previous page"),
+    ("sort", "a distance needs an origin"),
+    ("radius_km", "a distance needs an origin"),
+    ("zip", "the postal code must be valid in some country"),
+    ("Selection/seats", "seats must be distinct"),
+    ("Purchase/seats", "seats must be distinct"),
+    ("x-order-token", "an invalid token is treated as absent"),
+    ("x-ticket-token", "an invalid token is treated as absent"),
+    ("x-hold-token", "an invalid token is treated as absent"),
+    ("put VenueForm/key", "keys are immutable"),
+    ("put EventForm/key", "keys are immutable"),
+    ("put PerformanceForm/key", "keys are immutable"),
+    ("put PerformanceForm/event_id", "the event of a performance is immutable"),
+    ("put PerformanceForm/hall_id", "the hall of a performance is immutable"),
+    ("EventForm/kind", "the movie routes require the kind movie"),
+    ("VenueForm/country", "the country must exist"),
+    ("VenueForm/city", "may be omitted only if the postal code implies it"),
+    ("VenueForm/time_zone", "the zone must be in the time zone database"),
+    ("PerformanceForm/currency", "the currency must be in circulation"),
+    ("PerformanceForm/starts_at", "the date must exist, and the sale must end after it starts"),
+    ("PerformanceForm/doors_at", "the date must exist, and doors must open before the start"),
+    ("PerformanceForm/on_sale_from", "the date must exist, and the sale must end after it starts"),
+    ("PerformanceForm/on_sale_until", "the date must exist, and the sale must end after it starts"),
+    ("PublicationForm/at", "must be in the future"),
+    ("TimesForm", "the dates must exist and be in order"),
+    ("BestWish/concessions", "one is needed per ticket"),
+    ("Drawing/size", "everything must fit on the canvas"),
+    ("Drawing/bowls", "bowls must not overlap"),
     ("BowlForm", "lengths, sections and rows depend on each other"),
-    ("BlockForm/rows", "ranges are counted"),
+    ("BlockForm/rows", "the range must be countable"),
     ("BlockForm/wedge", "only curved rows have an angle"),
-    ("BlockForm/price_category", "it names one that there is"),
-    ("BlockForm/seat_gap", "seats do not stand on each other"),
-    ("CategoryForm", "sections name categories that there are"),
-    ("PriceForm/category", "it names one that there is"),
-    ("PriceForm/concession", "it names one that there is"),
-    ("SectionForm/price_category", "it names one that there is"),
-    ("TablesForm", "labels are counted, categories are there, and chairs stand apart"),
-    ("AreaForm/price_category", "it names one that there is"),
-    ("SeatForm/price_category", "it names one that there is"),
-    ("PriceRowsForm", "rows and categories are there"),
-    ("PriceSeatsForm", "rows, seats and categories are there"),
-    ("SeatsForm", "rows and seats are there"),
-    ("WebhookEndpointForm/url", "a program is at a public address"),
-    ("WebhookEndpointPatch/url", "a program is at a public address"),
+    ("BlockForm/price_category", "the category must exist"),
+    ("BlockForm/seat_gap", "seats must not overlap"),
+    ("CategoryForm", "the categories that sections use must exist"),
+    ("PriceForm/category", "the category must exist"),
+    ("PriceForm/concession", "the concession must exist"),
+    ("SectionForm/price_category", "the category must exist"),
+    ("TablesForm", "labels must be countable, categories must exist, and chairs must not overlap"),
+    ("AreaForm/price_category", "the category must exist"),
+    ("SeatForm/price_category", "the category must exist"),
+    ("PriceRowsForm", "rows and categories must exist"),
+    ("PriceSeatsForm", "rows, seats and categories must exist"),
+    ("SeatsForm", "rows and seats must exist"),
+    ("WebhookEndpointForm/url", "a webhook URL must be public"),
+    ("WebhookEndpointPatch/url", "a webhook URL must be public"),
 ];
 
 /// Returns the entry of `RULES` that covers a field or parameter, if any.
@@ -142,10 +142,10 @@ fn mistake(edge: &Edge, answer: &Answer) -> Option<&'static str> {
     let is_wrong_input = code.as_ref().is_some_and(|code| WRONG_INPUT.contains(&code.as_str()));
     match edge.is_allowed {
         true if answer.status.is_server_error() => Some("fails"),
-        true => is_wrong_input.then_some("is refused"),
+        true => is_wrong_input.then_some("is rejected"),
         // Any error counts, because another check may fail first, for example if the resource is missing or
         // in the wrong state.
-        false => code.is_none().then_some("is not refused"),
+        false => code.is_none().then_some("is not rejected"),
     }
 }
 
@@ -248,11 +248,11 @@ async fn validation_matches_the_openapi_document() {
     let told: Vec<_> = mistakes.into_iter().collect();
     assert!(
         told.is_empty(),
-        "{} of {asked} answers do not fit the document:\n{}",
+        "{} of {asked} responses contradict the document:\n{}",
         told.len(),
         told.join("\n")
     );
     let idle: Vec<_> = RULES.iter().filter(|(of, _why)| !excused.contains(of)).collect();
-    assert!(idle.is_empty(), "these rules excuse nothing any more: {idle:?}");
+    assert!(idle.is_empty(), "these exceptions are no longer needed: {idle:?}");
     world.show.close().await;
 }

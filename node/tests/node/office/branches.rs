@@ -123,11 +123,13 @@ async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_sellin
     assert_eq!(
         operator(&trio, 3).reads("accounts/me/bookings").await["items"],
         json!([]),
-        "a full node answers for it"
+        "the request is forwarded to a full node"
     );
 
     trio.town.stop(3).await;
-    trio.town.until("it is missed", 1, |app| app.is_box_office_only(performance.partition())).await;
+    trio.town
+        .until("the node is detected as down", 1, |app| app.is_box_office_only(performance.partition()))
+        .await;
     assert!(says_so().await);
     assert_eq!(
         region.reads(&format!("performances/{performance}/seats")).await["seats"][19]["status"],

@@ -58,7 +58,7 @@ async fn sale_stands_and_prints_when_the_devices_recover() {
     *roll.lock() = Some(Vec::new());
     clerk.awaits(&state, "/troubles", json!(["drawer_stuck", "signer_silent"])).await;
     let codes = [&by_card["booking"], &in_cash].map(|booking| text(&booking["tickets"][0]["code"]));
-    assert_eq!((codes.map(printed), printed("Not signed")), ([0, 1], 2), "what the card has not paid waits");
+    assert_eq!((codes.map(printed), printed("Not signed")), ([0, 1], 2), "tickets wait for the card payment");
 
     std::fs::write(&signer, "#!/bin/sh\nsed 's/.*\"amount\":\\([0-9]*\\),\"tender\".*/signed-\\1/'\n")
         .unwrap();

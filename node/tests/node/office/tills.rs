@@ -24,7 +24,7 @@ async fn till_session_sells_closes_and_exports() {
     assert_eq!(
         clerk.keyed(Some("a"), "POST", &trades, sale).await.json(),
         first,
-        "a lost answer sells nothing twice"
+        "a retry does not sell twice"
     );
     let booking = &first["booking"];
     assert_eq!(organizer.reads(&format!("bookings/{}", text(&booking["id"]))).await["status"], "booked");
@@ -38,7 +38,7 @@ async fn till_session_sells_closes_and_exports() {
     let found =
         clerk.reads(&format!("offices/{office}/bookings?performance_id={performance}&q=muller")).await;
     assert_eq!((&found["items"][0]["id"], &found["reservations"][0]), (&booking["id"], &kept));
-    assert!(!found.to_string().contains("MQ1."), "codes are handed out with a receipt");
+    assert!(!found.to_string().contains("MQ1."), "search results must not contain ticket codes");
     let numbered = clerk
         .reads(&format!("offices/{office}/bookings?q={}", text(&booking["number"]).to_lowercase()))
         .await;

@@ -20,7 +20,7 @@ async fn counted<F: Future<Output = Value>>(read: impl Fn() -> F, tickets: i64) 
         if told["uncounted_performances"] == 0 && told["currencies"][0]["tickets"] == tickets {
             return told;
         }
-        assert!(Instant::now() < deadline, "it never becomes so: {told}");
+        assert!(Instant::now() < deadline, "timed out waiting for the report: {told}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -80,7 +80,7 @@ async fn sales_are_reported_immediately_by_day_event_and_type() {
     assert_eq!(read("?currency=EUR").await.json()["currencies"], json!([]));
 
     for (query, part) in [
-        ("?from=tomorrow", "from: write a day"),
+        ("?from=tomorrow", "from: enter a date"),
         ("?from=2027-01-02&to=2027-01-01", "to: the last day"),
         ("?event=x", "event: "),
         ("?currency=dollars", "currency: "),
@@ -185,7 +185,7 @@ async fn all_nodes_report_the_same_sales_after_a_venue_move() {
     }
     trio.move_venue(&on_sale, 2).await;
     for node in 1..=3 {
-        assert_eq!(told_by(node, 1).await, first, "what was counted moves with its venue");
+        assert_eq!(told_by(node, 1).await, first, "sales totals move with the venue");
     }
     buy(1).await;
     let second = told_by(1, 2).await;

@@ -46,7 +46,7 @@ async fn make_dates(show: &Show) -> Duration {
 #[tokio::test]
 async fn thirteen_thousand_performances_are_listed_quickly() {
     let show = Show::open().await;
-    println!("{DATES} performances were made in {:?}", make_dates(&show).await);
+    println!("created {DATES} performances in {:?}", make_dates(&show).await);
     let house = &show.house;
     let mut browser = organizer(house);
     let event: EventId = show.event;
@@ -63,13 +63,13 @@ async fn thirteen_thousand_performances_are_listed_quickly() {
         let next = text(&page).split_once("rel=\"next\"").map(|(before, _)| before).unwrap();
         path = next.rsplit("href=\"").next().unwrap().split('"').next().unwrap().replace("&#38;", "&");
     }
-    assert_eq!((pages, seen), (12, 600), "every page is full and shows others");
+    assert_eq!((pages, seen), (12, 600), "every page is full");
     for query in ["show=coming", "show=on-sale", "show=cancelled", "show=over", "show=all&from=2029-01-01"] {
         let (_page, took) = timed(&mut browser, &format!("/organizer/events/{event}?{query}")).await;
         slowest = slowest.max(took);
     }
     let last = browser.get(&format!("/organizer/events/{event}?show=all&from=2031-01-01")).await;
-    assert!(!text(&last).contains("data-testid=\"date\""), "there is nothing so late");
+    assert!(!text(&last).contains("data-testid=\"date\""), "no performance is that late");
     println!("the slowest page took {slowest:?}");
     lists_without_end(&show).await.iter().for_each(|words| println!("{words}"));
     // A release build takes a few milliseconds. The debug limit allows for a busy machine.
@@ -129,7 +129,7 @@ async fn arrive(house: &House, browser: &Browser<'_>, path: &str) -> Arrived {
     GzDecoder::new(&packed[..]).read_to_string(&mut text).unwrap();
     connection.abort();
     let words = format!(
-        "{path}: {} kB, {} compressed; begun after {:?}, whole after {all:?}",
+        "{path}: {} kB, {} compressed; first bytes after {:?}, complete after {all:?}",
         text.len() >> 10,
         packed.len() >> 10,
         first.unwrap()
@@ -169,7 +169,7 @@ async fn lists_without_end(show: &Show) -> Vec<String> {
         assert!(arrived.text.starts_with(begin) && arrived.text.ends_with(end), "{path}");
         assert!(!arrived.text.contains("<!--rows-->"), "{path}");
         let (first, all) = (arrived.first, arrived.all);
-        assert!(first * 4 < all, "{path} began after {first:?} and was whole after {all:?}");
+        assert!(first * 4 < all, "{path}: first bytes after {first:?}, complete after {all:?}");
         words.push(arrived.words);
     }
     words

@@ -84,7 +84,7 @@ async fn until(browser: &mut Browser<'_>, path: &str, is_so: impl Fn(&Answer) ->
         if is_counted && is_so(&page) {
             return page;
         }
-        assert!(Instant::now() < deadline, "{path} never becomes so: {}", text(&page));
+        assert!(Instant::now() < deadline, "timed out waiting for {path}: {}", text(&page));
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }

@@ -39,7 +39,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
         text(&form).split_once(" selected>").map(|(before, _)| before.rsplit("value=\"").next().unwrap());
     let hall = chosen.unwrap().split('"').next().unwrap().to_owned();
     let grid = field(&form, "grid");
-    assert!(grid.ends_with("/adult,child"), "like the last performance: {grid}");
+    assert!(grid.ends_with("/adult,child"), "defaults come from the last performance: {grid}");
     let base = filled(&terms("2099-05-01T19:30"), &[("hall", &hall), ("grid", &grid)]);
 
     let wrong = [
@@ -87,14 +87,17 @@ async fn performance_form_validates_amounts_and_times_per_field() {
     let cheap = filled(&base, &[("price-0-0", "€45"), ("price-0-1", ""), ("price-1-0", "")]);
     assert_eq!(faulty(&browser.submit(&form, &path, &cheap).await), ["price-0-0"]);
     let dates = show.get(&format!("/v1/events/{}/performances", show.event), &[]).await.json();
-    assert_eq!(dates["items"].as_array().unwrap().len(), 2, "nothing is half saved");
+    assert_eq!(dates["items"].as_array().unwrap().len(), 2, "invalid forms save nothing");
 
     // Adding a concession adds a column to the price table and keeps the input.
     let three = filled(&base, &[("concessions", "adult, senior, child"), ("table", "yes")]);
     let table = browser.submit(&form, &path, &three).await;
     check_page(&table, 200, "New performance");
     assert!(text(&table).contains("name=\"price-0-0\" value=\"45.50\""));
-    assert!(text(&table).contains("name=\"price-0-2\" value=\"20\""), "the child's price moved along");
+    assert!(
+        text(&table).contains("name=\"price-0-2\" value=\"20\""),
+        "the child price moves with its column"
+    );
     assert!(text(&table).contains("name=\"price-0-1\" value=\"\""));
 
     // US date and amount formats are accepted for a US venue.
@@ -177,7 +180,7 @@ async fn series_is_previewed_and_created_once() {
     assert_eq!(faulty(&browser.submit(&form, &path, &past).await), ["from"]);
 
     let half = filled(&base, &[("times", "7:30")]);
-    assert_eq!(faulty(&browser.submit(&form, &path, &half).await), ["times"], "morning or evening?");
+    assert_eq!(faulty(&browser.submit(&form, &path, &half).await), ["times"], "7:30 is ambiguous");
     let american =
         [("from", "3/1/2099"), ("until", "3/31/2099"), ("times", "2:30 AM, 7:30 PM"), ("except", "3/8/2099")];
     let seen = browser.submit(&form, &path, &filled(&base, &american)).await;
@@ -192,7 +195,7 @@ async fn series_is_previewed_and_created_once() {
         let dates = show.get(&format!("/v1/events/{}/performances?limit=200", show.event), &[]).await.json();
         dates["items"].as_array().unwrap().len()
     };
-    assert_eq!(count().await, 2, "nothing is made yet");
+    assert_eq!(count().await, 2, "a preview creates nothing");
 
     let create = {
         let rest = text(&seen).split_once("name=\"create\" value=\"").unwrap().1;
@@ -209,7 +212,7 @@ async fn series_is_previewed_and_created_once() {
     assert_eq!(made.header("location"), format!("/organizer/events/{}?made=16", show.event));
     let again = browser.submit(&seen, &path, &confirmed).await;
     assert_eq!(again.header("location"), made.header("location"));
-    assert_eq!(count().await, 18, "sent twice, made once");
+    assert_eq!(count().await, 18, "a repeated submission creates nothing more");
     let page = browser.follow(&made).await;
     assert_eq!(told(&page, "made"), "16 performances were created.");
     let dates =

@@ -44,18 +44,18 @@ async fn orders_are_paginated_and_search_covers_all_pages() {
     let of_one = format!("/organizer/performances/{}/orders", show.performance);
     let (one, pages) = walk(&mut browser, of_one.clone()).await;
     assert_eq!((one.len(), pages), (ORDERS - 10, 2));
-    assert!(one.is_sorted(), "in the order of their placing");
+    assert!(one.is_sorted(), "orders are listed oldest first");
     let (all, pages) = walk(&mut browser, format!("/organizer/events/{event}/orders")).await;
     let distinct: std::collections::BTreeSet<_> = all.iter().collect();
     assert_eq!((all.len(), distinct.len(), pages), (ORDERS, ORDERS, 2));
     let (found, pages) = walk(&mut browser, format!("{of_one}?q=guest52")).await;
     assert_eq!((found.len(), pages), (1, 1));
     let (found, _) = walk(&mut browser, format!("/organizer/events/{event}/orders?q=guest7+floor")).await;
-    assert_eq!(found.len(), 2, "one of each performance");
+    assert_eq!(found.len(), 2, "one order per performance");
     let table = browser.get(&format!("{of_one}.csv")).await;
     assert_eq!(table.header("content-type"), "text/csv; charset=utf-8");
-    assert!(table.body.starts_with("\u{feff}order,".as_bytes()), "Excel needs the mark");
-    assert_eq!(tickets(&table), one, "a ticket of each order");
+    assert!(table.body.starts_with("\u{feff}order,".as_bytes()), "Excel needs the byte order mark");
+    assert_eq!(tickets(&table), one, "one ticket per order");
     let table = browser.get(&format!("/organizer/events/{event}/orders.csv")).await;
     assert_eq!(tickets(&table), all);
     show.close().await;
@@ -70,7 +70,10 @@ fn tickets(table: &Answer) -> Vec<String> {
         assert_eq!((&line[column("area")], &line[column("seat")]), ("Floor", ""), "{line:?}");
         assert_eq!((&line[column("price")], &line[column("currency")]), ("15.00", "USD"), "{line:?}");
         assert_eq!(line[column("buyer")], line[column("holder")], "{line:?}");
-        assert!(line[column("buyer")].starts_with("'=Guest "), "no formula for a spreadsheet: {line:?}");
+        assert!(
+            line[column("buyer")].starts_with("'=Guest "),
+            "spreadsheet formulas must be escaped: {line:?}"
+        );
         line[column("order")].to_owned()
     };
     lines.records().map(|line| read(line.unwrap())).collect()

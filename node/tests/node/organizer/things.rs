@@ -29,7 +29,7 @@ async fn venue_form_creates_edits_and_reports_field_errors() {
 
     let form = browser.get("/organizer/venues/new").await;
     check_page(&form, 200, "New venue");
-    assert!(text(&form).contains("<option value=\"Europe/Berlin\">"), "zones to choose from");
+    assert!(text(&form).contains("<option value=\"Europe/Berlin\">"), "the form lists time zones");
     let evil = "<script>alert(1)</script> 🎭";
     let wrong = [
         ("name", ""),
@@ -42,16 +42,19 @@ async fn venue_form_creates_edits_and_reports_field_errors() {
     let refused = browser.submit(&form, "/organizer/venues/new", &filled(&VENUE, &wrong)).await;
     check_page(&refused, 422, "New venue");
     assert_eq!(faulty(&refused), ["name", "country", "time_zone", "lat"]);
-    assert!(text(&refused).contains("&#60;script&#62;alert(1)&#60;/script&#62; 🎭"), "what was typed stays");
+    assert!(
+        text(&refused).contains("&#60;script&#62;alert(1)&#60;/script&#62; 🎭"),
+        "the form keeps its input"
+    );
     assert!(!text(&refused).contains("<script>alert"));
     let half = browser.submit(&form, "/organizer/venues/new", &filled(&VENUE, &[("lat", "37.8")])).await;
-    assert_eq!(faulty(&half), ["lon"], "one degree alone is no point");
-    assert_eq!(house.get("/v1/venues").await.json()["items"], json!([]), "nothing is half saved");
+    assert_eq!(faulty(&half), ["lon"], "a latitude needs a longitude");
+    assert_eq!(house.get("/v1/venues").await.json()["items"], json!([]), "invalid forms save nothing");
 
     let good = filled(&VENUE, &[("name", "Paramount 🎭"), ("lat", "37.8096"), ("lon", "-122,2686")]);
     let made = browser.submit(&form, "/organizer/venues/new", &good).await;
     let again = browser.submit(&form, "/organizer/venues/new", &good).await;
-    assert_eq!(made.header("location"), again.header("location"), "a form that is sent twice makes it once");
+    assert_eq!(made.header("location"), again.header("location"), "a form submitted twice creates one venue");
     let other =
         browser.submit(&form, "/organizer/venues/new", &filled(&good, &[("name", "Paramount II")])).await;
     check_page(&other, 422, "New venue");
@@ -122,7 +125,7 @@ async fn event_is_created_edited_and_deleted_unless_tickets_are_sold() {
     assert_eq!((&event["genres"], &event["duration_min"]), (&json!(["Opera", "Classical"]), &json!(170)));
     assert_eq!(event["subtitle_languages"], json!(["en", "de"]));
     let shown = browser.get(&here.replace("/organizer", "")).await;
-    assert!(text(&shown).contains("English, German"), "visitors read the languages' names");
+    assert!(text(&shown).contains("English, German"), "the page shows language names");
 
     let edit = browser.get(&format!("{here}/edit")).await;
     let version = field(&edit, "version");
@@ -140,7 +143,7 @@ async fn event_is_created_edited_and_deleted_unless_tickets_are_sold() {
     check_page(&refused, 409, "Edit event");
     assert!(text(&refused).contains("data-code=\"has-orders\""));
     let dates = show.get(&format!("/v1/events/{}/performances", show.event), &[]).await.json();
-    assert_eq!(dates["items"].as_array().unwrap().len(), 2, "nothing is half removed");
+    assert_eq!(dates["items"].as_array().unwrap().len(), 2, "a rejected deletion removes nothing");
     let gone = browser.submit(&edit, &format!("{here}/deletion"), &[]).await;
     assert_eq!(gone.header("location"), "/organizer");
     assert_eq!(show.get(&here.replace("/organizer", "/v1"), &[]).await.status, 404);

@@ -40,7 +40,7 @@ async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
         (told(&preview, "affected-orders"), told(&preview, "affected-tickets")),
         ("2".to_owned(), "3".to_owned())
     );
-    assert_eq!(told(&preview, "affected-money"), "$135.00", "who cannot come gets everything back");
+    assert_eq!(told(&preview, "affected-money"), "$135.00", "buyers who cannot attend get a full refund");
     let unchanged = show.get(&format!("/v1/performances/{}", show.performance), &[]).await.json();
     assert_eq!(unchanged["version"], before["version"], "a preview changes nothing");
     let confirm =
@@ -60,7 +60,7 @@ async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
         (told(&preview, "affected-orders"), told(&preview, "affected-tickets")),
         ("2".to_owned(), "3".to_owned())
     );
-    assert_eq!(told(&preview, "affected-money"), "$135.00", "everything, whatever the policy");
+    assert_eq!(told(&preview, "affected-money"), "$135.00", "a full refund regardless of the policy");
     let version = field(&preview, "version");
     let silent = browser.submit(&preview, &at, &[("version", &version), ("reason", " ")]).await;
     check_page(&silent, 422, "Cancel this performance");
@@ -75,10 +75,6 @@ async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {
     .await;
     assert!(text(&page).contains("The soprano &#60;i&#62;lost&#60;/i&#62; her voice 😷."));
     assert_eq!((told(&page, "refunded"), told(&page, "revenue")), ("$135.00".to_owned(), "$0.00".to_owned()));
-    assert_eq!(
-        led_on(&browser.get(&at).await),
-        here,
-        "who comes back to the form is led to what became of it"
-    );
+    assert_eq!(led_on(&browser.get(&at).await), here, "the form redirects once the performance is cancelled");
     show.close().await;
 }

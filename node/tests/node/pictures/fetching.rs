@@ -101,7 +101,7 @@ async fn imports_add_each_image_once_and_survive_a_failed_one() {
     });
     let PictureReport { added, failed } = import(&house, "a.json", &catalog.to_string(), false).await;
     assert!(
-        added == 1 && failed.len() == 1 && failed[0].contains("of \"e\" is left out: this is no JPEG"),
+        added == 1 && failed.len() == 1 && failed[0].contains("of \"e\": this is not a JPEG"),
         "{failed:?}"
     );
 

@@ -33,7 +33,7 @@ async fn until_settled(town: &Town, voters: usize) {
 }
 
 async fn assert_serves(town: &Town, node: u64, hash: &str) {
-    town.until("the picture is known", node, |app| app.pictures.store.is_named(hash.parse().unwrap())).await;
+    town.until("the image is known", node, |app| app.pictures.store.is_named(hash.parse().unwrap())).await;
     let served = at(town, node).get(&small(hash)).await;
     assert_eq!((served.status.as_u16(), served.header("vary")), (200, ""), "{served:?}");
 }
@@ -56,7 +56,7 @@ async fn upload_needs_a_majority_and_missing_or_corrupt_copies_are_repaired() {
 
     fs::remove_file(&third).unwrap();
     olga.add(&event, 30, 20).await;
-    town.until("the third has fetched what it missed", 3, |_app| third.join(&hash).exists()).await;
+    town.until("node 3 has fetched the missing image", 3, |_app| third.join(&hash).exists()).await;
 
     let sound = fs::read(first.join(&hash)).unwrap();
     let mut rotten = sound.clone();
@@ -88,7 +88,10 @@ async fn images_move_with_their_venue_and_are_cached_by_other_nodes() {
         let has_moved =
             |app: &App| app.replica.context().views.now().group_of_venue(id.partition()).0 == node;
         town.until("the venue has moved", 1, has_moved).await;
-        town.until("its picture too", node, |app| has_moved(app) && masters(app).join(&hash).exists()).await;
+        town.until("the image has moved too", node, |app| {
+            has_moved(app) && masters(app).join(&hash).exists()
+        })
+        .await;
     }
     let own = at(&town, 3).add(&venue, 9, 9).await;
     assert_serves(&town, 3, &own).await;

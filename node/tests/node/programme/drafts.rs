@@ -105,7 +105,7 @@ async fn draft_is_hidden_and_not_on_sale_until_published() {
     }
     assert_eq!(show.post(&holds, &[], &wish).await.status, 201);
     let public = show.house.app.selling.performance(date.parse().unwrap()).unwrap();
-    assert_eq!(public.moved_from_ms, None, "nobody knew its first date");
+    assert_eq!(public.moved_from_ms, None, "the original start was never public");
     show.close().await;
 }
 
@@ -129,7 +129,11 @@ async fn a_preview_link_shows_a_draft_until_it_is_renewed() {
     }
 
     let (mut browser, path) = (organizer(&show.house), "/organizer/programme");
-    assert_eq!(browser.get("/organizer/drafts").await.status, 200, "a refused draft is loaded again");
+    assert_eq!(
+        browser.get("/organizer/drafts").await.status,
+        200,
+        "the URL of a rejected draft form can be reloaded"
+    );
     for (at, status) in [("2001-01-01T10:00", 422), ("soon", 422), ("2098-07-01T10:00", 303)] {
         let page = browser.get(path).await;
         let fields =
@@ -155,7 +159,7 @@ async fn an_import_of_drafts_makes_nothing_public() {
         format!("event,hall,starts_at,currency,prices\n{event},{hall},2099-05-01T19:30,USD,best=9\n")
     };
     let refused = import(&show, "dates.csv", &dates(&show.event.to_string()), true).await.unwrap_err();
-    assert!(refused.contains("is public already"), "{refused}");
+    assert!(refused.contains("is already public"), "{refused}");
     assert_eq!(
         import(&show, "dates.csv", &dates("Zanzibar Nights"), true).await.unwrap().created.performances,
         1

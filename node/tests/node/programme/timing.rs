@@ -65,7 +65,7 @@ async fn new_leader_publishes_a_draft_scheduled_under_the_old_one() {
     trio.town.stop(1).await;
     let announced =
         |app: &App| app.replica.catalog_copy().read().event(event).map(|event| event.announced_ms());
-    trio.until("it is public", |app| announced(app).is_some()).await;
+    trio.until("the event is public", |app| announced(app).is_some()).await;
     assert!(announced(trio.town.app(3)) >= Some(at_ms));
     trio.close().await;
 }

@@ -20,7 +20,7 @@ use crate::town::guarded;
 use crate::trio::Trio;
 
 fn word(value: &Value) -> &str {
-    value.as_str().unwrap_or_else(|| panic!("{value} is no text"))
+    value.as_str().unwrap_or_else(|| panic!("{value} is not a string"))
 }
 
 fn code(pass: &Value) -> &Value {
@@ -163,16 +163,16 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
         providers.told.send_modify(|told| (told.is_out, told.pushes) = (moves == 2, Vec::new()));
         move_start(show).await;
         if moves == 2 {
-            providers.until("both are tried", |told| told.missed.len() >= 2).await;
+            providers.until("both providers were tried", |told| told.missed.len() >= 2).await;
             sale.ask(&sale.ada()).await[1].problem(502, "wallet-failed");
             providers.told.send_modify(|told| told.is_out = false);
         }
         let ticket = show.get(&sale.path(""), &sale.ada()).await.json();
         assert_ne!(ticket["code"], *code(&pass));
         providers
-            .until("the next code", |told| told.resources[&object]["barcode"]["value"] == ticket["code"])
+            .until("the new code", |told| told.resources[&object]["barcode"]["value"] == ticket["code"])
             .await;
-        assert_eq!(sale.settled().await.len(), 2, "the dead phone is forgotten");
+        assert_eq!(sale.settled().await.len(), 2, "the unregistered phone is removed");
         assert!(providers.told.borrow().pushes.contains(&phone.0.to_owned()));
         let changed = phone.changes(&pass, word(&seen["lastUpdated"])).await.json();
         assert_eq!(changed["serialNumbers"], json!([pass["serialNumber"]]));
@@ -191,7 +191,9 @@ async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     show.post(&show.path("cancellation"), &[("authorization", &organizer)], &json!({"reason": "Storm"}))
         .await;
     providers
-        .until("the end", |told| told.resources[&object]["state"] == "INACTIVE" && told.pushes == ["a1"])
+        .until("the cancellation", |told| {
+            told.resources[&object]["state"] == "INACTIVE" && told.pushes == ["a1"]
+        })
         .await;
     assert_eq!(status(&providers.open(&phone.fetch(&pass).await)), "Abgesagt");
     assert_eq!(providers.told.borrow().tokens, 1);
@@ -274,7 +276,7 @@ async fn registrations_are_validated_limited_and_settled_per_revision() {
     assert!(!registered(&sale.show.house.app, sale.show.performance, |_any| true).await[0].is_settled);
     providers.told.send_modify(|told| (told.is_out, told.pushes) = (false, Vec::new()));
     sale.settled().await;
-    assert!(providers.told.borrow().pushes.is_empty(), "passes that did not change wake nobody");
+    assert!(providers.told.borrow().pushes.is_empty(), "unchanged passes trigger no push");
     sale.show.close().await;
 }
 
@@ -310,11 +312,11 @@ async fn new_leader_sends_pending_pass_updates_after_a_venue_move() {
     let moved = trio.ask(3, "POST", &format!("{performance}/reschedule"), &json!({"starts_at": later})).await;
     assert_eq!(moved.status, 200, "{moved:?}");
     let next = trio.ask(3, "GET", &ticket, &Value::Null).await.json()["code"].take();
-    providers.until("both are tried", |told| told.missed.len() >= 2).await;
+    providers.until("both providers were tried", |told| told.missed.len() >= 2).await;
     trio.town.stop(1).await;
     providers.told.send_modify(|told| told.is_out = false);
     providers
-        .until("both are told", |told| {
+        .until("both providers were updated", |told| {
             told.resources[&object]["barcode"]["value"] == next && !told.pushes.is_empty()
         })
         .await;
@@ -343,10 +345,10 @@ async fn invalid_wallet_settings_are_explained() {
     let providers = Providers::start("1h").await;
     for (right, wrong, expected) in [
         ("'1h'", "'0s'", "from 1s"),
-        ("https://tickets", "http://tickets", "phones refuse"),
+        ("https://tickets", "http://tickets", "phones reject"),
         ("https://127", "http://127", "push_url"),
         ("http://127.0.0.1", "http://wallet.example", "on this machine"),
-        ("'33'", "'BCR2'", "issuer's number"),
+        ("'33'", "'BCR2'", "numeric issuer id"),
         ("chain.pem", "absent.pem", "absent.pem"),
         ("chain.pem", "pass.key", "certificates in PEM"),
         ("chain.pem", "root.pem", "Pass Type ID"),

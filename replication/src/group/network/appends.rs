@@ -113,12 +113,12 @@ async fn read(
         return if open.is_done() {
             Ok(None)
         } else {
-            Err(broken("it ended before all was answered").into())
+            Err(broken("the stream ended with requests still pending").into())
         };
     };
     let answer: AppendAnswer = read_message(&frame)?;
     let asked = open.asked.lock().pop_front();
-    let asked = asked.ok_or_else(|| broken("it answered what nobody asked"))?;
+    let asked = asked.ok_or_else(|| broken("received a response without a pending request"))?;
     Ok(Some(answer.read(&asked)??))
 }
 

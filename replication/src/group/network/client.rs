@@ -265,7 +265,7 @@ impl RaftNetworkV2<Consensus> for Peer {
     ) -> Result<SnapshotResponse<Consensus>, StreamingError<Consensus>> {
         let unreachable = |why: &Unanswered| StreamingError::Unreachable(Unreachable::new(why));
         let GroupSnapshot::Export(export) = snapshot.snapshot else {
-            return Err(Unreachable::from_string("there is nothing to send").into());
+            return Err(Unreachable::from_string("there is no snapshot to send").into());
         };
         let transport = Arc::clone(self.network.transport().map_err(|why| unreachable(&why))?);
         let accord = &self.marks.accord;
@@ -286,10 +286,10 @@ impl RaftNetworkV2<Consensus> for Peer {
             sent = send_right => sent,
         };
         let Some(sent) = sent else {
-            return Err(Unreachable::from_string("this state is not that of the majority").into());
+            return Err(Unreachable::from_string("this replica's state differs from the majority's").into());
         };
         sent.map(SnapshotResponse::new).map_err(|error: SendError| {
-            tracing::warn!(group = %self.group, peer = %self.peer, %error, "a snapshot did not get through");
+            tracing::warn!(group = %self.group, peer = %self.peer, %error, "failed to send a snapshot; will retry");
             Unreachable::new(&error).into()
         })
     }

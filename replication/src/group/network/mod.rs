@@ -77,17 +77,17 @@ struct Open {
 /// An error calling a peer.
 #[derive(Clone, Debug, thiserror::Error)]
 enum Unanswered {
-    #[error("this node has no network")]
+    #[error("this node has no cluster network")]
     Alone,
     #[error(transparent)]
     Transport(#[from] TransportError),
-    #[error("it answered with what cannot be used: {0}")]
+    #[error("invalid response from the peer: {0}")]
     Garbage(#[from] wire::Garbage),
-    #[error("it refused: {0}")]
+    #[error("the peer rejected the request: {0}")]
     Refused(#[from] wire::Refusal),
     #[error(
-        "a replica lost entries that it had, and is left alone; a node whose files were lost has to come back under a \
-         new number"
+        "a replica lost log entries that it had acknowledged and is treated as unreachable; a node that \
+         lost its files must rejoin under a new node id"
     )]
     Reverted,
 }
@@ -208,7 +208,7 @@ impl GroupNetwork {
 
     fn count_garbage(&self, from: NodeId, garbage: wire::Garbage) {
         self.refused.fetch_add(1, Ordering::Relaxed);
-        tracing::debug!(%from, %garbage, "what a peer sent for a group was refused");
+        tracing::debug!(%from, %garbage, "rejected an invalid group message from a peer");
     }
 
     fn transport(&self) -> Result<&Arc<dyn Transport>, Unanswered> {

@@ -201,7 +201,7 @@ impl<M: Machine> Replica for OpenReplica<M> {
                     sent = receiver.send_renewal(transport.as_ref(), node, to, patience) => {
                         if let Err(error) = sent {
                             let group = receiver.group;
-                            tracing::warn!(%group, peer = %to, %error, "a state did not get through");
+                            tracing::warn!(%group, peer = %to, %error, "failed to send the state to a peer that requested it");
                         }
                     }
                     // Release the files when Raft stops.

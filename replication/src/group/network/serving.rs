@@ -44,7 +44,7 @@ pub(super) async fn serve(network: Arc<GroupNetwork>, from: NodeId, mut stream: 
         Err(garbage) => return network.count_garbage(from, garbage),
     };
     if let Err(error) = served {
-        tracing::debug!(%from, %error, "a peer did not take an answer");
+        tracing::debug!(%from, %error, "failed to send a response to a peer");
     }
 }
 
@@ -72,7 +72,7 @@ pub(super) async fn serve_snapshot(network: Arc<GroupNetwork>, from: NodeId, mut
         }
     };
     if let Err(error) = send_last(stream, from, message(&answer)).await {
-        tracing::debug!(%from, %error, "a peer did not take an answer");
+        tracing::debug!(%from, %error, "failed to send a snapshot response to a peer");
     }
 }
 

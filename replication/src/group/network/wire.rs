@@ -45,13 +45,13 @@ const TERM_MAX: u64 = 1 << 62;
 /// A peer's message is malformed or inconsistent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::group) enum Garbage {
-    #[error("version {0} of the protocol is unknown")]
+    #[error("unknown protocol version {0}")]
     Version(u8),
-    #[error("it is cut short")]
+    #[error("the message is truncated")]
     Short,
-    #[error("it cannot be read")]
+    #[error("the message is malformed")]
     Unreadable,
-    #[error("it contradicts itself")]
+    #[error("the message is inconsistent")]
     Contradiction,
 }
 
@@ -157,11 +157,11 @@ pub(super) enum Answer {
 /// The reason a node rejected a request. The request had no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub(in crate::group) enum Refusal {
-    #[error("it has not this group")]
+    #[error("the group is not open there")]
     UnknownGroup,
     #[error("its replica has stopped")]
     Stopped,
-    #[error("it could not read the question")]
+    #[error("it could not decode the request")]
     Unreadable,
 }
 
@@ -280,7 +280,7 @@ pub(in crate::group) fn read_message<T: DeserializeOwned>(frame: &[u8]) -> Resul
 
 fn put(frame: &mut Vec<u8>, message: &impl Serialize) {
     // Writing to memory cannot fail, and no message has map keys that MessagePack rejects.
-    rmp_serde::encode::write_named(frame, message).expect("a message can be written to memory");
+    rmp_serde::encode::write_named(frame, message).expect("encoding to memory cannot fail");
 }
 
 /// Encodes an append request as a frame.
@@ -402,5 +402,5 @@ impl Answer {
 
 fn short(length: usize) -> u32 {
     // Entry and frame sizes are limited to far less than 4 GiB.
-    u32::try_from(length).expect("frames are shorter than 32 bits count")
+    u32::try_from(length).expect("frame lengths fit in 32 bits")
 }

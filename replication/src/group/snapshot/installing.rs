@@ -49,7 +49,7 @@ impl<M: Machine> Place<'_, M> {
         // The log is purged next, so the state must be durable first.
         self.store.sync_state().await.map_err(io::Error::other)?;
         tracing::info!(
-            group = %self.group, at = ?progress.applied.map(log_id), ?parted, "another replica's state was installed"
+            group = %self.group, at = ?progress.applied.map(log_id), ?parted, "installed a snapshot from another replica"
         );
         Ok(())
     }

@@ -50,15 +50,18 @@ enum ReceiveError {
     Garbage(#[from] Garbage),
     #[error(transparent)]
     Transport(#[from] TransportError),
-    #[error("table {0} is not one of this version's, or has other rows")]
+    #[error("table {0} is unknown to this version or has different key or value types")]
     Table(String),
-    #[error("it is of level {0}, which this version does not know: install the version that its sender runs")]
+    #[error(
+        "the snapshot is at feature level {0}, which this version does not support: install the version that \
+     the sender runs"
+    )]
     TooNew(Level),
-    #[error("{came} of {announced} rows came")]
+    #[error("received {came} of {announced} rows")]
     Incomplete { came: u64, announced: u64 },
     #[error(transparent)]
     Store(#[from] StoreError),
-    #[error("consensus has stopped")]
+    #[error("Raft has stopped")]
     Stopped,
 }
 
@@ -140,7 +143,7 @@ impl<M: Machine> Receiver<M> {
         match taken {
             Ok(vote) => SnapshotAnswer::Done(WireVote::new(&vote)),
             Err(error) => {
-                tracing::warn!(group = %self.group, %from, %error, "a snapshot was not taken");
+                tracing::warn!(group = %self.group, %from, %error, "failed to receive a snapshot; the local state is unchanged");
                 SnapshotAnswer::Refused(match error {
                     ReceiveError::Store(_) | ReceiveError::Stopped => Refusal::Stopped,
                     ReceiveError::Garbage(_)

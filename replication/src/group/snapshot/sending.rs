@@ -33,13 +33,13 @@ pub(in crate::group) struct Export {
 /// An error sending a snapshot.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::group) enum SendError {
-    #[error("the state cannot be read: {0}")]
+    #[error("cannot read the state: {0}")]
     State(String),
     #[error(transparent)]
     Transport(#[from] TransportError),
-    #[error("the peer answered with what cannot be used: {0}")]
+    #[error("invalid response from the peer: {0}")]
     Garbage(#[from] Garbage),
-    #[error("the peer refused it: {0}")]
+    #[error("the peer rejected the snapshot: {0}")]
     Refused(String),
 }
 

@@ -232,9 +232,9 @@ mod tests {
             drop(table);
             write.commit().unwrap();
         };
-        assert!(!has_rows(), "there is none");
+        assert!(!has_rows(), "the table does not exist");
         write(None);
-        assert!(!has_rows(), "it is empty");
+        assert!(!has_rows(), "the table is empty");
         write(Some(1));
         assert!(has_rows());
     }

@@ -225,7 +225,7 @@ fn adjacent_lost_pages_are_rebuilt_from_parity() {
         let mut out = vec![0; plain.len()];
         with_parity(disk.clone(), folder.path()).read(0, &mut out).unwrap();
         assert!(out == plain, "page {page} of group {group}");
-        assert!(disk.content() == file, "it is mended on the disk too");
+        assert!(disk.content() == file, "the pages should be repaired on disk too");
 
         let scratched = Scratched(self::disk(file.clone()), lost);
         out.fill(0);

@@ -158,7 +158,7 @@ fn equal_sectors_encrypt_differently_by_offset_and_volume() {
             backend.write(number * SECTOR_U64, &sector).unwrap();
         }
         for block in file.bytes()[SECTOR..].chunks_exact(BLOCK) {
-            assert!(seen.insert(block.to_vec()), "no block of cipher text is there twice");
+            assert!(seen.insert(block.to_vec()), "ciphertext blocks should be unique");
         }
     }
 }

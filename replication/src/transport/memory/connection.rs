@@ -121,7 +121,7 @@ pub(super) struct Broke;
 
 impl Broke {
     pub(super) fn with(self, peer: NodeId) -> TransportError {
-        TransportError::Broken { peer, reason: "nothing was heard for too long".to_owned() }
+        TransportError::Broken { peer, reason: "the connection timed out".to_owned() }
     }
 }
 
@@ -154,7 +154,7 @@ pub(super) async fn reach(
                 Found::Nobody => {
                     return Err(TransportError::Unreachable {
                         peer: to,
-                        reason: "nobody listens".to_owned(),
+                        reason: "connection refused".to_owned(),
                     });
                 }
                 Found::Silence => _ = changed.changed().await,
@@ -212,7 +212,7 @@ fn connect(links: &mut Links, from: End, to: NodeId) -> Option<Result<Arc<Connec
         return None;
     }
     if !links.meet(from, there) {
-        let reason = "one of the two was turned away".to_owned();
+        let reason = "one of the two nodes was rejected as outdated".to_owned();
         return Some(Err(TransportError::Unreachable { peer: to, reason }));
     }
     if let Some(standing) = standing(links, from, to)

@@ -141,7 +141,8 @@ impl FrameSender for Sender {
                 return Err(Broke.with(self.way.peer()));
             }
             let due = self.due(frame.len());
-            let frames = self.frames.as_ref().ok_or_else(|| self.way.broken("it was finished"))?;
+            let frames =
+                self.frames.as_ref().ok_or_else(|| self.way.broken("the stream is already finished"))?;
             let sent = tokio::select! {
                 biased;
                 sent = frames.send((Passing::Frame(frame), due)) => sent,
@@ -152,7 +153,7 @@ impl FrameSender for Sender {
             }
             // The receiver was dropped. A live peer reports that immediately; a crashed one stays silent.
             if self.way.network.0.links.lock().is_there(self.way.to) {
-                return Err(self.way.broken("the peer is gone"));
+                return Err(self.way.broken("the peer dropped the stream"));
             }
             Err(self.way.breaks().await)
         }
@@ -193,7 +194,7 @@ impl FrameReceiver for Receiver {
         async move {
             match self.ended {
                 Some(Ended::Finished) => return Ok(None),
-                Some(Ended::Broken) => return Err(self.way.broken("it broke")),
+                Some(Ended::Broken) => return Err(self.way.broken("the stream is already broken")),
                 None => {}
             }
             let received = self.arrived().await;
@@ -220,7 +221,7 @@ impl Receiver {
         let Some((_passing, due)) = &self.next else {
             // The sender is gone: either its node crashed silently, or its node is alive and dropped it.
             if self.way.network.0.links.lock().is_there(self.way.from) {
-                return Err(self.way.broken("the peer is gone"));
+                return Err(self.way.broken("the peer dropped the stream"));
             }
             return Err(self.way.breaks().await);
         };
@@ -239,7 +240,7 @@ impl Receiver {
         match self.next.take() {
             Some((Passing::Frame(frame), _due)) => Ok(Some(frame)),
             Some((Passing::Finish, _due)) => Ok(None),
-            Some((Passing::Reset, _)) | None => Err(self.way.broken("the peer took it back")),
+            Some((Passing::Reset, _)) | None => Err(self.way.broken("the peer reset the stream")),
         }
     }
 }

@@ -172,10 +172,10 @@ mod tests {
         assert_ne!(story(7), story(8));
         let arrivals: Vec<_> = story(7).into_iter().flatten().flatten().collect();
         assert!(arrivals.iter().all(|at| (5..=8).contains(&at.as_millis())));
-        assert!(!arrivals.is_sorted(), "datagrams overtake each other");
+        assert!(!arrivals.is_sorted(), "datagrams should be reordered");
         let lost = story(7).iter().filter(|copies| copies[0].is_none()).count();
         let doubled = story(7).iter().filter(|copies| copies[1].is_some()).count();
-        assert!((20..60).contains(&lost) && (5..40).contains(&doubled), "{lost} lost, {doubled} doubled");
+        assert!((20..60).contains(&lost) && (5..40).contains(&doubled), "{lost} lost, {doubled} duplicated");
     }
 
     #[test]
@@ -183,6 +183,10 @@ mod tests {
         let mut weather = Weather::new(1, Link { bytes_per_second: 1_000, ..Link::default() });
         let arrivals = [(); 3].map(|()| weather.frame(HERE, THERE, 500, Duration::ZERO).as_millis());
         assert_eq!(arrivals, [500, 1_000, 1_500]);
-        assert_eq!(weather.frame(THERE, HERE, 500, Duration::ZERO).as_millis(), 500, "the way back is free");
+        assert_eq!(
+            weather.frame(THERE, HERE, 500, Duration::ZERO).as_millis(),
+            500,
+            "the reverse direction is idle"
+        );
     }
 }

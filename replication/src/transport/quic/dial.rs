@@ -20,7 +20,7 @@ pub(super) async fn dial(inner: Arc<Inner>, peer: NodeId, address: SocketAddr) {
             inner.install(Link::new((peer, start), connection, true));
         }
         Err(reason) => {
-            tracing::debug!(%peer, %address, reason, "could not connect");
+            tracing::debug!(%peer, %address, reason, "failed to connect to a peer");
             Counters::add(&inner.counters.dials_failed);
             inner.peers.dial_failed(peer, address, reason);
         }

@@ -147,7 +147,7 @@ impl AsyncUdpSocket for CountingSocket {
             let stray: usize = stray.sum();
             if stray > 0 {
                 self.counters.refuse_many(Refusal::StrayDatagram, stray as u64);
-                tracing::debug!(count = stray, from = %meta[0].addr, "datagrams belong to no connection");
+                tracing::debug!(count = stray, from = %meta[0].addr, "received datagrams that belong to no connection");
             }
         }
         received

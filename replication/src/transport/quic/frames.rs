@@ -105,7 +105,7 @@ impl Sender {
     async fn write(&mut self, frame: Bytes) -> Result<(), TransportError> {
         check_length(&frame)?;
         if self.state != Sending::Whole {
-            return Err(self.refused("it was finished, or a frame was given up amid"));
+            return Err(self.refused("the stream is finished, or an earlier send was cancelled mid-frame"));
         }
         self.state = Sending::Amid;
         // The length check above ensures that this fits in a `u32`.
@@ -146,10 +146,10 @@ impl FrameSender for Sender {
     fn finish(&mut self) -> Result<(), TransportError> {
         match self.state {
             Sending::Finished => return Ok(()),
-            Sending::Amid => return Err(self.refused("a frame was given up amid")),
+            Sending::Amid => return Err(self.refused("an earlier send was cancelled mid-frame")),
             Sending::Whole => {}
         }
-        self.stream.finish().map_err(|_closed| self.refused("the peer does not take it any more"))?;
+        self.stream.finish().map_err(|_closed| self.refused("the peer has closed the stream"))?;
         self.state = Sending::Finished;
         Ok(())
     }
@@ -239,7 +239,7 @@ impl Receiver {
     pub(super) fn refuse(&mut self, refusal: Refusal) -> TransportError {
         let peer = self.peer();
         self.counters.refuse(refusal);
-        tracing::debug!(%peer, refusal = refusal.name(), "a stream was refused");
+        tracing::debug!(%peer, refusal = refusal.name(), "rejected a stream");
         self.state = Receiving::Ended;
         // This fails if the stream has already ended.
         let _ = self.stream.stop(refusal.code());
@@ -338,7 +338,7 @@ impl Receiver {
         match std::mem::replace(&mut self.state, Receiving::Ended) {
             Receiving::Length { count: 0, .. } | Receiving::Ended => Ok(None),
             Receiving::Length { .. } | Receiving::Body { .. } => {
-                let reason = "it ended amid a frame".to_owned();
+                let reason = "the stream ended in the middle of a frame".to_owned();
                 Err(TransportError::Broken { peer: self.peer(), reason })
             }
         }
@@ -376,8 +376,8 @@ impl Drop for Receiver {
 fn stopped(code: quinn::VarInt) -> String {
     let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.code() == code);
     match refusal {
-        Some(refusal) => format!("the peer refused it: {}", refusal.name()),
-        None => "the peer gave it up".to_owned(),
+        Some(refusal) => format!("the peer rejected the stream: {}", refusal.name()),
+        None => "the peer dropped the stream".to_owned(),
     }
 }
 

@@ -188,12 +188,12 @@ impl Inner {
         self.refuse(refusal, &link.peer);
         tracing::warn!(
             peer = %link.peer, start = ?link.start, refusal = refusal.name(),
-            "a node was turned away: it is an older copy, or a second one"
+            "rejected a node: it runs from an older copy of its data folder, or is a second instance"
         );
         link.connection.close(refusal.code(), refusal.name().as_bytes());
         if link.is_dialled {
             let address = link.connection.remote_address();
-            self.peers.dial_failed(link.peer, address, format!("it was turned away: {}", refusal.name()));
+            self.peers.dial_failed(link.peer, address, format!("the peer was rejected: {}", refusal.name()));
         }
     }
 
@@ -213,7 +213,7 @@ impl Inner {
         self.spawn(async move {
             let error = link.connection.closed().await;
             Counters::add(&inner.counters.lost);
-            tracing::debug!(peer = %link.peer, %error, "a connection ended");
+            tracing::debug!(peer = %link.peer, %error, "a peer connection closed");
             inner.note_barred(link.peer, &error);
             inner.peers.lost(&link, error.to_string());
         });
@@ -243,14 +243,15 @@ impl Inner {
                 let words = error.to_string().to_lowercase();
                 let is_of_time = words.contains("expired") || words.contains("not valid yet");
                 if is_of_time && !self.is_time_told.swap(true, Ordering::Relaxed) {
-                    tracing::error!(%whom, %error, "certificates of another time are refused: is this machine's clock right?");
+                    tracing::error!(%whom, %error, "a handshake failed because a certificate is expired or not yet valid; check this \
+                     machine's clock");
                 }
             }
             ConnectionError::ApplicationClosed(_)
             | ConnectionError::Reset
             | ConnectionError::TimedOut
             | ConnectionError::LocallyClosed
-            | ConnectionError::CidsExhausted => tracing::debug!(%whom, %error, "a handshake broke"),
+            | ConnectionError::CidsExhausted => tracing::debug!(%whom, %error, "a handshake was interrupted"),
         }
     }
 }
@@ -262,7 +263,7 @@ async fn within<T>(
     step: impl Future<Output = Result<T, TransportError>>,
 ) -> Result<T, TransportError> {
     let late = |_late| {
-        let reason = "no connection, or no room for a stream, in time".to_owned();
+        let reason = "timed out waiting for a connection or a free stream".to_owned();
         Err(TransportError::Unreachable { peer, reason })
     };
     tokio::time::timeout_at(ends_at, step).await.unwrap_or_else(late)

@@ -76,6 +76,6 @@ async fn ask(connection: quinn::Connection, question: Bytes) -> Result<Bytes, Tr
     sender.finish()?;
     receiver.receive().await?.ok_or_else(|| TransportError::Broken {
         peer: MEMBER,
-        reason: "it ended without an answer".to_owned(),
+        reason: "the stream ended without a response".to_owned(),
     })
 }

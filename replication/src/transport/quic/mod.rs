@@ -73,7 +73,10 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[non_exhaustive]
 pub enum BindError {
     /// The socket address cannot be bound.
-    #[error("cannot listen at {address} (UDP); is it free, and this machine's?")]
+    #[error(
+        "cannot listen at {address} (UDP); check that the port is free and that the IP address belongs to \
+     this machine"
+    )]
     Listen {
         /// The requested socket address.
         address: SocketAddr,
@@ -85,7 +88,7 @@ pub enum BindError {
     #[error(transparent)]
     Trust(#[from] TrustError),
     /// The TLS provider lacks the cipher suite that QUIC requires.
-    #[error("the cryptography at hand does not suffice for QUIC")]
+    #[error("the TLS provider lacks the cipher suite that QUIC requires")]
     Cipher(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
 }
 
@@ -269,7 +272,7 @@ impl Transport for QuicTransport {
                 inner.endpoint.wait_idle().await;
             };
             if tokio::time::timeout(CLOSE_TIMEOUT, ended).await.is_err() {
-                tracing::debug!("some connections did not end in time");
+                tracing::debug!("some connections did not close in time");
             }
         }
         .boxed()

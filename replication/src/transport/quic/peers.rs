@@ -69,7 +69,7 @@ impl Peer {
             return Way::None("its address is not known".to_owned());
         };
         if self.not_before.is_some_and(|instant| Instant::now() < instant) {
-            return Way::None(format!("{}; it is tried again shortly", self.failure));
+            return Way::None(format!("{}; will retry shortly", self.failure));
         }
         let (dialling, ended) = watch::channel(());
         self.dialling = Some(dialling);

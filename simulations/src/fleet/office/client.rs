@@ -71,8 +71,8 @@ impl Client {
             self.connection = Some(connection);
             (!matches!(status, 202 | 429 | 502..=504)).then_some(status)
         });
-        let status = answered.await.with_context(|| format!("the last answer was {said:?}"))?;
-        ensure!(status < 300, "{method} {path} was answered {status}: {said}");
+        let status = answered.await.with_context(|| format!("the last response was {said:?}"))?;
+        ensure!(status < 300, "{method} {path} returned {status}: {said}");
         Ok(serde_json::from_str(&said)?)
     }
 }

@@ -108,7 +108,7 @@ pub async fn sell(fleet: &Fleet, venue_at: VenueAt, sizes: Sizes) -> anyhow::Res
     let known = gates.alone.get(&format!("/v1/performances/{performance}/door/count")).await?;
     ensure!(
         known["sold"] == tickets.len(),
-        "the venue sold {}, and knows with its line cut: {known}",
+        "the venue sold {} tickets, but its count during the partition is {known}",
         tickets.len()
     );
 
@@ -175,7 +175,7 @@ impl Gates {
                 (inside.clone(), "used")
             } else {
                 self.visitors += 1;
-                (queue.recv().await.context("nobody comes any more")?, "admitted")
+                (queue.recv().await.context("no tickets left to scan")?, "admitted")
             };
             if let Some(scanner) = self.connected.get_mut(nth as usize % 3) {
                 self.misjudged += usize::from(check_in(scanner, &code).await? != due);
@@ -229,7 +229,7 @@ async fn until_shown(mut scanner: Client, performance: &str, visitors: u32) -> a
         let map = guest.get(&format!("{path}/seats")).await.ok()?;
         map["seats"].as_array()?.iter().all(|seat| seat["status"] == "booked").then_some(())
     };
-    until("everything at a node", async || timeout(LOOK_MAX, look()).await.ok()?).await
+    until("all sales and scans at a node", async || timeout(LOOK_MAX, look()).await.ok()?).await
 }
 
 /// Counts the tickets that the venue lists as having entered at two gates.

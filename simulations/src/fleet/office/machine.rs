@@ -65,7 +65,7 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
     let environment = about_process(fleet, "environ")?;
     ensure!(
         environment.contains("MIMALLOC_PURGE_DELAY="),
-        "the box office has not told its allocator to be frugal"
+        "the box office process does not have MIMALLOC_PURGE_DELAY set"
     );
     let at = fleet.address(BOX_OFFICE);
     let mut house = House::build(fleet, "machine", seats, BOX_OFFICE).await?;
@@ -90,7 +90,7 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
             // The node's firewall rules vanish with its namespace, but the peers' rules remain and still
             // block all connections.
             fleet.cut_off(BOX_OFFICE)?;
-            let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
+            let pid = fleet.members.get(&BOX_OFFICE).context("the box office is not running")?.pid();
             fleet.kill(BOX_OFFICE)?;
             for name in ["faketime_shm", "sem.faketime_sem"] {
                 // Remove the files that libfaketime leaves behind, if the process used it.
@@ -105,17 +105,22 @@ pub async fn measure(fleet: &mut Fleet, seats: u32, scans_per_second: u32) -> an
         let sale_ms = began.elapsed().as_millis();
         for (ticket, due) in tickets.iter().rev().zip(["admitted", "used"]) {
             let said = check_in(&mut scanner, &ticket.code).await.context(after)?;
-            ensure!(said == due, "{after}: a ticket is {said}, not {due}");
+            ensure!(said == due, "{after}: a scan returned {said} instead of {due}");
         }
-        let told_ms = scanner.get(&office).await?["now_ms"].as_f64().context("the office tells no time")?;
+        let told_ms =
+            scanner.get(&office).await?["now_ms"].as_f64().context("the office response has no time")?;
         let ahead_minutes =
             ((told_ms - jiff::Timestamp::now().as_millisecond() as f64) / 60e3).round() as i64;
-        ensure!(ahead_minutes >= i64::from(hours) * 60 - 1, "{after}: its clock was not set");
+        ensure!(ahead_minutes >= i64::from(hours) * 60 - 1, "{after}: the fake clock had no effect");
         resident_mb_max = resident_mb_max.max(resident_mb_peak(fleet)?);
         restarts.push(Restart { after, answer_ms, sale_ms, ahead_minutes });
     }
     fleet.heal()?;
-    scanner.at(fleet.address(REGION)).get(&office).await.context("the line does not come back")?;
+    scanner
+        .at(fleet.address(REGION))
+        .get(&office)
+        .await
+        .context("the box office is unreachable after the partition")?;
     let findings = house.audit(fleet, tickets).await?;
     Ok(Report { scans: waits.len(), check_in_ms, resident_mb_max, resident_mb_before, restarts, findings })
 }
@@ -134,7 +139,7 @@ async fn scan_all(
             let due = began + every * nth;
             sleep_until(due).await;
             let said = check_in(&mut scanner, &ticket.code).await?;
-            ensure!(said == "admitted", "a good ticket is {said}");
+            ensure!(said == "admitted", "scanning a valid ticket returned {said}");
             waits.push(due.elapsed());
         }
         Ok(waits)
@@ -148,12 +153,12 @@ async fn scan_all(
 fn resident_mb_peak(fleet: &Fleet) -> anyhow::Result<f64> {
     let status = about_process(fleet, "status")?;
     let kib = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
-    Ok(kib.context("the system tells no peak of memory")?.trim().parse::<f64>()? * 1_024.0 / 1e6)
+    Ok(kib.context("the process status has no VmHWM")?.trim().parse::<f64>()? * 1_024.0 / 1e6)
 }
 
 /// Reads a `proc(5)` file of the box office's process.
 fn about_process(fleet: &Fleet, file: &str) -> anyhow::Result<String> {
-    let pid = fleet.members.get(&BOX_OFFICE).context("the box office does not run")?.pid();
+    let pid = fleet.members.get(&BOX_OFFICE).context("the box office is not running")?.pid();
     Ok(String::from_utf8_lossy(&std::fs::read(format!("/proc/{pid}/{file}"))?).into_owned())
 }
 

@@ -52,7 +52,7 @@ async fn until_settled(fleet: &Fleet) -> anyhow::Result<()> {
         let copies = replicas.filter(|replica| replica["role"] != "voter" && replica["lag"] == 0);
         (are_home && copies.count() == 2).then_some(())
     };
-    until("every group at its home, and two copies of the box office's", has_settled).await
+    until("every group's leader and two replicas of the box office", has_settled).await
 }
 
 /// Stops all nodes once the replicas have caught up, and fails unless `marquee ledger verify` passes on each.
@@ -61,7 +61,7 @@ pub async fn verify(mut fleet: Fleet) -> anyhow::Result<()> {
     fleet.stop_all().await?;
     for member in MEMBERS {
         let report = fleet.verify(member)?;
-        ensure!(report["whole"] == true, "a ledger of member {member} is not whole: {report}");
+        ensure!(report["whole"] == true, "a ledger of member {member} failed verification: {report}");
     }
     Ok(())
 }

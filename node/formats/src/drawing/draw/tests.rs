@@ -101,7 +101,7 @@ fn overlapping_seats_are_reported() {
     };
     let told = faults_of(&two("[0.1, 0]"));
     assert_eq!(told.len(), 2, "{told:?}");
-    let words = "seat 1 of row A in \"Circle\" stands on seat 2 of row A in \"Stalls\": move one of them";
+    let words = "seat 1 of row A in \"Circle\" overlaps seat 2 of row A in \"Stalls\": move one of them";
     assert_eq!(told[0], ("/m/sections/1".to_owned(), words.to_owned()));
     assert_eq!(drawn(&two("[0.5, 0]")).seats.len(), 10);
 }
@@ -244,7 +244,7 @@ fn errors_have_json_pointers() {
         "…/price_seats/0/rows"
     );
     assert!(one(r#""rows": "A-B", "seats": 2, "growth": -2"#).1.contains("row 2 must have 1 to 2000 seats"));
-    assert!(one(r#""rows": "1-2000", "seats": 2000"#).1.contains("at most 120000 seats"));
+    assert!(one(r#""rows": "1-2000", "seats": 2000"#).1.contains("limit of 120000 seats"));
     assert!(one(r#""rows": "A", "seats": 4000000000"#).1.contains("row 1 must have"));
 }
 

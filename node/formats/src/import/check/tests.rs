@@ -59,16 +59,19 @@ fn a_catalog_may_be_spread_over_documents_in_any_order() {
 fn non_catalog_documents_are_rejected() {
     assert_eq!(
         mistakes(&["{\n  \"marquee_catalog\": 1,\n  x}"]),
-        ["0.json:3:3: this is no JSON: key must be a string"]
+        ["0.json:3:3: invalid JSON: key must be a string"]
     );
-    assert!(mistakes(&["[]"])[0].starts_with("0.json:1:1: a catalog document is an object"));
+    assert!(mistakes(&["[]"])[0].starts_with("0.json:1:1: a catalog document must be a JSON object"));
     assert!(mistakes(&["{\"venues\": []}"])[0].contains("it must have \"marquee_catalog\": 1"));
     assert!(
         mistakes(&["{\n\"marquee_catalog\": 2}"])[0]
-            .starts_with("0.json:2:20: /marquee_catalog: this reads version 1")
+            .starts_with("0.json:2:20: /marquee_catalog: only version 1")
     );
     let unknown = mistakes(&["{\"marquee_catalog\": 1,\n \"venue\": []}"]);
-    assert!(unknown[0].starts_with("0.json:2:11: /venue: unknown field; there are: venues"), "{unknown:?}");
+    assert!(
+        unknown[0].starts_with("0.json:2:11: /venue: unknown field; expected one of: venues"),
+        "{unknown:?}"
+    );
     assert!(mistakes(&["{\"marquee_catalog\": 1, \"events\": {}}"])[0].ends_with("/events: must be a list"));
 }
 
@@ -87,7 +90,7 @@ fn every_error_has_its_line_and_field() {
             10,
             "\"A-9\"",
             "/venues/0/halls/0/seat_map/sections/0/blocks/0/rows",
-            "A-9 is no range",
+            "A-9 is not a valid range",
         ),
         (
             "\"seats\": 5",

@@ -176,7 +176,7 @@ impl Selling {
         for (places, missing, answer) in join_all(inquiries.into_iter().map(ask)).await {
             has_answer |= answer.is_ok();
             let found = answer.unwrap_or_else(|error| {
-                tracing::warn!(%error, "sales are missing: a home does not answer");
+                tracing::warn!(%error, "sales figures are incomplete: a group did not respond");
                 failure.get_or_insert(error);
                 missing
             });

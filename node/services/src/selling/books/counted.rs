@@ -97,7 +97,7 @@ impl Counts {
             let kept = (now.elapsed() * KEPT_TIMES).max(KEPT_MIN);
             match counted {
                 Ok(takings) => _ = tell.send(Some(Arc::new(takings))),
-                Err(error) => tracing::debug!(?of, %error, "takings were not counted"),
+                Err(error) => tracing::debug!(?of, %error, "failed to compute a revenue total"),
             }
             *good_until.lock() = Some(Instant::now() + kept);
         });
@@ -124,16 +124,18 @@ mod tests {
         };
         let wait = Duration::from_millis(250);
         let none = counts.get(EVENT, wait, slow(1, 1_000)).await;
-        assert_eq!(none, None, "it takes longer than anybody waits");
-        let first = counts.get(EVENT, Duration::from_secs(2), async { panic!("one is under way") }).await;
+        assert_eq!(none, None, "the computation takes longer than the wait");
+        let first = counts
+            .get(EVENT, Duration::from_secs(2), async { panic!("a computation is already running") })
+            .await;
         assert_eq!(first.as_deref(), Some(&of(1)));
         // It took one second, so it is cached for twenty.
         tokio::time::sleep(Duration::from_secs(19)).await;
-        let kept = counts.get(EVENT, wait, async { panic!("it is good still") }).await;
+        let kept = counts.get(EVENT, wait, async { panic!("the cached total is still valid") }).await;
         assert_eq!(kept.as_deref(), Some(&of(1)));
         tokio::time::sleep(Duration::from_secs(2)).await;
         let before = counts.get(EVENT, wait, slow(2, 1_000)).await;
-        assert_eq!(before.as_deref(), Some(&of(1)), "the one before, while the next is counted");
+        assert_eq!(before.as_deref(), Some(&of(1)), "the stale total is served during recomputation");
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert_eq!(counts.get(EVENT, wait, slow(3, 0)).await.as_deref(), Some(&of(2)));
     }

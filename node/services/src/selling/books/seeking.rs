@@ -73,7 +73,7 @@ impl Selling {
         let ids = match asked {
             Ok(ids) => ids,
             Err(failure) => {
-                tracing::warn!(%failure, "it is not known what was bought with an address");
+                tracing::warn!(%failure, "order search is incomplete: failed to look up an e-mail address");
                 return Sought { is_partial: true, ..Sought::default() };
             }
         };
@@ -144,7 +144,7 @@ impl Sought {
     fn of<T>(&mut self, answer: Result<T, Failure>) -> Option<T> {
         answer
             .inspect_err(|failure| {
-                tracing::warn!(%failure, "orders of a group are missing");
+                tracing::warn!(%failure, "order search is incomplete: a group did not respond");
                 self.is_partial = true;
             })
             .ok()

@@ -95,7 +95,7 @@ async fn reconnecting_watcher_resumes() {
     assert!(!back.resume(3, 8) && !back.resume(9, 8) && back.resume(4, 8) && back.resume(8, 8));
     // A new watcher gets the existing snapshot and the changes since.
     let mut fresh = live.watch_seats(SHOWN, 10).unwrap();
-    let read = async || panic!("the snapshot is there");
+    let read = async || panic!("the snapshot should be reused");
     let base = fresh.begin::<()>(read).await.unwrap().unwrap();
     assert_eq!((base.availability.seq, event(&mut fresh).await.seq), (4, 5));
 }
@@ -113,7 +113,7 @@ async fn cannot_resume_from_evicted_events() {
     assert_eq!(event(&mut back).await.seq, 45);
     let read = async || Ok::<_, ()>(Some(availability(300)));
     let base = back.begin(read).await.unwrap().unwrap();
-    assert_eq!(base.availability.seq, 300, "the snapshot of 0 is of no use any more");
+    assert_eq!(base.availability.seq, 300, "the snapshot at 0 is too old to reuse");
 }
 
 #[tokio::test(start_paused = true)]
@@ -134,7 +134,7 @@ async fn changed_terms_or_overflow_reset_all_watchers() {
     live.publish(&[seat(SHOWN, 5, 1, SeatStatus::Held), Change::Performance(SHOWN)]);
     assert!(is_reset(&mut watch).await);
     let mut back = live.watch_seats(SHOWN, 10).unwrap();
-    assert!(!back.resume(5, 5), "what was known is of no use any more");
+    assert!(!back.resume(5, 5), "a reset discards the buffered events");
     drop(back);
 
     let mut watch = watching(&live, 5).await;
@@ -166,7 +166,7 @@ async fn an_event_is_encoded_once() {
     let (mut one, mut two) = (watching(&live, 0).await, watching(&live, 0).await);
     live.publish(&[seat(SHOWN, 1, 1, SeatStatus::Held)]);
     let bytes = event(&mut one).await.encoded(|event| event.seq.to_string().into());
-    let same = event(&mut two).await.encoded(|_event| panic!("it is encoded"));
+    let same = event(&mut two).await.encoded(|_event| panic!("the event should already be encoded"));
     assert_eq!((&bytes[..], bytes.as_ptr()), (&b"1"[..], same.as_ptr()));
 }
 
@@ -225,12 +225,12 @@ async fn watchers_are_reset_when_venue_moves() {
     let copying = Copying { from: 0, attempt: 1, since: 9 };
     live.publish(&[venue(7, Stage::Copied(copying)), venue(8, Stage::Departed(copying))]);
     live.publish(&[seat(SHOWN, 5, 1, SeatStatus::Held)]);
-    assert_eq!(event(&mut watch).await.seq, 5, "it is sold here still");
+    assert_eq!(event(&mut watch).await.seq, 5, "the venue is still sold here");
     live.publish(&[venue(7, Stage::Departed(copying))]);
     assert!(is_reset(&mut watch).await);
     order.changed().await;
     let (watched, channels, counted) = live.seats.counted();
-    assert_eq!((watched, channels, counted), (1, 0, 0), "the watch itself is told, and not dropped yet");
+    assert_eq!((watched, channels, counted), (1, 0, 0), "the watch is reset but not yet dropped");
     drop(watch);
     assert_eq!(live.orders.watched(), 0);
 }
