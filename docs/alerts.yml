@@ -57,6 +57,12 @@ groups:
         annotations:
           summary: "The e-mail queue of {{ $labels.group }} has not been empty for an hour"
           runbook: docs/runbook.md#letterswait
+      - alert: WorkerFailing
+        expr: marquee_worker_failing == 1 or time() - marquee_worker_last_success_timestamp_seconds > 900
+        for: 2m
+        annotations:
+          summary: "Worker {{ $labels.worker }} {{ $labels.group }} on {{ $labels.instance }} keeps failing or is stuck"
+          runbook: docs/runbook.md#workerfailing
       - alert: NodeNotHeard
         expr: marquee_peer_alive == 0
         for: 5m

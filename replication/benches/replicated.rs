@@ -144,7 +144,7 @@ fn main() {
         }
         deaths.sort();
         println!(
-            "home dies -> first command answered elsewhere: median {:?}, worst {:?} of {rounds}",
+            "leader killed -> first command committed by its successor: median {:?}, worst {:?} of {rounds}",
             deaths[deaths.len() / 2],
             deaths[deaths.len() - 1]
         );

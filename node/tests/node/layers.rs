@@ -16,7 +16,7 @@ fn crates_depend_only_on_earlier_layers() {
         for folder in folders.map(|folder| folder.trim_end_matches('/')) {
             let manifest = fs::read_to_string(root.join(folder).join("Cargo.toml")).unwrap();
             let used = manifest.lines().filter(|line| line.starts_with("marquee-"));
-            let own = format!("marquee-{}", folder.trim_start_matches("node/"));
+            let own = format!("marquee-{}", folder.rsplit('/').next().unwrap());
             for used in used.map(|line| line.split(['.', ' ']).next().unwrap()).filter(|used| *used != own) {
                 assert!(above.iter().any(|known| known == used), "{folder} may not use {used}");
             }
