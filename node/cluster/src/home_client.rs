@@ -191,7 +191,10 @@ impl HomeClient {
                     Verdict::Done(response) => return Ok(response),
                     Verdict::RpcError => return Err(RpcError::Unknown),
                     // It names another and is home still: it is handing over, and refuses at once.
-                    Verdict::Go if self.is_home(group) => tokio::time::sleep(HOMELESS_PAUSE).await,
+                    Verdict::Go if self.is_home(group) => {
+                        tracing::trace!(target: "probe", request_during_handover = true);
+                        tokio::time::sleep(HOMELESS_PAUSE).await;
+                    }
                     Verdict::Go => {}
                     Verdict::Wait => tokio::time::sleep(HOMELESS_PAUSE).await,
                 }

@@ -92,6 +92,7 @@ async fn settle(replica: &Replica, leftover: &Leftover) -> Result<bool, Failure>
     if leftover.answered < leftover.since {
         return Ok(true);
     }
+    tracing::trace!(target: "probe", diverged_replica_had_answered = true);
     let mut is_all = are_offices_alike(replica, leftover)?;
     for (order, owed) in debts(replica, leftover)? {
         let (id, status) = (order.id, order.status);
@@ -198,6 +199,7 @@ fn owed_anew(here: &Order, answered: u64, twin: Option<&Order>, layout_version: 
     // A later entry may have meant another buyer's order of the same number.
     let is_given_back_here = given_back == here.tickets.len() && here.changed_at_index <= answered;
     let is_free = here.payment == PaymentStatus::Free;
+    tracing::trace!(target: "probe", diverged_free_order = is_free && (twin.is_some() || is_of_another_home || is_given_back_here));
     if let Some(twin) = twin.filter(|_twin| is_free) {
         owed(here, twin)
     } else if is_free && (is_of_another_home || is_given_back_here) {

@@ -397,6 +397,9 @@ impl FeedSink for Spread {
 /// The last change of each object, in their order. Several commands of one entry may change the same object, and all of an
 /// entry's changes have its version.
 fn last_of_each(mut changes: Vec<(FeedKey, FeedVersion, Public)>) -> Vec<(FeedKey, FeedVersion, Public)> {
+    tracing::trace!(target: "probe", record_changed_twice_in_entry = {
+        changes.iter().map(|(key, version, _)| (key, version)).collect::<BTreeSet<_>>().len() < changes.len()
+    });
     let mut seen = BTreeSet::new();
     changes.reverse();
     changes.retain(|(key, ..)| seen.insert(key.clone()));

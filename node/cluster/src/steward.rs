@@ -246,6 +246,7 @@ impl Steward {
         if fit(&own) && record.replicas.contains(&own) {
             return None;
         }
+        tracing::trace!(target: "probe", removed_leader_without_preferred_node = fit(&own));
         record.replicas.iter().copied().find(|node| *node != own && fit(node))
     }
 }

@@ -161,6 +161,7 @@ impl<'t> Tables<'t> {
             if is_elsewhere || is_newer || (is_equal && !has_lost) {
                 return Ok(None);
             }
+            tracing::trace!(target: "probe", unchanged_record_republished = is_equal && stored.version < head);
             if object.version <= stored.version {
                 // The state is right about what it is; it did not say since when.
                 object.version.index = head.index;

@@ -319,6 +319,10 @@ impl Task {
         let Some(members) = compare::members(members) else {
             return self.refuse(from, "not a list of members");
         };
+        tracing::trace!(target: "probe", suspicion_from_member_list = {
+            let mut alive = self.foca.iter_members().filter(|known| known.state() == State::Alive);
+            alive.any(|known| members.contains(&foca::Member::new(known.id().clone(), known.incarnation(), State::Suspect)))
+        });
         // Not passed on: the others compare for themselves.
         let result = self.foca.apply_many(members.into_iter(), false, &mut self.outside);
         self.note(result);

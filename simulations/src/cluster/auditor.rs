@@ -209,8 +209,11 @@ impl Auditor {
             let sales = books
                 .sales
                 .values()
-                .filter(|sale| sale.performance == performance && sale.standing == Standing::Booked)
-                .filter(|sale| sale.hold < hold);
+                .filter(|sale| sale.performance == performance && sale.standing == Standing::Booked);
+            let is_resale =
+                |sale: &Sale| sale.hold > hold && sale.seats.iter().any(|seat| seats.contains(seat));
+            Situation::ExpiredHoldReported.reached_if(sales.clone().any(is_resale));
+            let sales = sales.filter(|sale| sale.hold < hold);
             let sold: BTreeSet<SeatIndex> = sales.flat_map(|sale| sale.seats.iter().copied()).collect();
             let taken = seats.iter().copied().filter(|seat| sold.contains(seat)).collect();
             books.holds.insert(hold, (performance, seats));

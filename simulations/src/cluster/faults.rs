@@ -139,6 +139,8 @@ impl World {
 
     fn cut_power(&mut self, back_ms: u64) {
         Situation::PowerCut.reached_if(self.sites.values().filter(|site| site.life.is_some()).count() > 1);
+        Situation::PowerCutWithoutFirstNode
+            .reached_if(self.sites.get(&NodeId(1)).is_some_and(|first| first.is_given_up));
         let nodes: Vec<NodeId> = self.sites.keys().copied().collect();
         for (nth, node) in (0..).zip(nodes) {
             self.come_back(node, back_ms + 40 * nth);

@@ -162,6 +162,13 @@ impl Seen {
         self.context.get()
     }
 
+    /// The nodes in this node's membership list, including itself and those that it considers down.
+    pub(super) fn known_nodes(&self) -> BTreeSet<NodeId> {
+        let known =
+            self.membership.get().map(|membership| membership.members().borrow().keys().copied().collect());
+        known.unwrap_or_default()
+    }
+
     /// Whether the node has opened its own group.
     #[must_use]
     pub fn is_open(&self) -> bool {

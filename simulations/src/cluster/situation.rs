@@ -42,22 +42,50 @@ thread_local! {
 pub enum Situation {
     /// All nodes lose power at once and restart at different times.
     PowerCut,
+    /// All nodes lose power after the node that founded the cluster is gone for good.
+    PowerCutWithoutFirstNode,
     /// The link between two running nodes is cut in one direction only.
     OneWayPartition,
+    /// Two parts of the cluster, each with at least two nodes, have never heard of each other since they restarted.
+    DisjointMemberships,
+    /// A node starts to suspect a peer because of another node's member list, which is not gossiped to the suspect.
+    SuspicionFromMemberList,
+    /// A leader that is handing over rejects a request from its own node.
+    RequestDuringHandover,
     /// A leader's heartbeat interval is longer than a follower's shortest election timeout.
     HeartbeatSlowerThanElection,
     /// A deposed leader still considers itself the leader, and its successor is not serving.
     DeposedLeaderWithoutSuccessor,
     /// A change of voters waits for longer than an election timeout because a new voter, or half of the new set, does not respond.
     VoterChangeBlocked,
+    /// A leader is no longer among its group's replicas while the preferred node is drained or down.
+    RemovedLeaderWithoutPreferredNode,
     /// A restarted node opens a replica only because it has a vote there; its copy of the directory does not list it.
     UnlistedVoterReopens,
+    /// One log entry changes the same catalog or directory record twice.
+    RecordChangedTwiceInEntry,
+    /// After a crash, a node gives an unchanged record a higher version because its feed may have lost versions in between.
+    UnchangedRecordRepublished,
+    /// A node opens a replica in which a moving venue is frozen.
+    FrozenVenueReopened,
     /// A venue arrives in another group with a charge that is not finished.
     ChargeMovedWithVenue,
+    /// A customer who retries is told of a hold that has expired and whose seats were sold to another customer.
+    ExpiredHoldReported,
     /// A replica finds that its state differs from the majority's.
     ReplicaDiverged,
+    /// Replicas differ, and no state has a majority.
+    NoMajorityState,
+    /// A leader refuses to send a snapshot because its state may be the wrong one.
+    SnapshotWithheld,
+    /// A replica had answered requests as the leader after it diverged, so its orders are compared with the group's.
+    DivergedReplicaHadAnswered,
+    /// A diverged replica has a free order that must not be restored: the group has it, or its buyer cancelled it.
+    DivergedFreeOrder,
     /// A node reads a page with a flipped bit and repairs it.
     BitFlipRepaired,
+    /// A node stops because of corruption on its disks.
+    CorruptionStopsNode,
     /// A node restarts with disks from an earlier stop, and a peer rejects it.
     OutdatedDisksRejected,
     /// A leader's system clock is at least an hour ahead.
@@ -91,13 +119,25 @@ impl Situation {
             };
         }
         match self {
-            Self::PowerCut | Self::UnlistedVoterReopens => {
+            Self::PowerCut | Self::UnchangedRecordRepublished | Self::UnlistedVoterReopens => {
                 has!(Fault::PowerCut { .. })
             }
+            Self::PowerCutWithoutFirstNode => {
+                follows!(Fault::Replace { .. }, 1_500.., Fault::PowerCut { .. })
+            }
             Self::OneWayPartition => has!(Fault::Isolate { out, inward, .. } if out != inward),
-            Self::DeposedLeaderWithoutSuccessor => {
+            Self::DisjointMemberships => {
+                plan.nodes >= 4
+                    && follows!(
+                        Fault::Split { for_ms: 3_000.., .. },
+                        ..1_500,
+                        Fault::PowerCut { back_ms: ..1_000 }
+                    )
+            }
+            Self::SuspicionFromMemberList | Self::DeposedLeaderWithoutSuccessor => {
                 has!(Fault::Isolate { .. })
             }
+            Self::RequestDuringHandover => has!(Fault::HandOver { .. } | Fault::Drain { .. }),
             Self::HeartbeatSlowerThanElection => {
                 plan.wan
                     && has!(Fault::Pace { round_trip_ms: ..120, .. })
@@ -111,9 +151,34 @@ impl Situation {
                         Fault::Reshuffle { .. }
                     )
             }
+            Self::RemovedLeaderWithoutPreferredNode => {
+                plan.nodes >= 4
+                    && follows!(
+                        Fault::Reshuffle { .. },
+                        ..600,
+                        Fault::Drain { .. } | Fault::Isolate { .. } | Fault::Crash { .. }
+                    )
+            }
+            Self::RecordChangedTwiceInEntry => has!(Fault::Join | Fault::Replace { .. }),
+            Self::FrozenVenueReopened => follows!(Fault::Move { .. }, ..1_000, Fault::PowerCut { .. }),
             Self::ChargeMovedWithVenue => has!(Fault::Move { .. }),
-            Self::ReplicaDiverged => plan.mutant.is_some_and(|mutant| mutant.at < 200),
+            Self::ExpiredHoldReported => has!(Fault::Isolate { for_ms: 4_000.., .. }),
+            Self::ReplicaDiverged | Self::DivergedReplicaHadAnswered | Self::DivergedFreeOrder => {
+                plan.mutant.is_some_and(|mutant| mutant.at < 200)
+            }
+            Self::NoMajorityState | Self::SnapshotWithheld => {
+                plan.mutant.is_some_and(|mutant| mutant.at < 200)
+                    && plan.log_entries_kept <= 16
+                    && has!(Fault::Isolate { for_ms: 3_000.., .. })
+            }
             Self::BitFlipRepaired => plan.keys_rot && has!(Fault::PowerCut { .. }),
+            Self::CorruptionStopsNode => matches!(
+                plan.faults.iter().find(|(_, fault)| !matches!(
+                    fault,
+                    Fault::Pace { .. } | Fault::Skew { .. } | Fault::SlowDisk { .. } | Fault::Weather { .. }
+                )),
+                Some((3_000.., Fault::Rot { pages: 4.., .. }))
+            ),
             Self::OutdatedDisksRejected => {
                 follows!(Fault::PowerCut { .. }, 1.., Fault::PutBack { .. }) && !has!(Fault::Rot { .. })
             }
@@ -201,10 +266,15 @@ pub(super) fn observe(world: &World, leaders: &BTreeMap<GroupId, Homestead>) {
         let group = replica.group();
         let standing = group.metrics().standing;
         Situation::ReplicaDiverged.reached_if(matches!(standing, Standing::Parted { .. }));
+        Situation::NoMajorityState.reached_if(matches!(standing, Standing::NoMajority { .. }));
         let Some(leader) = leaders.get(&replica.id()) else { continue };
         let is_too_slow = leader.replica.group().timeouts().heartbeat > group.timeouts().election_min;
         Situation::HeartbeatSlowerThanElection
             .reached_if(is_too_slow && leader.replica.group().members().voters.contains(&node));
         Situation::LeaderClockAhead.reached_if(node == leader.node && world.sites[&node].wrong_by_ms > 0);
     }
+    let running = world.sites.values().filter_map(|site| site.life.as_ref());
+    let parts: Vec<_> = running.map(|life| life.seen.known_nodes()).filter(|known| known.len() > 1).collect();
+    Situation::DisjointMemberships
+        .reached_if(parts.iter().any(|one| parts.iter().any(|other| one.is_disjoint(other))));
 }

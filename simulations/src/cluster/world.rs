@@ -400,6 +400,7 @@ impl World {
         note!(self.trace, "{} stops: {failure}", name(node));
         let is_sound = self.sites.get(&node).is_none_or(Site::is_sound);
         let is_mutant = self.plan.mutant.is_some_and(|mutant| mutant.node == node);
+        Situation::CorruptionStopsNode.reached_if(self.sites.get(&node).is_some_and(|site| site.is_rotten));
         self.crash(node, "it stopped");
         if let Some(site) = self.sites.get_mut(&node) {
             site.is_given_up = true;

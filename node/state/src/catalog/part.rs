@@ -91,6 +91,9 @@ impl Part for Catalog {
     fn open(&mut self, state: &WriteTransaction, all: &mut Vec<Change>) -> Result<(), Broken> {
         let tables = Tables::open(state, &self.names)?;
         self.migrations = tables.migrations()?;
+        tracing::trace!(target: "probe", frozen_venue_reopened = {
+            self.migrations.values().any(|migration| migration.stage == MigrationStage::Frozen)
+        });
         self.news_lead = tables.news_lead()?;
         let is_here =
             |owner: u32| self.migrations.get(&owner).is_none_or(|migration| migration.stage.is_told());

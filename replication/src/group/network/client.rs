@@ -275,6 +275,7 @@ impl RaftNetworkV2<Consensus> for Peer {
             // answer to compare with, the home's is the only one that there is.
             let _ = tokio::time::timeout(self.patience, accord.compared(at)).await;
             if !accord.may_give(self.node) {
+                tracing::trace!(target: "probe", snapshot_withheld = true);
                 return None;
             }
             Some(send(transport.as_ref(), self.peer, self.group, &vote, export, self.patience).await)
