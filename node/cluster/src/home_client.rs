@@ -194,7 +194,10 @@ impl HomeClient {
                     Verdict::RpcError => return Err(RpcError::Unknown),
                     // This node redirects but is still the leader: it is transferring leadership. Pause to
                     // avoid spinning.
-                    Verdict::Go if self.is_home(group) => tokio::time::sleep(HOMELESS_PAUSE).await,
+                    Verdict::Go if self.is_home(group) => {
+                        tracing::trace!(target: "probe", request_during_handover = true);
+                        tokio::time::sleep(HOMELESS_PAUSE).await;
+                    }
                     Verdict::Go => {}
                     Verdict::Wait => tokio::time::sleep(HOMELESS_PAUSE).await,
                 }

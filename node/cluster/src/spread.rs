@@ -403,6 +403,9 @@ impl FeedSink for Spread {
 /// Keeps only the last change of each object, preserving order. Several commands in one entry may change the
 /// same object, and they all share the entry's version.
 fn last_of_each(mut changes: Vec<(FeedKey, FeedVersion, Public)>) -> Vec<(FeedKey, FeedVersion, Public)> {
+    tracing::trace!(target: "probe", record_changed_twice_in_entry = {
+        changes.iter().map(|(key, version, _)| (key, version)).collect::<BTreeSet<_>>().len() < changes.len()
+    });
     let mut seen = BTreeSet::new();
     changes.reverse();
     changes.retain(|(key, ..)| seen.insert(key.clone()));

@@ -163,6 +163,7 @@ impl<'t> Tables<'t> {
             if is_elsewhere || is_newer || (is_equal && !has_lost) {
                 return Ok(None);
             }
+            tracing::trace!(target: "probe", unchanged_record_republished = is_equal && stored.version < head);
             if object.version <= stored.version {
                 // The state has the right content but not the index at which it changed, so use the head.
                 object.version.index = head.index;

@@ -276,6 +276,7 @@ impl RaftNetworkV2<Consensus> for Peer {
             // compare, the leader's state is the only one available.
             let _ = tokio::time::timeout(self.patience, accord.compared(at)).await;
             if !accord.may_give(self.node) {
+                tracing::trace!(target: "probe", snapshot_withheld = true);
                 return None;
             }
             Some(send(transport.as_ref(), self.peer, self.group, &vote, export, self.patience).await)
