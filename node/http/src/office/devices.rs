@@ -127,7 +127,7 @@ impl Station<'_> {
         let (replica, mut work) = (&self.app.replica, self.app.devices.work.subscribe());
         loop {
             if replica.sells(self.till.partition()).unwrap_or(false)
-                && let Ok(Err(problem)) = worker.round(worker.isolate(self.round())).await
+                && let Ok(Err(problem)) = worker.round(worker.isolate(self.round(worker))).await
             {
                 tracing::warn!(till = %self.till, problem = problem.words(), "failed to process the till's receipts; will retry");
             }
@@ -137,12 +137,16 @@ impl Station<'_> {
     }
 
     /// Processes the pending jobs in order. A device that fails is skipped for the rest of the round.
-    async fn round(&mut self) -> Result<(), Problem> {
+    async fn round(&mut self, worker: &Worker) -> Result<(), Problem> {
         let (app, till) = (self.app, self.till);
         let was_silent = std::mem::take(&mut self.troubles.is_signer_silent);
         self.troubles.printer = None;
         let mut first = 0;
         while let Some((number, job)) = read(&app.replica, |ledger| ledger.jobs(till, first, 1))?.pop() {
+            // The next leader would print the same jobs.
+            if worker.is_draining() {
+                break;
+            }
             first = number + 1;
             if let Some(program) =
                 self.devices.signer.as_ref().filter(|_program| job.signs && !self.troubles.is_signer_silent)
