@@ -2,9 +2,7 @@
 # Timed steps and their summary, for tests/run and .ci/run.
 
 mkdir -p tests/output
-# A file, so that steps in subshells can add to it.
-summary=$(mktemp)
-trap 'rm -f "$summary"' EXIT
+summary=()
 
 # step NAME COMMAND...: runs the command, and records its result and duration.
 step() {
@@ -12,18 +10,18 @@ step() {
   shift
   printf '\n== %s\n' "$name" >&2
   "$@" || result=FAILED
-  printf '%-8s%s (%d s)\n' "$result" "$name" $((SECONDS - began)) >>"$summary"
+  summary+=("$(printf '%-8s%s (%d s)' "$result" "$name" $((SECONDS - began)))")
 }
 
 # skip "NAME: REASON": records a check that cannot run on this machine.
-skip() { printf 'skipped %s\n' "$1" >>"$summary"; }
+skip() { summary+=("skipped $1"); }
 
-has_failed() { grep -q '^FAILED' "$summary"; }
+has_failed() { [[ "${summary[*]}" == *"FAILED  "* ]]; }
 
 # Prints the summary and exits, with status 1 if a step failed.
 finish() {
   printf '\n== summary of %s (%d s)\n' "$0" "$SECONDS" >&2
-  cat "$summary" >&2
+  printf '%s\n' "${summary[@]}" >&2
   if has_failed; then exit 1; fi
   exit 0
 }

@@ -4,6 +4,8 @@
 
 use std::process::Command;
 
+use marquee_simulations::fleet::{Program, office};
+use marquee_simulations::node::SUBCOMMAND;
 use serde_json::{Value, json};
 
 struct Printed {
@@ -94,6 +96,14 @@ fn failover_loses_nothing_when_the_leader_is_killed_or_paused() {
 #[ignore = "needs root and network namespaces"]
 fn failover_loses_nothing_when_the_leader_is_partitioned() {
     fail_over("cut,deaf");
+}
+
+/// The part of `boxoffice` that needs no privileges.
+#[tokio::test]
+async fn a_box_office_joins_a_cluster_of_real_processes() {
+    let folder = tempfile::tempdir().unwrap();
+    let program = Program { file: env!("CARGO_BIN_EXE_boxoffice").into(), before: vec![SUBCOMMAND.into()] };
+    office::verify(office::start(program, folder.path()).await.unwrap()).await.unwrap();
 }
 
 #[test]
