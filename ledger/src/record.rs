@@ -72,7 +72,7 @@ mod tests {
             flipped[bit / 8] ^= 1 << (bit % 8);
             assert!(decode::<(String, u64, Vec<u8>)>(&flipped).is_err(), "bit {bit}");
         }
-        assert!(decode::<u64>(&record).is_err(), "another shape");
+        assert!(decode::<u64>(&record).is_err(), "decoding as a different type fails");
         assert!(decode::<u64>(&[]).is_err());
     }
 }

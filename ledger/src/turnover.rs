@@ -323,7 +323,7 @@ mod tests {
         assert_eq!((utc.day(0), utc.day(24 * HOUR_MS - 1), utc.day(24 * HOUR_MS)), (0, 0, 1));
         // UTC+1, then UTC+2 from hour 100 on.
         let berlin = Clock(vec![(10, 3_600), (100 * HOUR_MS, 7_200)]);
-        assert_eq!(berlin.day(0), 0, "what was before the first time is as after it");
+        assert_eq!(berlin.day(0), 0, "the first offset also applies to earlier times");
         assert_eq!((berlin.day(23 * HOUR_MS - 1), berlin.day(23 * HOUR_MS)), (0, 1));
         assert_eq!((berlin.day(118 * HOUR_MS - 1), berlin.day(118 * HOUR_MS)), (4, 5));
         let chicago = Clock(vec![(0, -21_600)]);

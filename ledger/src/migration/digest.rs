@@ -60,10 +60,10 @@ mod tests {
         assert_eq!(one, other);
         other.take(&name(1), b"a");
         other.add(&name(1), b"A");
-        assert_ne!(one, other, "a value differs");
+        assert_ne!(one, other, "a different value changes the digest");
         let mut third = Digest::default();
         third.add(&name(1), b"b");
         third.add(&name(2), b"a");
-        assert_ne!(one, third, "values are at each other's place");
+        assert_ne!(one, third, "swapping two values changes the digest");
     }
 }

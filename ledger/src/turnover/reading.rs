@@ -182,7 +182,7 @@ mod tests {
         for days in [0, 1, 15, 16, 100, 2_000] {
             let known = turnover(days);
             let bytes = record::encode_bare(&known);
-            assert_eq!(Record(&bytes).turnover().as_ref(), Some(&known), "by itself, {days} days");
+            assert_eq!(Record(&bytes).turnover().as_ref(), Some(&known), "fast decoder, {days} days");
             let whole = record::encode(&known);
             assert_eq!(read(&whole).unwrap(), record::decode(&whole).unwrap());
         }
@@ -192,7 +192,7 @@ mod tests {
     fn truncated_or_foreign_records_are_rejected() {
         let bytes = record::encode_bare(&turnover(3));
         for length in 0..bytes.len() {
-            assert_eq!(Record(&bytes[..length]).turnover(), None, "{length} bytes of it");
+            assert_eq!(Record(&bytes[..length]).turnover(), None, "truncated to {length} bytes");
         }
         assert!(read(&record::encode(&("USD", 7))).is_err());
         assert!(read(&[]).is_err());

@@ -37,15 +37,15 @@ pub enum KeyError {
         source: io::Error,
     },
     /// The file exists but does not contain a valid key.
-    #[error("{} is not a key: it must hold 64 hexadecimal digits; restore it from a backup", path.display())]
+    #[error("{} is not a valid key: it must contain 64 hexadecimal digits; restore it from a backup", path.display())]
     Malformed {
         /// The key file.
         path: PathBuf,
     },
     /// The node has run before, but the key that signed its tickets is missing.
     #[error(
-        "{} has no ticket key, although this node was started before: put the folder's files back from a backup. If they are lost, \
-         make a key with `umask 077; openssl rand -hex 32 > {}`; doors then refuse the tickets that were sold before",
+        "{} has no ticket key, but this node has run before: restore the directory from a backup. If the keys are lost, \
+         create a new key with `umask 077; openssl rand -hex 32 > {}`; door scanners will then reject all tickets sold so far",
         path.display(),
         path.join("ticket-2.key").display()
     )]
@@ -54,7 +54,7 @@ pub enum KeyError {
         path: PathBuf,
     },
     /// The operating system's random number generator failed.
-    #[error("the operating system gives no randomness: {0}")]
+    #[error("the operating system's random number generator failed: {0}")]
     Randomness(getrandom::Error),
 }
 
@@ -227,14 +227,14 @@ fn checked(path: &Path, text: &mut [u8]) -> Option<SecretKey> {
         if let Some(secret) = known_in(text) {
             // Write in place to preserve the file's owner. If that fails, the next read repeats the repair.
             let _ = OpenOptions::new().write(true).open(path).and_then(|file| file.write_all_at(text, 0));
-            tracing::warn!(file = %path.display(), "a bit of a key had rotted; mended");
+            tracing::warn!(file = %path.display(), "repaired a flipped bit in a key file");
             return Some(secret);
         }
         text[bit / 8] ^= 1 << (bit % 8);
     }
     let secret = parse(text)?;
     if !known.is_empty() {
-        tracing::warn!(file = %path.display(), "a key does not fit its checksum: unless you replaced it, compare it with a backup");
+        tracing::warn!(file = %path.display(), "a key does not match its checksum and is used as is; unless you replaced it, compare it with a backup");
     }
     note_sum(path, &secret);
     Some(secret)
@@ -288,7 +288,7 @@ pub fn verifying(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)>
 pub fn random<const BYTES: usize>() -> [u8; BYTES] {
     let mut bytes = [0; BYTES];
     // On supported systems, getrandom(2) cannot fail after it has succeeded once, for the keys at startup.
-    getrandom::fill(&mut bytes).expect("the operating system gives randomness");
+    getrandom::fill(&mut bytes).expect("the operating system's random number generator works");
     bytes
 }
 
@@ -345,7 +345,7 @@ mod tests {
                 fs::write(&file, rotten).unwrap();
                 assert_eq!(folder.secret("requests").unwrap(), made, "bit {bit} of {}", file.display());
             }
-            assert_eq!(fs::read(&file).unwrap(), whole, "it is mended on the disk too");
+            assert_eq!(fs::read(&file).unwrap(), whole, "the file is repaired on disk too");
         }
         fs::write(dir.path().join("keys/requests.key"), "11".repeat(32)).unwrap();
         assert_eq!(*folder.secret("requests").unwrap(), [0x11; SECRET_BYTES]);

@@ -126,7 +126,7 @@ mod tests {
     fn user_agent_is_sanitized_truncated_and_redacted() {
         let agent = UserAgent::new(&[b" a\n\x1b[31m\xff<b>".as_slice(), &[b'x'; 4_000]].concat());
         assert!(agent.as_str().starts_with("a[31m<b>xx"));
-        assert_eq!(agent.as_str().len() + 1, BYTES_MAX, "a space was cut off at its start");
+        assert_eq!(agent.as_str().len() + 1, BYTES_MAX, "the leading space was trimmed");
         assert_eq!(format!("{agent:?}"), "UserAgent(..)");
     }
 }

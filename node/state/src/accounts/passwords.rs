@@ -310,12 +310,12 @@ mod tests {
         let passwords = Passwords::new(&cheap(1), 8).unwrap();
         let hash = passwords.hash(password("correct horse")).await.unwrap();
         let again = passwords.hash(password("correct horse")).await.unwrap();
-        assert_ne!(hash, again, "each has a salt of its own");
+        assert_ne!(hash, again, "each hash has its own salt");
         let right = passwords.check(password("correct horse"), Some(hash.clone())).await.unwrap();
         assert!(matches!(right, Checked::Right { rehash: None }));
         let accents = passwords.hash(password("zoe\u{308}zoe\u{308}")).await.unwrap();
         let typed = passwords.check(password("zo\u{eb}zo\u{eb}"), Some(accents)).await.unwrap();
-        assert!(matches!(typed, Checked::Right { .. }), "another keyboard");
+        assert!(matches!(typed, Checked::Right { .. }), "a different Unicode form of the password matches");
         for other in ["correct horse ", "Correct horse", "", &"x".repeat(1 << 20)] {
             let wrong = passwords.check(password(other), Some(hash.clone())).await.unwrap();
             assert!(matches!(wrong, Checked::Wrong), "{other:.20}");

@@ -66,7 +66,7 @@ mod tests {
         assert!(!revocations.contains(one) && revocations.contains(two));
         revocations.add(two, 5_000, 2_000);
         revocations.add(one, 9_000, 4_000);
-        assert!(revocations.contains(two), "the later end counts");
+        assert!(revocations.contains(two), "the later expiry applies");
     }
 
     #[test]

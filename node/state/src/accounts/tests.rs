@@ -198,18 +198,18 @@ fn email_address_is_unique_ignoring_case() {
     let email = Some("BOB@EXAMPLE.COM".parse().unwrap());
     let taken = Update { email: email.clone(), name: Some("Eve".parse().unwrap()), ..nothing(ann) };
     assert_eq!(bench.ask(Command::Update(taken)), Err(Refusal::EmailTaken));
-    assert_eq!(bench.account(ann), Some(account), "all or nothing");
+    assert_eq!(bench.account(ann), Some(account), "a rejected update changes nothing");
     let own = Update { email, ..nothing(bob) };
     assert_eq!(
         bench.ask(Command::Update(own)),
         Ok(Outcome::Updated { version: 2 }),
-        "another case of one's own"
+        "an account can change the case of its own e-mail address"
     );
 
     let moved = Update { email: Some("ann@other.example".parse().unwrap()), ..nothing(ann) };
     assert_eq!(bench.ask(Command::Update(moved)), Ok(Outcome::Updated { version: 2 }));
     assert_eq!(bench.by_email("ann@example.com"), None);
-    assert_ne!(bench.create("ann@example.com"), ann, "the address is free again");
+    assert_ne!(bench.create("ann@example.com"), ann, "the e-mail address is available again");
 }
 
 #[test]
@@ -264,7 +264,11 @@ fn a_changed_password_ends_the_other_sessions() {
     assert_eq!(bench.sessions(ann).iter().map(|session| session.id.0).collect::<Vec<_>>(), [2]);
     assert!(bench.is_revoked(1) && !bench.is_revoked(2) && bench.is_revoked(3));
     assert_eq!(bench.ask(Command::Update(change)), Err(Refusal::CredentialChanged));
-    assert_eq!(bench.open(ann, 4, 1), Err(Refusal::CredentialChanged), "checked before the change");
+    assert_eq!(
+        bench.open(ann, 4, 1),
+        Err(Refusal::CredentialChanged),
+        "the password was verified before it changed"
+    );
     let delete = Command::Delete { account: ann, version: None, credential: Some(1) };
     assert_eq!(bench.ask(delete), Err(Refusal::CredentialChanged));
 }
@@ -290,7 +294,7 @@ fn refresh_token_is_single_use_after_the_grace_period() {
     assert_eq!((opened.access_until_ms, opened.expires_ms), (NOW_MS + 900_000, NOW_MS + 86_400_000));
     bench.now_ms += 1_000_000;
     let second = continued(bench.refresh(ann, 7, 1, 2).unwrap()).unwrap();
-    assert_eq!(second.expires_ms, bench.now_ms + 86_400_000, "each visit makes the session last");
+    assert_eq!(second.expires_ms, bench.now_ms + 86_400_000, "each refresh extends the session");
 
     // The response was lost, so the client retries.
     bench.now_ms += REFRESH_GRACE_MS;
@@ -304,7 +308,11 @@ fn refresh_token_is_single_use_after_the_grace_period() {
     let ended = Change::SessionEnded { session: SessionId(7), until_ms: again.access_until_ms };
     assert_eq!(bench.changes, [ended]);
     assert!(bench.sessions(ann).is_empty() && bench.is_revoked(7));
-    assert_eq!(bench.refresh(ann, 7, 2, 3), Err(Refusal::UnknownSession), "the copy's owner is out too");
+    assert_eq!(
+        bench.refresh(ann, 7, 2, 3),
+        Err(Refusal::UnknownSession),
+        "reuse also invalidates the newest token"
+    );
 }
 
 #[test]
@@ -316,7 +324,7 @@ fn older_refresh_token_ends_the_session_within_the_grace_period() {
     bench.refresh(ann, 7, 2, 3).unwrap();
     assert_eq!(bench.refresh(ann, 7, 1, 2), Ok(Outcome::Reused));
     bench.open(ann, 8, 1).unwrap();
-    assert_eq!(bench.refresh(ann, 8, 77, 78), Ok(Outcome::Reused), "a forged one too");
+    assert_eq!(bench.refresh(ann, 8, 77, 78), Ok(Outcome::Reused), "a forged token also counts as reuse");
     assert!(bench.is_revoked(7) && bench.is_revoked(8));
 }
 
@@ -366,10 +374,10 @@ fn expired_sessions_are_rejected_and_cleaned_up() {
     }
     bench.now_ms += LIFETIMES.refresh_ms;
     assert_eq!(bench.refresh(ann, 9, 1, 2), Err(Refusal::UnknownSession));
-    assert_eq!(bench.sessions(ann).len(), 2, "a command clears eight away");
+    assert_eq!(bench.sessions(ann).len(), 2, "one command removes eight expired sessions");
     bench.create("bob@example.com");
     assert!(bench.sessions(ann).is_empty());
-    assert!(!bench.is_revoked(0), "their access tokens have expired long ago");
+    assert!(!bench.is_revoked(0), "their access tokens expired long ago");
 }
 
 #[test]
@@ -383,7 +391,7 @@ fn revocations_survive_a_restart() {
     bench.now_ms += LIFETIMES.access_ms;
     bench.create("bob@example.com");
     bench.reopen();
-    assert!(!bench.is_revoked(7), "its access tokens have expired by themselves");
+    assert!(!bench.is_revoked(7), "its access tokens have already expired");
 }
 
 #[test]
@@ -395,7 +403,7 @@ fn losing_a_role_ends_all_sessions() {
     let organizer = Roles::default().with(Role::Organizer);
     assert_eq!(bench.ask(set(organizer, Some(1))), Ok(Outcome::Updated { version: 2 }));
     let next = continued(bench.refresh(ann, 7, 1, 2).unwrap()).unwrap();
-    assert!(next.roles.contains(Role::Organizer), "gained with the next exchange");
+    assert!(next.roles.contains(Role::Organizer), "the next refresh picks up the new role");
     assert_eq!(bench.ask(set(Roles::default(), Some(1))), Err(Refusal::Stale { version: 2 }));
     assert!(!bench.is_revoked(7));
     assert_eq!(bench.ask(set(Roles::default(), None)), Ok(Outcome::Updated { version: 3 }));
@@ -493,7 +501,7 @@ fn follows_are_deduplicated_and_deleted_with_the_account() {
         bench.ask(follow(&Followed::Event(EventId(event)))).unwrap();
     }
     assert_eq!(bench.ask(follow(&performer("One more"))), Err(Refusal::TooManyFollows));
-    assert_eq!(bench.ask(follow(&all[0])), Ok(Outcome::Noted), "it is followed already");
+    assert_eq!(bench.ask(follow(&all[0])), Ok(Outcome::Noted), "following again is accepted");
 
     bench.ask(Command::Delete { account: ann, version: None, credential: None }).unwrap();
     assert!(listed(&bench).is_empty() && bench.deletions().is_empty());
@@ -548,7 +556,10 @@ fn verification_is_idempotent_and_applies_to_one_address() {
     assert!(bench.account(ann).unwrap().address.is_proved);
     let same = Update { email: Some(address("ANN@example.com")), ..nothing(ann) };
     bench.ask(Command::Update(same)).unwrap();
-    assert!(bench.account(ann).unwrap().address.is_proved, "however it is written");
+    assert!(
+        bench.account(ann).unwrap().address.is_proved,
+        "the address is verified regardless of its spelling"
+    );
     let other = Update { email: Some(address("ann@example.org")), ..nothing(ann) };
     bench.ask(Command::Update(other)).unwrap();
     assert!(!bench.account(ann).unwrap().address.is_proved);
@@ -562,7 +573,7 @@ fn new_address_applies_once_verified_and_old_one_is_reserved_for_a_week() {
     assert_eq!(bench.ask(asked_for(ann, "Bob@example.com")), Err(Refusal::EmailTaken));
     bench.ask(asked_for(ann, "ann@example.org")).unwrap();
     assert_eq!(bench.account(ann).unwrap().email, address("ann@example.com"));
-    assert_eq!(bench.by_email("ann@example.org"), None, "it is nobody's yet");
+    assert_eq!(bench.by_email("ann@example.org"), None, "the unverified address belongs to no account yet");
 
     bench.ask(prove(ann, "ann@example.org")).unwrap();
     let account = bench.account(ann).unwrap();
@@ -576,7 +587,11 @@ fn new_address_applies_once_verified_and_old_one_is_reserved_for_a_week() {
     assert_eq!(bench.ask(keep(ann, "ann@example.com")), Err(Refusal::OtherAddress));
     let eve = bench.create("ann@example.com");
     bench.ask(Command::Delete { account: ann, version: None, credential: None }).unwrap();
-    assert_eq!(bench.by_email("ann@example.com"), Some(eve), "what ann has left is not hers to take away");
+    assert_eq!(
+        bench.by_email("ann@example.com"),
+        Some(eve),
+        "deleting Ann does not release her former address, which Eve now has"
+    );
     assert_eq!(bench.by_email("ann@example.org"), None);
 }
 
@@ -588,7 +603,7 @@ fn owner_of_the_original_address_can_undo_a_takeover() {
     assert_eq!(
         bench.ask(keep(ann, "ann@example.com")),
         Err(Refusal::OtherAddress),
-        "there is nothing to stop"
+        "there is no address change to revert"
     );
     // Cancel a pending change.
     bench.ask(asked_for(ann, "eve@example.org")).unwrap();
@@ -609,7 +624,11 @@ fn owner_of_the_original_address_can_undo_a_takeover() {
     assert_eq!(account.email, address("ann@example.com"));
     assert_eq!(account.address, AddressState { is_proved: true, ..AddressState::default() });
     assert_eq!(bench.by_email("mallory@example.org"), None);
-    assert_eq!(bench.ask(keep(ann, "ann@example.com")), Err(Refusal::OtherAddress), "the link is good once");
+    assert_eq!(
+        bench.ask(keep(ann, "ann@example.com")),
+        Err(Refusal::OtherAddress),
+        "the link works only once"
+    );
 }
 
 #[test]

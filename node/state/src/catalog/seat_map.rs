@@ -290,7 +290,7 @@ mod tests {
         {
             let map = SeatMap { drawing: drawing.map(str::to_owned), best, ..small_map() };
             let record = marquee_ledger::record::encode(&map);
-            assert_eq!(record[0], 0x90 + fields, "an array of so many fields");
+            assert_eq!(record[0], 0x90 + fields, "the array header has the expected field count");
             assert_eq!(marquee_ledger::record::decode::<SeatMap>(&record).unwrap(), map);
         }
     }

@@ -196,7 +196,7 @@ fn ids_contain_the_venue_and_creation_also_updates_the_ledger() {
     let marquee_ledger::Command::OpenPerformance { performance: opened, terms } = open else { panic!() };
     assert_eq!(*opened, performance);
     let prices: Vec<_> = terms.prices.iter().map(|p| (p.category, p.concession, p.amount)).collect();
-    assert_eq!(prices, [(0, 1, 900), (1, 0, 1_500)], "names became indices");
+    assert_eq!(prices, [(0, 1, 900), (1, 0, 1_500)], "names are resolved to indices");
     let read = bench.state.begin_read().unwrap();
     assert_eq!(Snapshot::new(&read, "g1").seat_map(hall, 1).unwrap(), Some(small_map()));
 }
@@ -260,7 +260,7 @@ fn only_the_owner_or_an_operator_can_modify() {
     let renamed = Action::RenameHall { hall, version: None, name: "Great Hall".to_owned() };
     assert!(bench.ask(OPERATOR, renamed).is_ok());
     let index = bench.copy.read();
-    assert_eq!(index.hall(hall).unwrap().stamp.owner, OWNER.account, "it stays its owner's");
+    assert_eq!(index.hall(hall).unwrap().stamp.owner, OWNER.account, "the hall keeps its owner");
 }
 
 #[test]
@@ -279,7 +279,7 @@ fn entities_with_performances_cannot_be_deleted() {
     assert_eq!(bench.ask(OWNER, remove_venue()), Ok(Outcome::Deleted));
     assert_eq!(bench.ask(OWNER, remove_venue()), Err(Refusal::UnknownVenue));
     let read = bench.state.begin_read().unwrap();
-    assert_eq!(Snapshot::new(&read, "g1").seat_map(hall, 1).unwrap(), None, "its halls went with it");
+    assert_eq!(Snapshot::new(&read, "g1").seat_map(hall, 1).unwrap(), None, "its halls were deleted with it");
     let index = bench.copy.read();
     assert!(index.venue(venue).is_none() && index.hall(hall).is_none() && index.halls_of(venue).count() == 0);
 }
@@ -293,8 +293,8 @@ fn external_key_is_unique_per_owner_and_freed_on_delete() {
     let taken = Refusal::KeyTaken { key: "a".to_owned(), by: Created::Event(first) };
     assert_eq!(bench.ask(OWNER, create(&["b", "a"])), Err(taken));
     assert!(matches!(bench.ask(OWNER, create(&["b", "b"])), Err(Refusal::Invalid(_))));
-    assert_eq!(bench.copy.read().events.len(), 1, "all or none");
-    assert!(bench.ask(STRANGER, create(&["a"])).is_ok(), "keys are an owner's own");
+    assert_eq!(bench.copy.read().events.len(), 1, "a rejected batch creates nothing");
+    assert!(bench.ask(STRANGER, create(&["a"])).is_ok(), "keys are scoped to their owner");
     assert_eq!(bench.ask(OWNER, Action::DeleteEvent { event: first, version: None }), Ok(Outcome::Deleted));
     assert!(bench.ask(OWNER, create(&["a"])).is_ok());
 }
@@ -316,7 +316,11 @@ fn seat_map_versions_are_immutable() {
     let update = |offer| Action::UpdatePerformance { performance, version: None, offer };
     assert!(bench.ask(OWNER, update(moved)).is_ok());
     assert!(bench.ask(OWNER, update(offer(21))).is_ok());
-    assert_eq!(bench.copy.read().performance(performance).unwrap().seat_map_version, 2, "unsaid, it stays");
+    assert_eq!(
+        bench.copy.read().performance(performance).unwrap().seat_map_version,
+        2,
+        "an omitted seat map version stays unchanged"
+    );
     let ahead = Offer { seat_map_version: Some(3), ..offer(20) };
     assert_eq!(bench.ask(OWNER, update(ahead)), Err(Refusal::UnknownSeatMap { version: 3 }));
     wider.seats.y.pop();
@@ -396,7 +400,11 @@ fn events_are_filtered_by_kind_words_location_and_time() {
     let words = |text: &str| EventFilter { query: Query::new(text), ..all() };
     assert_eq!(bench.titles(&words("cafe")), ["Café Noir"]);
     assert_eq!(bench.titles(&words("oakland")), ["Harbour Lights", "Café Noir"], "by the venue's city");
-    assert_eq!(bench.titles(&words("radio noir")), ["Café Noir"], "words of both");
+    assert_eq!(
+        bench.titles(&words("radio noir")),
+        ["Café Noir"],
+        "words match across the event and its venue"
+    );
     assert_eq!(bench.titles(&words("radio harbour")), [""; 0]);
     assert_eq!(bench.titles(&words("unsched")), ["Unscheduled"]);
     let city = |city: &str| EventFilter {
@@ -404,18 +412,18 @@ fn events_are_filtered_by_kind_words_location_and_time() {
         ..all()
     };
     assert_eq!(bench.titles(&city("new york")), ["Café Noir"]);
-    assert_eq!(bench.titles(&city("New York, CA")), [""; 0], "in that state");
-    assert_eq!(bench.titles(&city("york")), [""; 0], "a city by its whole name");
+    assert_eq!(bench.titles(&city("New York, CA")), [""; 0], "the state must match too");
+    assert_eq!(bench.titles(&city("york")), [""; 0], "a city matches only by its full name");
     let day = |from: &str, to: &str| EventFilter {
         from: Some(Moment::Day(from.parse().unwrap())),
         to: Some(Moment::Day(to.parse().unwrap())),
         ..all()
     };
     assert_eq!(bench.titles(&day("2026-12-01", "2026-12-01")), ["Café Noir", "Harbour Lights"]);
-    assert_eq!(bench.titles(&day("2026-12-02", "2026-12-02")), [""; 0], "by the venue's own calendar");
+    assert_eq!(bench.titles(&day("2026-12-02", "2026-12-02")), [""; 0], "days are in the venue's time zone");
     assert_eq!(bench.titles(&day("2026-12-03", "2026-12-03")), ["Café Noir"]);
     let until = EventFilter { to: Some(Moment::Instant(NOW_MS + 10 * HOUR_MS)), ..all() };
-    assert_eq!(bench.titles(&until), [""; 0], "the end of a time is not in it");
+    assert_eq!(bench.titles(&until), [""; 0], "the end of the range is exclusive");
     let there = EventFilter { venue: Some(york), ..all() };
     assert_eq!(bench.titles(&there), ["Café Noir"]);
 }
@@ -435,7 +443,11 @@ fn venues_near_a_postal_code_come_nearest_first() {
         let found = bench.copy.read().venues(&place, &Query::default(), 0, 10).items;
         found.into_iter().map(|listed| listed.venue.id).collect::<Vec<_>>()
     };
-    assert_eq!(list(50.0), [oakland, city, unknown], "who has the code fits wherever it is");
+    assert_eq!(
+        list(50.0),
+        [oakland, city, unknown],
+        "a venue with this postal code matches regardless of its coordinates"
+    );
     assert_eq!(list(5.0), [oakland, unknown]);
 }
 
@@ -480,7 +492,7 @@ fn performances_are_paginated_by_start_time() {
     assert_eq!(two.items.iter().map(|shown| shown.id).collect::<Vec<_>>(), [third]);
     assert_eq!(two.next, None);
     let shared = index.performances_of(event).map(|shown| Arc::as_ptr(&shown.sale)).collect::<Vec<_>>();
-    assert!(shared.windows(2).all(|pair| pair[0] == pair[1]), "equal terms are kept once");
+    assert!(shared.windows(2).all(|pair| pair[0] == pair[1]), "equal terms are stored once");
 }
 
 #[test]
@@ -495,7 +507,7 @@ fn unknown_ids_are_filtered_and_changes_are_drained_once() {
         assert!(bench.copy.may_have(id));
     }
     let strangers = (0..1_000).filter(|id| bench.copy.may_have(1 << 100 | *id)).count();
-    assert!(strangers < 30, "{strangers} of 1,000 ids that never were");
+    assert!(strangers < 30, "{strangers} false positives among 1,000 unknown ids");
 
     let dirty = bench.copy.drain();
     assert_eq!((dirty.events, dirty.venues), (BTreeSet::from([shown, other]), BTreeSet::from([venue])));

@@ -60,7 +60,7 @@ impl Office {
             Entry { state: &state, at, level: self.level, sales: &mut Nobody, residents: &self.town };
         let outcome = directory.apply(&mut entry, command.borrow(), &mut changes);
         let outcome = outcome.unwrap();
-        assert!(outcome.is_ok() || changes.is_empty(), "a refusal touches nothing");
+        assert!(outcome.is_ok() || changes.is_empty(), "a refusal changes nothing");
         state.commit().unwrap();
         self.views.take(&changes);
         outcome
@@ -121,7 +121,11 @@ fn empty_directory_maps_everything_to_the_first_group() {
 #[test]
 fn a_cluster_is_founded_once() {
     let mut office = Office::founded();
-    assert_eq!(office.ask(Command::Found(facts("east"))), Ok(Outcome::Joined(NodeId(1))), "a repetition");
+    assert_eq!(
+        office.ask(Command::Found(facts("east"))),
+        Ok(Outcome::Joined(NodeId(1))),
+        "a retry is idempotent"
+    );
     assert_eq!(office.ask(Command::Found(facts("west"))), Err(Refusal::AlreadyFounded));
     let view = office.views.now();
     assert_eq!((view.nodes().len(), view.replicas(DIRECTORY)), (1, &[NodeId(1)][..]));
@@ -132,9 +136,12 @@ fn node_gets_its_group_and_shards_on_first_start() {
     let mut office = Office::founded();
     assert_eq!(office.let_in("west", GroupKind::Shared), Ok(Outcome::Joined(NodeId(2))));
     let view = office.views.now();
-    assert!(view.members().any(|node| node.id == NodeId(2)), "it is one of them");
-    assert!(!view.groups().contains_key(&GroupId(2)), "nobody could found it");
-    assert!((0..64).all(|shard| view.group_of_shard(shard) == DIRECTORY), "whoever signs up is answered");
+    assert!(view.members().any(|node| node.id == NodeId(2)), "the node is a member");
+    assert!(!view.groups().contains_key(&GroupId(2)), "the group does not exist until the node starts");
+    assert!(
+        (0..64).all(|shard| view.group_of_shard(shard) == DIRECTORY),
+        "all account shards stay in a group that exists"
+    );
     for _start in 0..2 {
         office.ask(Command::Describe { node: NodeId(2), facts: facts("west") }).unwrap();
         let view = office.views.now();
@@ -144,7 +151,10 @@ fn node_gets_its_group_and_shards_on_first_start() {
 
     let mut earlier = Office { level: Level::FIRST, ..Office::founded() };
     earlier.let_in("west", GroupKind::Shared).unwrap();
-    assert!(earlier.views.now().groups().contains_key(&GroupId(2)), "earlier rules go on");
+    assert!(
+        earlier.views.now().groups().contains_key(&GroupId(2)),
+        "the first feature level creates the group on joining"
+    );
 }
 
 #[test]
@@ -157,10 +167,18 @@ fn join_token_is_single_use_and_expires() {
     assert_eq!(office.ask(join(token, "east")), Err(taken));
     let west = join(token, "west");
     assert_eq!(office.ask(&west), Ok(Outcome::Joined(NodeId(2))));
-    assert_eq!(office.ask(&west), Err(Refusal::TokenUsed), "who has no key cannot be told from others");
+    assert_eq!(
+        office.ask(&west),
+        Err(Refusal::TokenUsed),
+        "a retry without a key cannot be distinguished from another node"
+    );
     assert_eq!(office.ask(join(token, "south")), Err(Refusal::TokenUsed));
     office.level = Level::FIRST;
-    assert_eq!(office.ask(west), Ok(Outcome::Joined(NodeId(2))), "a name was enough");
+    assert_eq!(
+        office.ask(west),
+        Ok(Outcome::Joined(NodeId(2))),
+        "at the first feature level, the name identifies a retry"
+    );
     let late = [8; 32];
     office.ask(Command::IssueToken { hash: late, expires_ms: 1_100 }).unwrap();
     office.now_ms = 1_101;
@@ -219,7 +237,7 @@ fn node_ids_are_never_reused() {
     assert_eq!(office.ask(removed), Ok(Outcome::Done));
     let back = Command::SetStatus { node: NodeId(2), status: NodeStatus::Active };
     assert_eq!(office.ask(back), Err(Refusal::NodeRemoved));
-    assert_eq!(office.join("west"), Ok(Outcome::Joined(NodeId(3))), "its name is free, its number is not");
+    assert_eq!(office.join("west"), Ok(Outcome::Joined(NodeId(3))), "its name can be reused, but not its id");
 }
 
 #[test]
@@ -249,12 +267,16 @@ fn venue_has_one_move_at_a_time_and_its_epoch_increases() {
     assert_eq!(office.ask(begin(GroupId(9))), Err(Refusal::UnknownGroup));
     let moving = Placement { moving_to: Some(west), ..Placement::first(1, DIRECTORY) };
     assert_eq!(office.ask(begin(west)), Ok(Outcome::Moving(moving)));
-    assert_eq!(office.ask(begin(west)), Ok(Outcome::Moving(moving)), "a repetition");
-    assert_eq!(office.views.now().group_of_venue(1), DIRECTORY, "until it has moved");
+    assert_eq!(office.ask(begin(west)), Ok(Outcome::Moving(moving)), "a retry is idempotent");
+    assert_eq!(
+        office.views.now().group_of_venue(1),
+        DIRECTORY,
+        "the placement is unchanged until the move finishes"
+    );
     let finish = |epoch| Command::FinishMove { venue: 1, epoch, to: west };
     assert_eq!(office.ask(finish(2)), Err(Refusal::NotMoving { epoch: 2 }));
     assert_eq!(office.ask(finish(1)), Ok(Outcome::Done));
-    assert_eq!(office.ask(finish(1)), Ok(Outcome::Done), "a repetition");
+    assert_eq!(office.ask(finish(1)), Ok(Outcome::Done), "a retry is idempotent");
     let view = office.views.now();
     assert_eq!((view.group_of_venue(1), view.epoch_of_venue(1)), (west, 1));
     assert_eq!(office.ask(Command::AbortMove { venue: 1, epoch: 2 }), Err(Refusal::NotMoving { epoch: 2 }));
@@ -320,7 +342,7 @@ fn box_office_has_a_fixed_leader_and_no_account_shards() {
     assert_eq!(office.ask(set([1, 2])), Err(Refusal::HomeStays));
     office.join("south").unwrap();
     let shards = (0..SHARDS).filter(|shard| office.views.now().group_of_shard(*shard) == GroupId(4));
-    assert_eq!(shards.count(), 64 / 3, "a box office is not counted among those that share");
+    assert_eq!(shards.count(), 64 / 3, "a box office gets no share of the account shards");
 }
 
 #[test]
@@ -344,7 +366,7 @@ fn takeover_needs_a_solo_group_and_one_of_its_replicas() {
 fn takeover_has_one_base_state_and_stays_in_conflict_until_reconciled() {
     let mut office = box_office();
     assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))));
-    assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))), "a repetition");
+    assert!(matches!(office.ask(seize(2)), Ok(Outcome::Moving(_))), "a retry is idempotent");
     let base = |epoch, index| Command::SetBase { venue: 1, epoch, base: copy(index) };
     assert_eq!(office.ask(base(2, 7)), Err(Refusal::NotMoving { epoch: 2 }));
     assert!(office.ask(base(1, 7)).is_ok() && office.ask(base(1, 7)).is_ok());
@@ -353,7 +375,7 @@ fn takeover_has_one_base_state_and_stays_in_conflict_until_reconciled() {
     assert_eq!(office.ask(Command::AbortMove { venue: 1, epoch: 1 }), Err(Refusal::NotMoving { epoch: 1 }));
     let again = Command::SeizeAgain { venue: 1, epoch: 1 };
     assert!(office.ask(&again).is_ok());
-    assert_eq!(office.ask(again), Err(Refusal::NotMoving { epoch: 1 }), "a repetition");
+    assert_eq!(office.ask(again), Err(Refusal::NotMoving { epoch: 1 }), "a retry is idempotent");
     let finish = |epoch| Command::FinishMove { venue: 1, epoch, to: WEST };
     assert_eq!(office.ask(finish(1)), Err(Refusal::NotMoving { epoch: 1 }));
     office.ask(base(2, 8)).unwrap();
@@ -369,7 +391,7 @@ fn takeover_has_one_base_state_and_stays_in_conflict_until_reconciled() {
     let reconcile = |epoch| Command::Reconcile { venue: 1, epoch };
     assert_eq!(office.ask(reconcile(1)), Err(Refusal::NotMoving { epoch: 1 }));
     assert_eq!(office.ask(reconcile(2)), Ok(Outcome::Done));
-    assert_eq!(office.ask(reconcile(2)), Ok(Outcome::Done), "a repetition");
+    assert_eq!(office.ask(reconcile(2)), Ok(Outcome::Done), "a retry is idempotent");
     assert_eq!(placement(&office), Placement { epoch: 3, ..Placement::first(1, COUNTER) });
 }
 
@@ -382,9 +404,13 @@ fn takeover_respects_an_earlier_move_or_takeover() {
     assert_eq!(office.ask(elsewhere), Err(Refusal::AlreadyMoving { to: WEST }));
     office.ask(seize(2)).unwrap();
     let base = Command::SetBase { venue: 1, epoch: 1, base: copy(7) };
-    assert_eq!(office.ask(base), Err(Refusal::OtherBase { epoch: 1 }), "not before it is known");
+    assert_eq!(office.ask(base), Err(Refusal::OtherBase { epoch: 1 }), "the base is not known yet");
     office.ask(Command::FinishMove { venue: 1, epoch: 1, to: WEST }).unwrap();
-    assert_eq!(placement(&office), Placement { epoch: 1, ..Placement::first(1, WEST) }, "taken from nobody");
+    assert_eq!(
+        placement(&office),
+        Placement { epoch: 1, ..Placement::first(1, WEST) },
+        "the placement records no takeover"
+    );
 
     // During a move to another box office, the takeover may target that one, since it may have the venue.
     let mut office = box_office();

@@ -391,10 +391,17 @@ mod tests {
         };
         assert_eq!(apply(&mut machine, &state, 5, &of(venue)), Answer::Elsewhere);
         let unknown = apply(&mut machine, &state, 6, &of(venue + 1));
-        assert!(matches!(unknown, Answer::Ledger(answer) if answer.result.is_err()), "nobody has it");
+        assert!(
+            matches!(unknown, Answer::Ledger(answer) if answer.result.is_err()),
+            "no group has this venue"
+        );
 
         let mut again = opened(&state);
-        assert_eq!(apply(&mut again, &state, 7, &of(venue)), Answer::Elsewhere, "it is known after a start");
+        assert_eq!(
+            apply(&mut again, &state, 7, &of(venue)),
+            Answer::Elsewhere,
+            "the placement is reloaded after a restart"
+        );
     }
 
     #[test]
@@ -416,9 +423,13 @@ mod tests {
         assert_eq!(
             apply(&mut machine, &state, 3, &first),
             joined,
-            "a member sends it again when its home was lost"
+            "a member's retry after a leader failure gets the same answer"
         );
-        assert_eq!(apply(&mut machine, &state, 4, &join(2)), Answer::KeyReused, "a newcomer asks again");
+        assert_eq!(
+            apply(&mut machine, &state, 4, &join(2)),
+            Answer::KeyReused,
+            "the key is reused for a different request"
+        );
     }
 
     #[test]

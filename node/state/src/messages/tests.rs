@@ -51,7 +51,9 @@ impl Bench {
 
     fn write(&mut self, draft: &Draft) -> u32 {
         let command = Command::Write { shard: shard_of(&draft.to), messages: vec![draft.clone()] };
-        let (Ok(Outcome::Written { count }), waits) = self.ask(&command) else { panic!("it is refused") };
+        let (Ok(Outcome::Written { count }), waits) = self.ask(&command) else {
+            panic!("the write was rejected")
+        };
         assert_eq!(waits, count > 0);
         count
     }
@@ -100,7 +102,7 @@ impl Bench {
 #[test]
 fn message_is_stored_once_and_pending_until_sent() {
     let mut bench = Bench::new();
-    assert_eq!((bench.due(), bench.shards()), ((vec![], None), 0), "there is no table yet");
+    assert_eq!((bench.due(), bench.shards()), ((vec![], None), 0), "the table does not exist yet");
     let (ann, bob) = (draft("ann", 1), draft("bob", 2));
     assert_eq!((bench.write(&ann), bench.write(&ann), bench.write(&bob)), (1, 0, 1));
     assert_eq!(bench.due().0.len(), 2);
@@ -153,19 +155,19 @@ fn messages_that_anyone_can_trigger_are_rate_limited() {
     };
     let written: u32 = (0..9).map(|nth| bench.write(&asks(nth))).sum();
     assert_eq!(written, 5);
-    assert_eq!(bench.write(&draft("ann", 1)), 1, "tickets come all the same");
+    assert_eq!(bench.write(&draft("ann", 1)), 1, "tickets are still sent");
     let confirms = |nth: u128| {
         let about = About::Conversation { conversation: ConversationId(nth), line: 1 };
         Draft { about, ..draft("ann", 100 + nth) }
     };
     let written: u32 = (0..9).map(|nth| bench.write(&confirms(nth))).sum();
-    assert_eq!(written, 5, "questions are counted by themselves");
+    assert_eq!(written, 5, "support confirmations have their own limit");
     let sign_ins = |nth: u128| {
         let about = About::SignIn { agent: UserAgent::default() };
         Draft { about, ..draft("ann", 200 + nth) }
     };
     let written: u32 = (0..9).map(|nth| bench.write(&sign_ins(nth))).sum();
-    assert_eq!(written, 5, "nobody hides a sign-in behind other letters");
+    assert_eq!(written, 5, "other e-mails cannot use up the limit for sign-in alerts");
     bench.now_ms += 86_400_000;
     assert_eq!(bench.write(&asks(10)), 1);
 }
@@ -192,7 +194,11 @@ fn notifications_belong_only_to_their_account() {
         bench.now_ms += 1;
     }
     bench.write(&draft("ann", 5));
-    assert_eq!(bench.told(ann), [(4, false), (3, false)], "a guest with the same address is another one");
+    assert_eq!(
+        bench.told(ann),
+        [(4, false), (3, false)],
+        "a guest with the same e-mail address is a different recipient"
+    );
     bench.do_it(&Command::Read { account: ann, until_ms: 1_000 });
     bench.do_it(&Command::Read { account: ann, until_ms: 0 });
     assert_eq!(bench.told(ann), [(4, false), (3, true)]);
@@ -210,7 +216,7 @@ fn notifications_belong_only_to_their_account() {
     }
     let read = bench.state.begin_read().unwrap();
     let unread = Snapshot::new(&read, "g1").unread(ann).unwrap();
-    assert_eq!(unread, notifications::KEPT_MAX, "the oldest went");
+    assert_eq!(unread, notifications::KEPT_MAX, "the oldest notifications were removed");
 }
 
 #[test]
@@ -258,25 +264,35 @@ fn opt_outs_apply_to_topics_but_not_to_purchases() {
     let no_reminders = Unwanted::default().with(Topic::Reminders, true);
     bench.do_it(&Command::Choose { at, by: Chooser::Account(ann), unwanted: no_reminders });
     assert!(!bench.is_wanted("ann", Some(ann), Topic::Reminders));
-    assert!(bench.is_wanted("ann", None, Topic::Reminders), "an account does not choose for guests");
+    assert!(
+        bench.is_wanted("ann", None, Topic::Reminders),
+        "an account's preferences do not apply to guests"
+    );
     let hers = Draft { account: Some(ann), ..reminder("ann", 3) };
     assert_eq!(bench.write(&hers), 1);
-    assert_eq!((bench.due().0, bench.told(ann)), (vec![], vec![(3, false)]), "she finds it all the same");
+    assert_eq!(
+        (bench.due().0, bench.told(ann)),
+        (vec![], vec![(3, false)]),
+        "the notification is still listed in her account"
+    );
     bench.write(&Draft { account: Some(ann), ..draft("ann", 3) });
-    assert_eq!(bench.due().0.len(), 1, "tickets come always");
+    assert_eq!(bench.due().0.len(), 1, "tickets are always sent");
 
     // The mailbox's owner chooses for all recipients at the address, and an account can then override that.
     bench.do_it(&Command::Refuse { at, topic: Topic::News });
     for account in [Some(ann), None, Some(AccountId(9))] {
         assert!(!bench.is_wanted("ann", account, Topic::News), "{account:?}");
     }
-    assert!(!bench.is_wanted("ann", Some(ann), Topic::Reminders), "the rest stays as it was");
+    assert!(!bench.is_wanted("ann", Some(ann), Topic::Reminders), "other preferences are unchanged");
     assert!(bench.is_wanted("ann", None, Topic::Reminders));
     bench.do_it(&Command::Choose { at, by: Chooser::Reader, unwanted: Unwanted::default() });
     assert!(bench.is_wanted("ann", Some(ann), Topic::Reminders));
     bench.do_it(&Command::Choose { at, by: Chooser::Account(ann), unwanted: no_reminders });
     bench.do_it(&Command::Forget { to: address("ann"), account: ann });
-    assert!(bench.is_wanted("ann", Some(ann), Topic::Reminders), "it went with the account");
+    assert!(
+        bench.is_wanted("ann", Some(ann), Topic::Reminders),
+        "the preference was deleted with the account"
+    );
     assert!(bench.is_wanted("bob", None, Topic::News));
 
     // The recipient opted out while the message was pending.
@@ -305,12 +321,12 @@ fn hard_bounce_suppresses_all_but_expected_emails() {
     let bounced = State::Bounced { at_ms: 1_000, because: "no such user".to_owned(), is_lasting: true };
     assert_eq!(state(&bench, &tickets), bounced);
     bench.settle(&tickets, Sending::Sent);
-    assert_eq!(state(&bench, &tickets), bounced, "what is known later counts");
+    assert_eq!(state(&bench, &tickets), bounced, "a late send result does not overwrite the bounce");
     bench.now_ms += 1;
     bench.write(&first);
     assert!(matches!(state(&bench, &first), State::GivenUp { .. }), "{:?}", state(&bench, &first));
     bench.write(&reminder("bob", 1));
-    assert_eq!(bench.due().0, [reminder("bob", 1).id], "others are written to");
+    assert_eq!(bench.due().0, [reminder("bob", 1).id], "other recipients are still e-mailed");
 
     // An expected e-mail is delivered, which ends the suppression.
     let next = draft("ann", 2);
@@ -324,7 +340,7 @@ fn hard_bounce_suppresses_all_but_expected_emails() {
     bench.write(&reminder("ann", 3));
     assert!(
         !bench.due().0.contains(&reminder("ann", 3).id),
-        "a server that knows no such mailbox says the same"
+        "an SMTP rejection of the mailbox counts as a hard bounce"
     );
 
     // The suppression also ends when a user confirms the address, or after a month.
@@ -337,10 +353,10 @@ fn hard_bounce_suppresses_all_but_expected_emails() {
     bench.write(&reminder("ann", 5));
     assert!(bench.due().0.contains(&reminder("ann", 5).id));
     bench.do_it(&comes_back(&reminder("ann", 5), false));
-    assert!(!bench.due().0.contains(&reminder("ann", 5).id), "what came back is not sent again");
+    assert!(!bench.due().0.contains(&reminder("ann", 5).id), "a bounced message is not resent");
     bench.now_ms += 1;
     bench.write(&reminder("ann", 6));
-    assert!(bench.due().0.contains(&reminder("ann", 6).id), "a mailbox that was full may be empty");
+    assert!(bench.due().0.contains(&reminder("ann", 6).id), "a soft bounce does not block later messages");
 }
 
 #[test]
@@ -350,7 +366,7 @@ fn complaint_opts_out_of_all_topics() {
     let complaint =
         |draft: &Draft| Command::Return { shard: shard_of(&draft.to), id: draft.id, news: Return::Complaint };
     bench.do_it(&complaint(&reminder("ann", 7)));
-    assert!(bench.is_wanted("ann", None, Topic::News), "no letter of ours");
+    assert!(bench.is_wanted("ann", None, Topic::News), "a complaint about an unknown message is ignored");
     bench.do_it(&complaint(&reminder("ann", 1)));
     for topic in Topic::ALL {
         assert!(!bench.is_wanted("ann", None, topic) && bench.is_wanted("bob", None, topic));
@@ -483,7 +499,7 @@ fn waitlist_keeps_order_without_duplicates_and_allows_leaving() {
     bench.do_it(&Command::NoteCalls { performance: one, calls });
     bench.do_it(&Command::NoteCalls { performance: one, calls: Calls { place: 2, ..calls } });
     bench.do_it(&wish(one, guest("gus")));
-    assert_eq!(line(&bench, one, 3), [(4, guest("gus"))], "nobody has the place of who was written to");
+    assert_eq!(line(&bench, one, 3), [(4, guest("gus"))], "the position of a notified entry is not reused");
     let waited = |bench: &Bench| {
         let read = bench.state.begin_read().unwrap();
         let snapshot = Snapshot::new(&read, "g1");
@@ -563,7 +579,7 @@ fn transfer_offers_have_their_own_daily_limit() {
     assert_eq!((bench.write(&bookings), bench.write(&draft("ann", 21))), (1, 1));
     assert_eq!(bench.write(&offer("bob", 22)), 1);
     bench.now_ms += 24 * 60 * 60 * 1_000;
-    assert_eq!(bench.write(&offer("ann", 23)), 1, "the next day");
+    assert_eq!(bench.write(&offer("ann", 23)), 1, "the limit resets the next day");
 }
 
 #[test]
@@ -582,13 +598,19 @@ fn short_messages_are_deduplicated_rate_limited_and_deleted_with_the_account() {
         due.iter().map(|message| message.serial).collect()
     };
     assert_eq!((0..15).filter(|id| tell(&mut bench, *id, About::Returned)).count(), 10);
-    assert!(tell(&mut bench, 20, draft("ann", 1).about), "what is optional crowds no booking out");
-    assert!(!tell(&mut bench, 20, draft("ann", 1).about), "it was told before");
-    assert!(!tell(&mut bench, 21, About::News { performances: Vec::new() }), "it is not wanted");
+    assert!(
+        tell(&mut bench, 20, draft("ann", 1).about),
+        "optional messages do not use up the limit for bookings"
+    );
+    assert!(!tell(&mut bench, 20, draft("ann", 1).about), "a duplicate is not sent");
+    assert!(
+        !tell(&mut bench, 21, About::News { performances: Vec::new() }),
+        "the account has not enabled this kind"
+    );
     assert_eq!(due(&bench)[..3], [10, 0, 1]);
     for result in [Sending::Sent, Sending::Later { next_ms: 0, because: String::new() }] {
         bench.do_it(&Command::SettleShort { account, serial: 10, result });
-        assert_eq!(due(&bench)[0], 0, "what was sent stays so");
+        assert_eq!(due(&bench)[0], 0, "a sent message is never due again");
     }
     for id in 100..190 {
         bench.now_ms += 24 * 3_600_000;

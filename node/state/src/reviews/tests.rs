@@ -121,7 +121,10 @@ fn score_gives_little_weight_to_few_reviews() {
     let everybody = of([10, 10, 20, 60, 50]);
     let (one, many) = (of([0, 0, 0, 0, 1]), of([0, 0, 0, 60, 40]));
     assert_eq!(one.mean(), Some(5.0));
-    assert!(one.score(&everybody) < many.score(&everybody), "one enthusiast and a hundred who liked it");
+    assert!(
+        one.score(&everybody) < many.score(&everybody),
+        "one top rating scores lower than a hundred good ones"
+    );
     let (bad, none) = (of([40, 0, 0, 0, 0]), Summary::default());
     assert!(bad.score(&everybody) < none.score(&everybody));
     assert!((none.score(&Summary::default()) - 3.7).abs() < 1e-9);

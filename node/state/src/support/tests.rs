@@ -90,10 +90,14 @@ impl Bench {
 #[test]
 fn conversation_stays_open_until_the_last_question_is_answered() {
     let mut bench = Bench::new();
-    assert_eq!((bench.queue(State::Open, None), bench.part_shards()), (vec![], 0), "there is no table yet");
+    assert_eq!(
+        (bench.queue(State::Open, None), bench.part_shards()),
+        (vec![], 0),
+        "the table does not exist yet"
+    );
     let first = bench.open(asks("ann", None));
     let second = bench.open(asks("bob", None));
-    assert_ne!(first, second, "in the same entry, they are two");
+    assert_ne!(first, second, "conversations opened in the same entry get different ids");
     let place = bench.conversation(first);
     assert_eq!(bench.queue(State::Open, None).len(), 2);
     assert_eq!(bench.queue(State::Open, Some((place.since_ms, first.min(second)))), [first.max(second)]);
@@ -106,14 +110,18 @@ fn conversation_stays_open_until_the_last_question_is_answered() {
     let close = Command::Mark { conversation: first, state: State::Closed, seen: 1 };
     assert_eq!(bench.ask(&close), Err(Refusal::Asked));
     assert_eq!(bench.say(first, Author::Note(CLEO), 0), Ok(Outcome::Said(4)));
-    assert_eq!(bench.conversation(first).state, State::Open, "a note answers nobody");
+    assert_eq!(bench.conversation(first).state, State::Open, "an internal note is not a reply");
     assert_eq!(bench.say(first, Author::Agent(CLEO), 4), Ok(Outcome::Said(5)));
     assert_eq!(
         (bench.queue(State::Open, None), bench.queue(State::Answered, None)),
         (vec![second], vec![first])
     );
-    assert_eq!(bench.conversation(first).assignee, Some(BEN), "whoever has it keeps it");
-    assert_eq!(bench.say(first, Author::Agent(BEN), 4), Err(Refusal::Asked), "Cleo has answered that");
+    assert_eq!(bench.conversation(first).assignee, Some(BEN), "the assignee is unchanged");
+    assert_eq!(
+        bench.say(first, Author::Agent(BEN), 4),
+        Err(Refusal::Asked),
+        "Cleo has already replied to that line"
+    );
     let close = Command::Mark { conversation: first, state: State::Closed, seen: 5 };
     assert_eq!((bench.ask(&close), bench.ask(&close)), (Ok(Outcome::Noted), Ok(Outcome::Noted)));
     let give = Command::Assign { conversation: first, to: None };
@@ -152,7 +160,7 @@ fn agent_is_notified_of_follow_up_questions() {
     };
     let own = bench.open(Opening { event: Some(EventId(1)), ..asks("ann", None) });
     bench.say(own, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1], "earlier rules tell nobody");
+    assert_eq!(letters(&bench), [1], "earlier feature levels notify no agent");
     bench.level = levels::QUESTIONS;
     bench.say(own, Author::Requester, 0).unwrap();
     assert_eq!(letters(&bench), [1, 3]);
@@ -160,10 +168,10 @@ fn agent_is_notified_of_follow_up_questions() {
 
     let of_support = bench.open(asks("bob", None));
     bench.say(of_support, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1], "there is nobody in particular");
+    assert_eq!(letters(&bench), [1], "there is no assignee to notify");
     bench.say(of_support, Author::Agent(BEN), 2).unwrap();
     bench.say(of_support, Author::Requester, 0).unwrap();
-    assert_eq!(letters(&bench), [1, 3, 4], "Ben has it");
+    assert_eq!(letters(&bench), [1, 3, 4], "Ben is the assignee");
     let line = bench.read(|state| state.line(of_support, 3).unwrap());
     assert_eq!(line.map(|line| line.by), Some(Author::Agent(BEN)));
 }
@@ -214,7 +222,7 @@ fn length_count_and_retention_limits_are_enforced() {
         |bench: &Bench| State::ALL.map(|state| bench.read(|now| now.queue(state, None, 99).unwrap().len()));
     assert_eq!(count(&bench), [10, 1, 0]);
     bench.open(asks("ann", None));
-    assert_eq!(count(&bench), [9, 1, 0], "two go where one comes");
+    assert_eq!(count(&bench), [9, 1, 0], "opening one conversation removes two old ones");
 }
 
 #[test]
@@ -226,7 +234,7 @@ fn daily_message_limit_spans_all_conversations() {
     }
     for id in both {
         assert_eq!(bench.say(id, Author::Requester, 0), Err(Refusal::WrittenEnough));
-        assert!(bench.say(id, Author::Agent(BEN), LINES_MAX).is_ok(), "she is answered all the same");
+        assert!(bench.say(id, Author::Agent(BEN), LINES_MAX).is_ok(), "an agent can still reply");
     }
     assert_eq!(bench.ask(&Command::Open(asks("ann", None).into())), Err(Refusal::WrittenEnough));
     bench.open(asks("bob", None));

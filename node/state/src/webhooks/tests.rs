@@ -104,7 +104,7 @@ fn endpoint_gets_each_subscribed_event_of_its_account_once() {
     bench.add(ANN, 1, &[Kind::BookingPaid]).unwrap();
     bench.add(ANN, 2, &[Kind::BookingRefunded]).unwrap();
     bench.add(BOB, 3, &Kind::ALL).unwrap();
-    assert_eq!(bench.waiting(), Vec::<u128>::new(), "what was told before is not kept for nobody");
+    assert_eq!(bench.waiting(), Vec::<u128>::new(), "events are not queued while there is no endpoint");
     let refunded = (DeliveryId(3), happening(Kind::BookingRefunded));
     bench.tell(ANN, vec![paid(1), paid(2), refunded]);
     bench.tell(ANN, vec![paid(2)]);
@@ -159,7 +159,11 @@ fn gone_endpoint_is_paused_until_reenabled() {
         is_on: Some(is_on),
     };
     bench.ask(&switch(true)).unwrap();
-    assert_eq!((bench.waiting(), bench.due(1).0), (vec![1], vec![1, 2]), "nothing was lost meanwhile");
+    assert_eq!(
+        (bench.waiting(), bench.due(1).0),
+        (vec![1], vec![1, 2]),
+        "no delivery was lost in the meantime"
+    );
     bench.ask(&switch(false)).unwrap();
     assert_eq!(bench.waiting(), Vec::<u128>::new());
 }
@@ -181,7 +185,11 @@ fn replay_after_a_cursor_works_in_batches() {
     after = first.next.unwrap();
     assert_eq!((first.count, after.1), (1_000, DeliveryId(count)));
     assert_eq!(replay(after), Ok(Outcome::Replayed(Replayed { count: 0, next: None })));
-    assert_eq!(bench.delivery(1, 9_999).state, State::Delivered, "that was before");
+    assert_eq!(
+        bench.delivery(1, 9_999).state,
+        State::Delivered,
+        "a delivery from before the range is not replayed"
+    );
 }
 
 #[test]
@@ -218,7 +226,7 @@ fn endpoints_are_limited_and_scoped_to_their_account() {
         bench.add(ANN, id, &Kind::ALL).unwrap();
     }
     assert_eq!(bench.add(ANN, count, &Kind::ALL), Err(Refusal::TooManyEndpoints));
-    assert!(bench.add(ANN, 0, &[]).is_ok(), "a repetition is no other one");
+    assert!(bench.add(ANN, 0, &[]).is_ok(), "a retry does not count as another endpoint");
     let url = Some("x".repeat(URL_BYTES_MAX + 1));
     let change = Command::Change { account: ANN, id: EndpointId(0), url, kinds: None, is_on: None };
     assert_eq!(bench.ask(&change), Err(Refusal::TooMuch));
