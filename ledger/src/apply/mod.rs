@@ -193,10 +193,11 @@ impl Ledger {
         self.begin_at_level(state, at, Level::FIRST)
     }
 
-    /// Begins a log entry under the rules of the group's feature level. Its time is `at.now_ms`, or that of the last entry if that was later.
+    /// Begins a log entry under the rules of the group's feature level. The entry's time is `at.now_ms`, or
+    /// the previous entry's time if that is later.
     ///
     /// # Errors
-    /// When the storage failed, or this entry or a later one was applied before.
+    /// Fails on a storage error, or if this entry or a later one was already applied.
     pub fn begin_at_level<'a>(
         &'a mut self,
         state: &'a WriteTransaction,

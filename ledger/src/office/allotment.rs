@@ -348,7 +348,7 @@ pub enum BranchAct {
     /// Voids a sale made with `Resell`.
     #[stored(since = 7)]
     Void(OrderId),
-    /// Gives up the right of sale.
+    /// Gives up the branch's right to sell the allotted seats.
     #[stored(since = 7)]
     Relinquish(AllotmentId),
     /// Records that the venue has reclaimed the allotment.

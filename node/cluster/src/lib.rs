@@ -1,37 +1,39 @@
-//! Many nodes, one box office: how a node lives with the others.
+//! The cluster layer of a node: replicas, RPC, membership and venue moves.
 //!
-//! Every group runs the same machine, and a node holds replicas of several. Group 1 has the directory and is the first
-//! node's own; node `n` founds group `n`. A venue is placed in a group, an account shard as well, and whatever is decided
-//! about them is decided at that group's home. A lone node is all of this with one group and nobody to speak to.
+//! Every Raft group runs the same state machine, and a node holds replicas of several groups. Node `n` founds
+//! group `n`. Group 1, founded by the first node, also stores the directory. Each venue and each account
+//! shard is placed in one group, whose leader (`home` in identifiers) makes all decisions about it. A
+//! standalone node runs the same code with one group and no peers.
 //!
-//! | module | what it does |
+//! | module | responsibility |
 //! |---|---|
-//! | [`replica`] | how services reach a group's replica here |
-//! | [`rpc`], [`home_client`] | bring questions to a group's home, wherever it is, and answers back |
-//! | [`queries`] | what is read at homes |
-//! | [`following`] | waits for a venue that moves |
-//! | [`serving`], [`answering`] | runs the requests that other nodes send; commands and queries at this node's homes |
-//! | [`spread`] | what every node knows: catalog, directory, what is free |
-//! | [`pictures`] | brings the files of pictures to the nodes that need them |
-//! | [`context`] | what the homes of a node share |
-//! | [`workers`] | supervises background work: restarts, health and draining |
-//! | [`identity`], [`newcomer`], [`joining`] | who a node is, and how it becomes one of the cluster |
-//! | [`confinement`], [`admission`] | what a confined box office is given, and what is taken from it |
-//! | [`peers`] | the nodes that a customer can be sent to |
-//! | [`net`] | transport, membership, gossip and feed of a node |
-//! | [`steward`] | sees that groups have their replicas where they should be, and their homes |
-//! | [`migration`] | moves venues between groups while they sell |
-//! | [`limits`] | changes what all groups allow |
-//! | [`books`] | what organizers ask of the ledger |
-//! | [`geo`] | which nodes are nearest to a customer |
-//! | [`parted`] | settles what a replica alone had answered |
-//! | [`reconciling`] | has an operator say whose state is right, where replicas differ without a majority |
-//! | [`planning`] | works out beforehand what comes of an operator's decision |
-//! | [`pace`] | measures round trips, and gives groups timeouts that fit them |
-//! | [`wan`] | lets messages take as long as across the world |
+//! | [`replica`] | the services' interface to a group's local replica |
+//! | [`rpc`], [`home_client`] | sending requests to a group's leader, on this node or another |
+//! | [`queries`] | the read queries that leaders run |
+//! | [`following`] | retrying requests while a venue moves |
+//! | [`serving`], [`answering`] | serving other nodes' requests; running commands and queries on local replicas |
+//! | [`spread`] | public data cached on every node: catalog, directory and seat availability |
+//! | [`pictures`] | distributing image files to the nodes that need them |
+//! | [`context`] | state shared by a node's replicas |
+//! | [`workers`] | supervising background work: restarts, health and draining |
+//! | [`identity`], [`newcomer`], [`joining`] | a node's identity, and joining a cluster |
+//! | [`confinement`], [`admission`] | the credentials of a confined box office, and the requests that it may send |
+//! | [`peers`] | the nodes that customers can be routed to |
+//! | [`net`] | a node's transport, membership, gossip and feed |
+//! | [`steward`] | the rebalancer, which keeps replicas and leaders on the right nodes |
+//! | [`migration`] | moving venues between groups while sales continue |
+//! | [`limits`] | changing the sales limits of all groups |
+//! | [`books`] | reports for organizers, read from the ledger |
+//! | [`geo`] | ranking nodes by their distance from a customer |
+//! | [`parted`] | honoring the responses that a diverged replica gave |
+//! | [`reconciling`] | letting an operator choose the correct state when diverged replicas have no majority |
+//! | [`planning`] | previewing the effects of an operator's change |
+//! | [`pace`] | measuring round-trip times and adapting Raft timeouts to them |
+//! | [`timekeeper`] | the clock that timestamps log entries |
+//! | [`wan`] | simulating wide-area network latency |
 //!
-//! **Architecture invariants**: only the log decides who is home; what membership and gossip say are hints. Nothing here
-//! knows HTTP: a request that is forwarded is bytes.
+//! **Architecture invariants**: only the log decides which node is a group's leader; membership and gossip
+//! are hints. This crate knows nothing about HTTP: a forwarded request is opaque bytes.
 
 pub mod admission;
 pub mod answering;

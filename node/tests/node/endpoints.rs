@@ -1,4 +1,4 @@
-//! Every endpoint of the specification is served, under the name that `docs/specification.md` gives it.
+//! Checks that every endpoint of the specification is served under its name in `docs/specification.md`.
 
 use crate::house::House;
 

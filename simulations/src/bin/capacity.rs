@@ -23,10 +23,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Number of concurrent purchases while filling the ledger.
 const FILLERS: u32 = 2_048;
 
-/// Books tickets through the commit pipeline, without HTTP, and measures at each number of them: hold commands a second
-/// with 1, 64 and 1,024 callers, how long the folder takes to open, and how large it is.
+/// Books tickets through the commit pipeline, without HTTP. At each ticket count, measures holds per second
+/// with 1, 64 and 1,024 callers, the startup time and the size of the data directory.
 ///
-/// The ledger is audited at the end. The exit status is 1 if the audit fails or an acknowledged ticket is missing.
+/// The ledger is audited at the end. The exit status is 1 if the audit fails or an acknowledged ticket is
+/// missing.
 #[derive(Debug, Parser)]
 #[command(name = "capacity")]
 struct Options {

@@ -15,7 +15,8 @@ use serde::Serialize;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Measures three replicas, each a process, beside etcd if that is installed (Debian package `etcd-server`).
+/// Benchmarks three replicas in separate processes, and etcd for comparison if it is installed (Debian
+/// package `etcd-server`).
 ///
 /// The exit status is 1 unless every replica stores exactly the commands that were acknowledged.
 #[derive(Debug, Parser)]

@@ -14,9 +14,10 @@ use marquee_simulations::search::report::Report;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Makes a catalog up, builds an index of it, asks it in one thread what visitors would ask, and prints what that took.
+/// Generates a catalog, indexes it, runs typical visitor queries in one thread, and prints the timings.
 ///
-/// The exit status is 1 if the index lacks a document, a kind of query finds nothing, or an HTTP request fails.
+/// The exit status is 1 if the index lacks a document, a kind of query finds nothing, or an HTTP request
+/// fails.
 #[derive(Debug, Parser)]
 #[command(name = "search")]
 struct Options {

@@ -1,34 +1,40 @@
-//! Whole clusters in one thread on virtual time, by a seed: everything that can go wrong does, while customers buy.
+//! Deterministic simulation of whole clusters, in one thread on virtual time. A seed determines the faults
+//! that are injected while customers buy tickets.
 //!
-//! # What is simulated, and what is not
+//! # Scope
 //!
-//! Every node is production code, from the storage backend and the transport upwards: the commit pipeline over both of its
-//! files, consensus, snapshots, changes of members and hand-overs, membership, gossip, the feed; on top of them the machine
-//! with ledger, catalog, accounts and directory, a group's home, the client that finds it, the requests between nodes, the
-//! steward that places replicas and homes, the mover of venues, the outbox with its workers, the timekeeper.
+//! Every node runs production code from the storage backend and the transport upward: the commit pipeline
+//! with both of its files, Raft, snapshots, membership changes, leadership transfers, failure detection,
+//! gossip and the feed. On top of these run the state machine (ledger, catalog, accounts and directory), the
+//! group leaders and the client that finds them, RPC, the rebalancer, venue migration, the outbox with its
+//! workers, and the timekeeper.
 //!
-//! In place of the world stand: [disks](marquee_replication::testing::Disk) that lose, tear and rot; a network in memory with weather and cuts; a
-//! [gateway] that loses answers; clocks that are set; and [those who ask](customers). Each node has a runtime of
-//! its own, whose tasks a crash drops.
+//! The environment is simulated: [disks](marquee_replication::testing::Disk) that lose writes, tear them and
+//! corrupt data; an in-memory network with unreliable links and partitions; a payment [gateway] that loses
+//! responses; clocks that jump; and [customers]. Each node has its own runtime, and a crash drops its tasks.
 //!
-//! Not simulated are HTTP, pages and sessions, QUIC and certificates, the threads of a store (its loops are tasks, which can
-//! be held up, and stopped for ever, at each of their steps), and processes. How a node opens its groups is written
-//! once more in [life], since in the field HTTP is built on top of each.
+//! The simulation does not cover HTTP, pages, sessions, QUIC, certificates, processes or a store's threads.
+//! The store's loops run as tasks, which can be delayed or stopped permanently at each step. The code that
+//! opens a node's groups is duplicated in [life], because the production version builds an HTTP server on top
+//! of each group.
 //!
-//! # How a run goes
+//! # Phases of a run
 //!
-//! The [director] builds a cluster up by the commands that operators use. Customers come. The [plan] of the seed
-//! strikes. Then everything heals, and `closing` waits until it rests: progress in every group, equal rows on all replicas,
-//! one catalog on all nodes. All the time the [auditor] watches; the [history] of each seat is searched at the end.
-//! A violation is told with the seed, which replays it: the [trace] of two runs is the same to the byte.
+//! The [director] builds a cluster with the same commands that operators use. Customers start buying, and the
+//! seed's fault [plan] is executed. Then all faults are healed, and `closing` waits for convergence: every
+//! group makes progress, all replicas have equal rows, and all nodes have the same catalog. The [auditor]
+//! checks invariants throughout, and each seat's [history] is checked at the end. A violation is reported
+//! with its seed, which reproduces it: two runs of a seed have byte-identical [trace]s.
 //!
-//! A run also reports which rare [situations](situation) it reached, so that a regression seed can assert that it still tests its bug.
+//! A run also reports which rare [situations](situation) it reached, so that a regression seed can assert
+//! that it still tests its bug.
 //!
-//! A cluster with a box [office] is a scenario of its own, with clerks and gates in place of customers.
+//! A cluster with a box [office] is a separate scenario, with clerks and gates instead of customers.
 //!
-//! All randomness comes from the seed. What asks the system for some (hash tables, election timeouts, jitter) gets it from
-//! the seed too if the process links the right `getrandom`: the binary `cluster` does, and runs each seed in a process of
-//! its own, so that nothing that a process counts differs between two runs.
+//! All randomness comes from the seed. This includes randomness requested from the operating system (hash
+//! tables, election timeouts, jitter), provided that the process links the seeded `getrandom`. The `cluster`
+//! binary does so. It also runs each seed in its own process, so that process-wide counters are the same in
+//! every run.
 
 pub mod auditor;
 pub mod belonging;

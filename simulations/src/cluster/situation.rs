@@ -70,7 +70,7 @@ pub enum Situation {
     FrozenVenueReopened,
     /// A venue arrives in another group with a charge that is not finished.
     ChargeMovedWithVenue,
-    /// A customer who retries is told of a hold that has expired and whose seats were sold to another customer.
+    /// A customer's retry returns a hold that has expired and whose seats were sold to another customer.
     ExpiredHoldReported,
     /// A replica finds that its state differs from the majority's.
     ReplicaDiverged,

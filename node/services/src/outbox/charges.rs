@@ -52,7 +52,9 @@ impl Outbox {
         }
     }
 
-    /// Asks until it is known how a payment ends; none if there is nothing left to tell the ledger.
+    /// Calls the gateway until the payment's final result is known. Returns `None` if there is nothing left
+    /// to report to the ledger.
+    ///
     /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
     async fn end_of_charge<'o>(
         &'o self,

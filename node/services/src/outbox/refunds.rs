@@ -35,7 +35,9 @@ impl Outbox {
         }
     }
 
-    /// Asks until it is known how a refund ends; none if there is nothing left to tell the ledger.
+    /// Calls the gateway until the refund's final result is known. Returns `None` if there is nothing left to
+    /// report to the ledger.
+    ///
     /// `busy` stays set after the last gateway call, so that a shutdown also waits for its report.
     async fn end_of_refund<'o>(
         &'o self,

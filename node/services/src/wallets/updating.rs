@@ -267,7 +267,7 @@ impl Round<'_> {
     }
 }
 
-/// Leaves a provider alone for the rest of a round once it is out, so that it does not hold up the other.
+/// Skips a provider for the rest of a round once it is unavailable, so that it does not delay the other one.
 /// No call starts while the worker drains.
 struct Outage<'w>(AtomicBool, &'w Worker);
 

@@ -457,7 +457,7 @@ words! {
         /// For opera and ballet.
         #[stored(since = 0)]
         OperaHouse = "opera_house",
-        /// For standing and dancing.
+        /// A club with standing room or a dance floor.
         #[stored(since = 0)]
         Club = "club",
         /// For stand-up comedy.
