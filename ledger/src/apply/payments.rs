@@ -28,7 +28,7 @@ const LOOKS_MS: u64 = 60_000;
 /// Timing of a reported capture.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Came {
-    /// The capture is being reported for the first time.
+    /// The capture is current and is recorded at the time of this entry.
     Now,
     /// The capture belongs to a restored order that was already confirmed to the buyer. The value is the
     /// capture time to record, in Unix milliseconds.

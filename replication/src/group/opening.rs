@@ -344,7 +344,8 @@ async fn change_log(store: &Store, group: GroupId, change: LogChange) -> Result<
 }
 
 /// Checks that the log and the state are from the same point in time. When founding, also checks that an
-/// existing group includes this node. Otherwise the node may have been removed and be about to rejoin.
+/// existing group includes this node. That check is skipped when not founding, because the node may have been
+/// removed and may be added again.
 fn check_files(
     options: &GroupOptions,
     progress: &Progress,

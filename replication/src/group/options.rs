@@ -21,7 +21,7 @@ pub struct GroupOptions {
     /// [`ProposeError::Overloaded`](crate::ProposeError::Overloaded).
     pub commands_waiting_max: usize,
     /// Returns the wall-clock time in milliseconds since the Unix epoch. It may stall or jump backward; entry
-    /// timestamps do not.
+    /// timestamps never decrease.
     pub clock: Arc<dyn Fn() -> u64 + Send + Sync>,
     /// Whether the clock can be trusted.
     pub timing: watch::Receiver<Timing>,

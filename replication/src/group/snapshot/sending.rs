@@ -145,7 +145,7 @@ async fn send_all(stream: &mut Duplex, peer: NodeId, head: Bytes, export: &Expor
     Ok(())
 }
 
-/// Reads one chunk directly on this task. A chunk is small and needs only one disk access.
+/// Reads one chunk directly on this task, since a chunk is small and is read only once.
 fn read_piece(
     table: &dyn SnapshotTable,
     export: &Export,
