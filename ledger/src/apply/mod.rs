@@ -194,7 +194,7 @@ impl Ledger {
     }
 
     /// Begins a log entry under the rules of the group's feature level. The entry's time is `at.now_ms`, or
-    /// the previous entry's time if that is later.
+    /// the previous entry's time if that is later, minus the clock correction.
     ///
     /// # Errors
     /// Fails on a storage error, or if this entry or a later one was already applied.
