@@ -17,7 +17,7 @@ import { ApiDescription } from "./openapi.js";
 const UNDOCUMENTED = "/v1/apple-wallet/";
 
 /** The minimum number of operations with a valid successful response, so that an incomplete log does not pass. */
-const COVERED_MIN = 180;
+const COVERED_MIN = 190;
 
 const directory = process.argv[2];
 if (!directory) throw new Error("usage: check-responses.js LOG_DIRECTORY");
@@ -37,7 +37,8 @@ let checked = 0;
 for (const entry of log) {
   const operation = description.find(entry.method, entry.path);
   const succeeded = entry.status < 300;
-  if (!operation && (!succeeded || !entry.path.startsWith("/v1/") || entry.path.startsWith(UNDOCUMENTED) || entry.method === "HEAD")) continue;
+  const needsOperation = succeeded && entry.path.startsWith("/v1/") && !entry.path.startsWith(UNDOCUMENTED);
+  if (["HEAD", "OPTIONS"].includes(entry.method) || (!operation && !needsOperation)) continue;
   checked += 1;
   const mismatch = operation ? description.mismatch(operation, entry) : "the operation is not documented";
   const key = `${entry.method} ${operation?.path ?? entry.path} ${entry.status}`;

@@ -84,6 +84,7 @@ struct BranchBody {
     name: String,
     /// The node whose group keeps its books; none outside of a cluster.
     node: Option<String>,
+    #[schema(format = Int64)]
     limit: Option<u32>,
     rule: Option<BranchRule>,
 }
