@@ -84,6 +84,7 @@ struct BranchBody {
     name: String,
     /// The node whose group holds the branch's ledger; null on a standalone node.
     node: Option<String>,
+    #[schema(format = Int64)]
     limit: Option<u32>,
     rule: Option<BranchRule>,
 }
