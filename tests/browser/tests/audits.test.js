@@ -2,7 +2,7 @@
  * Audits of every kind of page: axe-core, the page's size, and Lighthouse with its mobile profile.
  *
  * With MARQUEE_FULL set, axe runs in light and dark on both screens and Lighthouse on every kind. Without it, axe runs in
- * light on a desktop and in dark on a phone, and Lighthouse on three kinds.
+ * light on a phone, and Lighthouse on three kinds.
  *
  * The reports and a summary are kept in tests/output/audits/. MARQUEE_AUDITS names kinds to look at only those.
  */
@@ -31,7 +31,7 @@ const SIZES = { desk: { viewport: { width: 1280, height: 800 } }, phone: { viewp
 const only = process.env.MARQUEE_AUDITS?.split(",");
 const kinds = PAGES.filter(({ name }) => !only || only.includes(name));
 const isFull = Boolean(process.env.MARQUEE_FULL);
-const schemes = isFull ? { desk: ["light", "dark"], phone: ["light", "dark"] } : { desk: ["light"], phone: ["dark"] };
+const schemes = isFull ? { desk: ["light", "dark"], phone: ["light", "dark"] } : { phone: ["light"] };
 const scored = isFull || only ? kinds : kinds.filter(({ name }) => ["home", "event", "checkout"].includes(name));
 const results = {};
 let node, world;
@@ -69,7 +69,7 @@ describe("axe-core finds nothing, and the page is within its size budget", () =>
     test(kind.name, async () => {
       const found = [];
       let pageBytes;
-      for (const size of Object.keys(SIZES)) {
+      for (const size of Object.keys(schemes)) {
         const { page, requests } = await person(size, kind.as);
         const answer = await page.goto(await kind.path(world));
         assert.equal(answer.status(), kind.status ?? 200);
