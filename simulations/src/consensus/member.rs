@@ -251,7 +251,9 @@ impl Proposed {
 
     fn stored(&self) -> anyhow::Result<u64> {
         match self {
-            Self::Records { group, .. } => Ok(Recorder::count(&group.snapshot()?)?),
+            Self::Records { group, .. } => {
+                Recorder::count(&group.snapshot()?).map_err(|error| anyhow::anyhow!(error.chain()))
+            }
             Self::Holds { home, .. } => {
                 let report = audit(&home.group().snapshot()?, &home.id().namespace(), &mut |_progress| {})?;
                 anyhow::ensure!(report.is_whole(), "the ledger audit failed: {:?}", report.violations);
