@@ -46,13 +46,13 @@ impl Stage {
             "region": "IL", "country": "US", "zip": "60601", "point": {"lat": 41.8864, "lon": -87.6186},
             "time_zone": "America/Chicago"
         });
-        let venue = id(&session.call("POST", "/v1/venues", Some(&venue)).await?)?;
+        let venue = id(&session.create("/v1/venues", &venue).await?)?;
         let event = json!({
             "kind": "concert", "title": format!("The On-sale {run}"), "description": "A rush, on purpose.",
             "host": "Simulations", "performers": ["The Load"], "genres": ["rock"], "language": "en",
             "duration_min": 120
         });
-        let event = id(&session.call("POST", "/v1/events", Some(&event)).await?)?;
+        let event = id(&session.create("/v1/events", &event).await?)?;
         Ok(Self { venue, event, run: run.to_owned(), halls: 0, days: AtomicI64::new(0) })
     }
 
@@ -75,7 +75,7 @@ impl Stage {
         let hall =
             json!({"name": format!("Hall {} of run {}", self.halls, self.run), "seat_map": seat_map(seats)});
         let path = format!("/v1/venues/{}/halls", self.venue);
-        Ok(Hall { id: id(&session.call("POST", &path, Some(&hall)).await?)? })
+        Ok(Hall { id: id(&session.create(&path, &hall).await?)? })
     }
 
     /// Puts `count` performances on sale in the hall and returns their ids.
@@ -97,7 +97,7 @@ impl Stage {
                 "currency": "USD", "ticket_limit": 0,
                 "prices": [{"category": "standard", "amount": 4_500}]
             });
-            performances.push(id(&session.call("POST", "/v1/performances", Some(&performance)).await?)?);
+            performances.push(id(&session.create("/v1/performances", &performance).await?)?);
         }
         Ok(performances)
     }

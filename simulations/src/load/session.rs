@@ -1,6 +1,7 @@
 //! A signed-in API client for setup and auditing, where speed does not matter.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use serde::de::DeserializeOwned;
@@ -9,6 +10,10 @@ use serde_json::Value;
 use super::connection::Connection;
 use super::request::Request;
 use crate::node::Login;
+use crate::pipeline::KeySource;
+
+const RETRIES_MAX: u32 = 20;
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// A signed-in account with its own connection.
 #[derive(Debug)]
@@ -57,13 +62,19 @@ impl Session {
         body: Option<&Value>,
     ) -> anyhow::Result<T> {
         let body = body.map(Value::to_string).unwrap_or_default();
-        let (status, answer) = self.exchange(method, path, body.as_bytes()).await?;
-        if !(200..300).contains(&status) {
-            bail!("{method} {path} returned {status}: {}", String::from_utf8_lossy(answer));
+        parse(method, path, self.exchange(method, path, body.as_bytes()).await?)
+    }
+
+    /// Posts an entity, and retries under the same idempotency key while the node returns 503, as it does during an election.
+    pub(crate) async fn create(&mut self, path: &str, entity: &Value) -> anyhow::Result<Value> {
+        let (key, body) = (format!("{:032x}", KeySource::new()?.next().id), entity.to_string());
+        for _retry in 0..RETRIES_MAX {
+            match self.send("POST", path, Some(&key), body.as_bytes()).await? {
+                (503, _problem) => tokio::time::sleep(RETRY_DELAY).await,
+                response => return parse("POST", path, response),
+            }
         }
-        serde_json::from_slice(answer).with_context(|| {
-            format!("{method} {path} returned an unexpected body: {}", String::from_utf8_lossy(answer))
-        })
+        bail!("POST {path} returned 503 {RETRIES_MAX} times")
     }
 
     /// Sends a request and returns the status and the body.
@@ -71,12 +82,31 @@ impl Session {
     /// # Errors
     /// Fails if there is no response.
     pub async fn exchange(&mut self, method: &str, path: &str, body: &[u8]) -> anyhow::Result<(u16, &[u8])> {
+        self.send(method, path, None, body).await
+    }
+
+    async fn send(
+        &mut self,
+        method: &str,
+        path: &str,
+        key: Option<&str>,
+        body: &[u8],
+    ) -> anyhow::Result<(u16, &[u8])> {
         if !self.connection.is_usable() {
             self.connection = Connection::open(self.address).await?;
         }
         let bearer = self.bearer.as_deref();
-        let request = Request { method, path, bearer, body, ..Request::default() };
+        let request = Request { method, path, bearer, key, body, ..Request::default() };
         let answer = self.connection.exchange(&request).await.with_context(|| format!("{method} {path}"))?;
         Ok((answer.status, answer.body))
     }
+}
+
+fn parse<T: DeserializeOwned>(method: &str, path: &str, (status, body): (u16, &[u8])) -> anyhow::Result<T> {
+    let text = || String::from_utf8_lossy(body);
+    if !(200..300).contains(&status) {
+        bail!("{method} {path} returned {status}: {}", text());
+    }
+    serde_json::from_slice(body)
+        .with_context(|| format!("{method} {path} returned an unexpected body: {}", text()))
 }

@@ -6,7 +6,11 @@ use std::process::Command;
 
 use marquee_simulations::fleet::{Program, office};
 use marquee_simulations::node::SUBCOMMAND;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
+
+/// Held while a cluster of real processes runs. Several at once would starve each other and lose their leaders.
+static CLUSTER: Mutex<()> = Mutex::new(());
 
 struct Printed {
     stdout: String,
@@ -81,6 +85,7 @@ fn search_finds_results_in_the_index_and_over_http() {
 
 /// Injects each of two faults once while buyers purchase through the other nodes.
 fn fail_over(faults: &str) {
+    let _turn = CLUSTER.lock();
     let arguments = format!("--faults {faults} --rounds 1 --others 1 --buyers 4 --json");
     let report = &run(env!("CARGO_BIN_EXE_failover"), &arguments).reports()[0];
     assert_eq!(report["outages"].as_array().unwrap().len(), 2, "{report}");
@@ -99,16 +104,19 @@ fn failover_loses_nothing_when_the_leader_is_partitioned() {
 }
 
 /// The part of `boxoffice` that needs no privileges.
-#[tokio::test]
-async fn a_box_office_joins_a_cluster_of_real_processes() {
+#[test]
+fn a_box_office_joins_a_cluster_of_real_processes() {
+    let _turn = CLUSTER.lock();
     let folder = tempfile::tempdir().unwrap();
     let program = Program { file: env!("CARGO_BIN_EXE_boxoffice").into(), before: vec![SUBCOMMAND.into()] };
-    office::verify(office::start(program, folder.path()).await.unwrap()).await.unwrap();
+    let run = async { office::verify(office::start(program, folder.path()).await?).await };
+    tokio::runtime::Runtime::new().unwrap().block_on(run).unwrap();
 }
 
 #[test]
 #[ignore = "needs root and network namespaces"]
 fn boxoffice_sells_and_scans_through_a_partition() {
+    let _turn = CLUSTER.lock();
     let reports =
         run(env!("CARGO_BIN_EXE_boxoffice"), "cut --sales 50 --scans 30 --seconds 2 --json").reports();
     let reports = Value::from(reports);
@@ -120,6 +128,7 @@ fn boxoffice_sells_and_scans_through_a_partition() {
 #[test]
 #[ignore = "needs root, network namespaces and libfaketime"]
 fn boxoffice_sells_after_restarts_with_a_wrong_clock() {
+    let _turn = CLUSTER.lock();
     let report = &run(env!("CARGO_BIN_EXE_boxoffice"), "machine --seats 50 --json").reports()[0];
     assert_eq!(report["restarts"].as_array().unwrap().len(), 5, "wrong clocks were left out: {report}");
 }
