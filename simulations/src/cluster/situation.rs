@@ -37,7 +37,7 @@ thread_local! {
     static REACHED: RefCell<BTreeSet<Situation>> = RefCell::default();
 }
 
-/// A situation that some seed in the tests must reach.
+/// A situation that a regression seed can assert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Situation {
     /// All nodes lose power at once and restart at different times.

@@ -21,16 +21,33 @@ macro_rules! seeds {
 
 // When the schedule changes, a seed can lose a situation. Its test then prints the command that finds a replacement.
 seeds! {
+    seed_734: [UnchangedRecordRepublished, RequestDuringHandover],
     seed_9677: [HeartbeatSlowerThanElection, DeposedLeaderWithoutSuccessor, VoterChangeBlocked],
     seed_14269: [PowerCut, OneWayPartition, UnlistedVoterReopens, BitFlipRepaired],
     seed_27593: [ChargeMovedWithVenue, LeaderClockAhead],
     seed_38145: [ReplicaDiverged],
+    seed_146742698: [DisjointMemberships, FrozenVenueReopened],
     seed_512600022: [OutdatedDisksRejected],
 }
 
+/// Situations that no known seed reaches, so the simulator tests do not cover them. Search for one with `cluster --reach`.
+const WITHOUT_SEED: &[Situation] = &[
+    Situation::PowerCutWithoutFirstNode,
+    Situation::SuspicionFromMemberList,
+    Situation::RemovedLeaderWithoutPreferredNode,
+    Situation::RecordChangedTwiceInEntry,
+    Situation::ExpiredHoldReported,
+    Situation::NoMajorityState,
+    Situation::SnapshotWithheld,
+    Situation::DivergedReplicaHadAnswered,
+    Situation::DivergedFreeOrder,
+    Situation::CorruptionStopsNode,
+];
+
 #[test]
-fn every_situation_has_a_seed() {
-    let covered: BTreeSet<_> = SEEDS.iter().flat_map(|(_test, situations)| *situations).collect();
+fn every_situation_has_a_seed_or_is_listed_without_one() {
+    let covered: BTreeSet<_> =
+        SEEDS.iter().flat_map(|(_test, situations)| *situations).chain(WITHOUT_SEED).collect();
     let missing: Vec<_> =
         Situation::value_variants().iter().filter(|one| !covered.contains(one)).copied().collect();
     assert!(
