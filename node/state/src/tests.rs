@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 /// Files that produce hashed text, in addition to those that [`applies_commands`] recognizes.
 const TEXT_FILES: [&str; 5] = ["plan.rs", "terms.rs", "limits.rs", "office/till.rs", "messages/returned.rs"];
 
-/// Code that precedes a string literal that is never hashed: a storage failure, or an attribute.
-const NOT_HASHED: [&str; 5] = ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason ="];
+/// Code that precedes a string literal that is never hashed: a storage failure, an attribute or a log target.
+const NOT_HASHED: [&str; 6] =
+    ["contradiction(", "damaged(", "Contradiction { what:", "#[error(", "reason =", "target:"];
 
 fn sources() -> Vec<(PathBuf, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
