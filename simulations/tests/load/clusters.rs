@@ -27,6 +27,7 @@ seeds! {
     seed_27593: [ChargeMovedWithVenue, LeaderClockAhead],
     seed_38145: [ReplicaDiverged],
     seed_146742698: [DisjointMemberships, FrozenVenueReopened],
+    seed_431901768: [RemovedLeaderWithoutPreferredNode],
     seed_512600022: [OutdatedDisksRejected],
 }
 
@@ -34,7 +35,6 @@ seeds! {
 const WITHOUT_SEED: &[Situation] = &[
     Situation::PowerCutWithoutFirstNode,
     Situation::SuspicionFromMemberList,
-    Situation::RemovedLeaderWithoutPreferredNode,
     Situation::RecordChangedTwiceInEntry,
     Situation::ExpiredHoldReported,
     Situation::NoMajorityState,
