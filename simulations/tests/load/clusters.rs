@@ -28,6 +28,7 @@ seeds! {
     seed_38145: [ReplicaDiverged],
     seed_146742698: [DisjointMemberships, FrozenVenueReopened],
     seed_431901768: [RemovedLeaderWithoutPreferredNode],
+    seed_512230087: [NoMajorityState],
     seed_512600022: [OutdatedDisksRejected],
 }
 
@@ -37,7 +38,6 @@ const WITHOUT_SEED: &[Situation] = &[
     Situation::SuspicionFromMemberList,
     Situation::RecordChangedTwiceInEntry,
     Situation::ExpiredHoldReported,
-    Situation::NoMajorityState,
     Situation::SnapshotWithheld,
     Situation::DivergedReplicaHadAnswered,
     Situation::DivergedFreeOrder,
