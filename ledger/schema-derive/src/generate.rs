@@ -34,7 +34,7 @@ pub(crate) fn all(parsed: &Type) -> TokenStream {
 
         #[cfg(test)]
         #[test]
-        #[allow(non_snake_case)]
+        #[allow(non_snake_case, reason = "the test is named after its type")]
         fn #test() {
             ::marquee_schema_test::assert_golden::<#ident>(concat!(env!("CARGO_MANIFEST_DIR"), "/golden.txt"));
         }
